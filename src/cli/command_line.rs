@@ -217,7 +217,10 @@ impl CommandLine {
         let saves = shelf_for(vtable, &self.screen)?;
         match RunStartSpec::read(&saves, self.screen.options(&self.added, &self.file))? {
             Ok(start) => screen::<M>(saves, &self.screen, start, self.added.is_prompt),
-            Err(suggestion) => match self.subcommand_for(&suggestion).filter(|_| !vtable.is_own()) {
+            Err(suggestion) => match self
+                .subcommand_for(&suggestion)
+                .filter(|_| !vtable.is_custom_machine())
+            {
                 Some(subcommand) => subcommand.perform(),
                 None => Err(suggestion.into()),
             },

@@ -71,7 +71,7 @@ pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, 
             out,
             "{mark} {number}  {:38}{}",
             step.question,
-            names.apply(&step.finding)
+            names.replace_usual_names(&step.finding)
         )?;
     }
     let after = format!("Afterwards: {}", case.card_after(&outcome));
@@ -80,7 +80,7 @@ pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, 
         .iter()
         .map(|request| format!("It sends: {}", request.card()));
     for card in [after].into_iter().chain(requests) {
-        writeln!(out, "\n{}", names.apply(&card))?;
+        writeln!(out, "\n{}", names.replace_usual_names(&card))?;
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -154,7 +154,7 @@ pub(super) fn fuzz<M: Workload>(
     tally.failed.sort_by_key(|run| run.plan.seed);
     let is_usual = args.rules.is_empty()
         && args.programs.is_empty()
-        && !vtable.is_own()
+        && !vtable.is_custom_machine()
         && args.nodes.is_none()
         && args.duration >= FuzzArgs::USUAL_LENGTH;
     let silent = if is_usual {
@@ -274,7 +274,7 @@ fn campaign_of(
         threads: threads_of(args),
         // This check continues from saves, which can't contain programs. It would also fail for a correct
         // state machine of a user, if its snapshots have no fixed order.
-        watch_every: if args.programs.is_empty() && !vtable.is_own() {
+        watch_every: if args.programs.is_empty() && !vtable.is_custom_machine() {
             args.twice_every
         } else {
             0
@@ -324,7 +324,7 @@ impl FuzzTally {
 
     /// True if no command has reached the user's state machine.
     fn has_tested_nothing(&self) -> bool {
-        self.machine_vtable.is_own() && examined_in(&self.coverage).commands == 0
+        self.machine_vtable.is_custom_machine() && examined_in(&self.coverage).commands == 0
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
@@ -377,7 +377,7 @@ fn print_summary(
     let is_shown = |counter: &&Counter| !has_programs || tally.coverage.of(**counter) > 0;
     for &counter in Counter::ALL
         .iter()
-        .filter(|_| !tally.machine_vtable.is_own())
+        .filter(|_| !tally.machine_vtable.is_custom_machine())
         .filter(is_shown)
     {
         let mark = if silent.contains(&counter) {
@@ -412,7 +412,7 @@ fn print_summary(
             "nothing was tested, because no command reached `apply`. Try more --seeds, and a longer --for"
         ),
         0 => {
-            if tally.machine_vtable.is_own() {
+            if tally.machine_vtable.is_custom_machine() {
                 print_checks(examined_in(&tally.coverage), out)?;
             }
             writeln!(out, "no guarantee was violated")

@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
-use raft_simulator::__private::{MachineVtable, caught, note_if_caught};
+use raft_simulator::__private::{MachineVtable, catch_panic, record_panic_if_caught};
 use raft_simulator::fuzz::{Random, Workload};
 
 use super::command_line::{CommandLine, Subcommand};
@@ -50,12 +50,12 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     let program = arguments.first().map_or(Path::new("PROGRAM"), Path::new);
     let example =
         |number| M::sample_command(0, number).unwrap_or_else(|| M::command(&mut Random::new(number, 0)));
-    let vtable = MachineVtable::of::<M>(shell_word(program), example);
+    let vtable = MachineVtable::for_machine::<M>(shell_word(program), example);
 
     // The simulator names such a panic with its entry. Shrinking would print it hundreds of times.
     let speak = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
-        if !note_if_caught(panic) {
+        if !record_panic_if_caught(panic) {
             speak(panic);
         }
     }));
@@ -107,7 +107,7 @@ fn check_machine(vtable: &MachineVtable) -> Result<(), CliError> {
     }
 
     let check = |number| vtable.check_command(&(vtable.example)(number));
-    let checked = caught(|| (1..=EXAMPLES_CHECKED).try_for_each(check));
+    let checked = catch_panic(|| (1..=EXAMPLES_CHECKED).try_for_each(check));
     let checked = checked.map_err(|panic| wrong(panic.to_string()))?;
     checked.map_err(|error| wrong(format!("its example {error}")))
 }

@@ -22,7 +22,7 @@ use raft_play_files::save::{Overwrite, Shelf};
 use raft_play_files::{possible, save};
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::{MachineVtable, ServerNames, diagram_of, error_with_names, history_in};
+use raft_simulator::__private::{MachineVtable, ServerNames, error_with_names, history_in, new_diagram};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Spacetime, TimedCommand, World};
 
@@ -256,7 +256,7 @@ fn run_cluster<M: Inspect + Default>(
     }
     let diagram = args.lamport.as_ref().map(|_| {
         let (from, to) = args.stretch.unwrap_or((world.now(), end));
-        diagram_of::<M>(&world.snapshot(), from, to.min(end), vtable, scene.names())
+        new_diagram::<M>(&world.snapshot(), from, to.min(end), vtable, scene.names())
     });
     let mut run = HeadlessRun {
         output: RunOutputWriter::new(args, added, narrator, diagram, out),
@@ -351,7 +351,11 @@ fn warn_of_start<M: Inspect + Default>(
     let Some(warning) = warning.flatten() else {
         return Ok(false);
     };
-    writeln!(complaints, "warning: {}", scene.names().apply(&warning))?;
+    writeln!(
+        complaints,
+        "warning: {}",
+        scene.names().replace_usual_names(&warning)
+    )?;
     Ok(true)
 }
 

@@ -10,12 +10,12 @@ use std::thread;
 
 use clap::Args;
 use raft_consensus::types::NodeId;
-use raft_play_service::__private::http_client::server_address;
+use raft_play_service::__private::http_client::parse_server_address;
 use raft_play_service::__private::serve::join::ClusterInfoResponse;
 use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
 use raft_play_service::__private::serve::{
-    HTTP_PORT, LISTEN_PORT, ServerRunError, check, checked_address, demo, join, output, read_token, recovery,
-    running, with_free_port,
+    HTTP_PORT, LISTEN_PORT, ServerRunError, check_options, demo, join, output, parse_link_address,
+    read_token, recovery, running, with_free_port,
 };
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
@@ -55,7 +55,7 @@ pub struct ServeArgs {
         long,
         value_name = "HOST:PORT",
         conflicts_with_all = ["id", "peers"],
-        value_parser = server_address
+        value_parser = parse_server_address
     )]
     join: Option<String>,
     /// Id of this server, from 1
@@ -130,7 +130,7 @@ fn peer(text: &str) -> Result<(u64, String), String> {
         .ok_or("write ID=HOST:PORT, such as 2=10.0.0.2:7101")?;
     let id = id.parse().ok().filter(|id| *id > 0);
     let id = id.ok_or_else(|| "the ID must be a number from 1 on".to_owned())?;
-    checked_address(address).map_err(|error| error.to_string())?;
+    parse_link_address(address).map_err(|error| error.to_string())?;
     Ok((id, address.to_owned()))
 }
 
@@ -175,12 +175,12 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
     let cluster = args
         .join
         .as_deref()
-        .map(|member| ClusterInfoResponse::of(member, secret.as_deref(), &is_over));
+        .map(|member| ClusterInfoResponse::fetch(member, secret.as_deref(), &is_over));
     let cluster = cluster.transpose();
     let folder = match (&args.data_dir, &args.join, &cluster) {
         (Some(directory), ..) => Some(directory.clone()),
-        (None, Some(_), Ok(Some(cluster))) => Some(cluster.folder()?),
-        (None, Some(member), _) => join::last_folder(member),
+        (None, Some(_), Ok(Some(cluster))) => Some(cluster.choose_folder()?),
+        (None, Some(member), _) => join::find_stopped_server_folder(member),
         (None, None, _) => None,
     };
     let Some(folder) = folder else {
@@ -260,7 +260,7 @@ fn options(
             } else {
                 0
             };
-            StoredOptions::founder(id, args.cluster.unwrap_or(random), &args.peers)
+            StoredOptions::for_founder(id, args.cluster.unwrap_or(random), &args.peers)
         }
         (Some(before), _) if args.join.is_some() && before.has_joined() => before,
         (_, _) => {
@@ -272,9 +272,9 @@ fn options(
                     directory.display()
                 )));
             };
-            let draft = with_options(args, cluster.draft())?;
-            let credentials = check(&draft)?;
-            cluster.check(&draft, &credentials)?;
+            let draft = with_options(args, cluster.new_server_options())?;
+            let credentials = check_options(&draft)?;
+            cluster.check_new_server(&draft, &credentials)?;
             // Otherwise the port follows from the new ID.
             if args.listen.is_some() || args.address.is_some() {
                 cluster.check_address(member, &draft, credentials.token.as_deref())?;

@@ -326,7 +326,7 @@ impl RunStartSpec {
         };
 
         let problem = match self.subject {
-            _ if played_by(saves).is_own() && !is_for_any_machine => {
+            _ if played_by(saves).is_custom_machine() && !is_for_any_machine => {
                 "only raft-play itself opens typed logs, included scenes, tasks, lectures and share codes"
             }
             RunSubject::New if has_programs && self.data_dir.is_some() => {

@@ -12,7 +12,7 @@ use raft_play_files::recording::Recorder;
 use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
-use raft_play_service::__private::http_client::{agent_with, server_address, url_of};
+use raft_play_service::__private::http_client::{agent_with_secret, base_url, parse_server_address};
 
 use super::screen::{AppearanceArgs, show_observed};
 use crate::error::CliError;
@@ -38,7 +38,7 @@ const PATIENCE: Duration = Duration::from_secs(3);
 pub struct WatchArgs {
     /// Address of a server. The others are found through it. With --tls they are not, so name the
     /// HTTP address of each of them
-    #[arg(value_name = "HOST:PORT", required = true, value_parser = server_address)]
+    #[arg(value_name = "HOST:PORT", required = true, value_parser = parse_server_address)]
     servers: Vec<String>,
     /// Record everything in this file. raft-play --load shows it again
     #[arg(long, value_name = "FILE.ron")]
@@ -53,7 +53,7 @@ pub struct WatchArgs {
 pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
     // Check this first, because nothing has to be cleaned up yet.
     if let Some(missing) = terminal::missing() {
-        let headless = format!("curl {}/status", url_of(&args.servers[0]));
+        let headless = format!("curl {}/status", base_url(&args.servers[0]));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
     let secret = args
@@ -61,10 +61,10 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         .as_deref()
         .map(raft_play_service::__private::serve::read_token)
         .transpose()?;
-    let agent = agent_with(PATIENCE, secret.as_deref());
+    let agent = agent_with_secret(PATIENCE, secret.as_deref());
     let (mut first, mut silent, mut failure) = (Vec::new(), Vec::new(), None);
     for server in &args.servers {
-        let url = url_of(server);
+        let url = base_url(server);
         match collector::ask(&agent, &url, (0, 0)) {
             Ok(report) => first.push((url, report)),
             Err(reason) => {

@@ -14,7 +14,9 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 use raft_consensus::types::{Incarnation, NodeId, Payload, VirtualTime};
 use raft_play_files::recording::{ClientCall, Observation, Observed, Recorder, Report};
 use raft_play_screen::cluster::observed::LiveCluster;
-use raft_play_service::__private::http_client::{agent_with, reason_of, refusal_in};
+use raft_play_service::__private::http_client::{
+    agent_with_secret, describe_request_error, parse_error_reason,
+};
 use raft_play_service::__private::network::own_address_for;
 use raft_play_service::__private::serve::read_token;
 use raft_server::{JournalPage, unix_time};
@@ -149,16 +151,17 @@ impl LiveCluster for WatchedClusterConnection {
 /// Asks a server for its report since an earlier one.
 pub(crate) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) -> Result<Report, String> {
     let request = agent.get(format!("{url}/journal?after={after}&calls={calls}"));
-    let mut answer = request.call().map_err(|error| reason_of(&error))?;
+    let mut answer = request.call().map_err(|error| describe_request_error(&error))?;
     let text = answer.body_mut().with_config().limit(REPORT_MAX).read_to_string();
-    let text = text.map_err(|error| reason_of(&error))?;
-    ron::from_str(&text)
-        .map_err(|_| refusal_in(&text).unwrap_or_else(|| "it runs another version of raft-play".to_owned()))
+    let text = text.map_err(|error| describe_request_error(&error))?;
+    ron::from_str(&text).map_err(|_| {
+        parse_error_reason(&text).unwrap_or_else(|| "it runs another version of raft-play".to_owned())
+    })
 }
 
 /// Waits until a server answers for the first time.
 fn find(url: &str, secret: Option<&str>, input: &Sender<ObservationMergerInput>) {
-    let agent = agent_with(PATIENCE, secret);
+    let agent = agent_with_secret(PATIENCE, secret);
     loop {
         thread::sleep(PAUSE);
         if let Ok(report) = ask(&agent, url, (0, 0)) {
@@ -177,7 +180,7 @@ fn poll(
     addresses: &Receiver<Vec<String>>,
     input: &Sender<ObservationMergerInput>,
 ) {
-    let agent = agent_with(PATIENCE, secret);
+    let agent = agent_with_secret(PATIENCE, secret);
     let (mut url, mut after) = (urls[0].clone(), (0, 0));
     loop {
         urls = addresses.try_iter().last().unwrap_or(urls);

@@ -10,7 +10,7 @@ use raft_consensus::types::NodeId;
 use raft_play_files::recording::Observed;
 use raft_play_screen::state::servers::Servers;
 use raft_play_service::__private::http_client::{
-    agent, agent_with, is_effect_unknown, reason_of, refusal_in,
+    agent, agent_with_secret, describe_request_error, is_effect_unknown, parse_error_reason,
 };
 use raft_play_service::__private::serve::read_token;
 use raft_server::unix_time;
@@ -351,7 +351,7 @@ impl RequestWorker {
     }
 
     fn add_server(&mut self) -> std::io::Result<()> {
-        let agent = agent_with(PATIENCE, self.secret.as_deref());
+        let agent = agent_with_secret(PATIENCE, self.secret.as_deref());
         let mut urls = self.servers.iter().map(|(_, url)| url);
         let url = urls.find(|url| super::collector::ask(&agent, url, (0, 0)).is_ok());
         let url = url.ok_or_else(|| std::io::Error::other("no server can be reached"))?;
@@ -404,7 +404,7 @@ fn send(
             let reason = format!("no answer for {} s", PATIENCE.as_secs());
             return Ok(Some(RequestFailure::new(UNKNOWN, reason)));
         }
-        Err(error) => return Err(unsent(reason_of(&error))),
+        Err(error) => return Err(unsent(describe_request_error(&error))),
     };
     let status = answer.status();
     if status.is_success() || (request.method == "GET" && status == StatusCode::NOT_FOUND) {
@@ -416,7 +416,7 @@ fn send(
     } else {
         "was refused"
     };
-    let reason = refusal_in(&text).unwrap_or_else(|| format!("status {status}"));
+    let reason = parse_error_reason(&text).unwrap_or_else(|| format!("status {status}"));
     let failure = RequestFailure::new(verb, reason);
     if status == StatusCode::FORBIDDEN {
         return Err(failure);

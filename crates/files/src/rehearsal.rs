@@ -241,14 +241,14 @@ impl<M: Inspect + Default> Rehearsal<M> {
         self.go_on();
         self.command(command).map_err(|error| match error {
             CommandError::NoLeader => RehearsalError::NoLeader,
-            error => RehearsalError::Refused(self.shown_names().apply(&error.to_string())),
+            error => RehearsalError::Refused(self.shown_names().replace_usual_names(&error.to_string())),
         })
     }
 
     /// Says why a server has refused the request that was just given, or returns `None` if none has.
     pub(crate) fn refusal(&self) -> Option<String> {
         let refusal = self.records.iter().find_map(facts::refusal_in)?;
-        Some(self.shown_names().apply(&refusal))
+        Some(self.shown_names().replace_usual_names(&refusal))
     }
 
     fn collect_records(&mut self) {

@@ -373,7 +373,7 @@ fn build_save(
         place: place_in(text, Some(SaveProblemLocation::Element("notes", place))),
         problem: error.to_string(),
     })?;
-    if vtable.is_own() && parts.is_typed() {
+    if vtable.is_custom_machine() && parts.is_typed() {
         return Err(refused(
             "only raft-play itself reads typed commands in a save. Use a script".to_owned(),
         ));

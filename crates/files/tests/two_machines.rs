@@ -26,7 +26,7 @@ impl Machine for Sum {
 }
 
 static SUM: LazyLock<&MachineVtable> =
-    LazyLock::new(|| MachineVtable::of::<Typed<Sum>>("sum".to_owned(), |number| number.to_string()));
+    LazyLock::new(|| MachineVtable::for_machine::<Typed<Sum>>("sum".to_owned(), |number| number.to_string()));
 
 /// Returns a run of the key-value store. Its past begins with a save, which also names its state machine.
 fn new_run() -> SavedRun {
@@ -47,7 +47,7 @@ fn a_save_is_read_only_for_its_state_machine() {
 
     let read = parse_run(&own, "own", *SUM).unwrap();
     assert_eq!(machine_of(&read), *SUM);
-    assert!(!machine_of(&SavedRun::parse(&usual, "usual").unwrap()).is_own());
+    assert!(!machine_of(&SavedRun::parse(&usual, "usual").unwrap()).is_custom_machine());
 
     let error = SavedRun::parse(&own, "own").unwrap_err().to_string();
     assert!(error.contains("belongs to the state machine"), "{error}");
@@ -70,7 +70,7 @@ fn each_state_machine_has_its_own_automatic_saves_and_list() {
     assert_eq!(usual_path, folder.path().join("state/last.ron"));
 
     assert_eq!(machine_of(&own.load_run("last").unwrap()), *SUM);
-    assert!(!machine_of(&usual.load_run("last").unwrap()).is_own());
+    assert!(!machine_of(&usual.load_run("last").unwrap()).is_custom_machine());
 
     let has_scenes = |shelf: &Shelf| shelf.list().iter().any(|save| save.origin == Origin::Shipped);
     assert_eq!((has_scenes(&own), has_scenes(&usual)), (false, true));

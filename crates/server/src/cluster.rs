@@ -171,7 +171,7 @@ impl Cluster {
 /// Founds a cluster in a directory, unless this was done before. No server runs until the file
 /// `cluster` is written, so founding can be repeated after a crash.
 fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError> {
-    let begin_error = |source| ServerError::begin(directory, source);
+    let begin_error = |source| ServerError::from_begin_error(directory, source);
     let mut disk = RealDisk::open(directory)?;
     let founders = Configuration::of_voters(first_nodes(servers));
     let requested = Origin::Founded(founders.clone());
@@ -216,7 +216,7 @@ fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError>
         };
         let prepared = begin.prepare(disk, options.identity(), options.wal);
         let checked = prepared.and_then(|(_, genesis)| requested.check(options.id, Origin::Founded(genesis)));
-        checked.map_err(|source| ServerError::begin(&server_directory, source))?;
+        checked.map_err(|source| ServerError::from_begin_error(&server_directory, source))?;
     }
 
     side_file::write(&mut disk, CLUSTER_FILE, &requested).map_err(|error| begin_error(error.into()))

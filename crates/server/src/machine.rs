@@ -18,7 +18,7 @@ pub use self::sessions::SessionRefusal;
 pub use self::sessions::{Execution, SerialCheck, Session, SessionTable, Sessions, WINDOW};
 pub use self::snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, Snapshots, read_all};
 pub use self::typed::{Context, EncodingError, Machine, Typed};
-pub(crate) use self::typed::{WHOLE_STATE, answered};
+pub(crate) use self::typed::{WHOLE_STATE, decode_answer};
 
 use std::any::Any;
 use std::error::Error;

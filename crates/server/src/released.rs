@@ -4,7 +4,7 @@
 #[cfg(feature = "simulation")]
 mod simulation;
 
-use crate::machine::{Machine, Typed, WHOLE_STATE, answered};
+use crate::machine::{Machine, Typed, WHOLE_STATE, decode_answer};
 use crate::{SessionClient, TypedError};
 
 impl SessionClient {
@@ -12,7 +12,7 @@ impl SessionClient {
     #[deprecated = "use `Handle::execute`"]
     pub fn execute<T: Machine>(&mut self, command: &T::Command) -> Result<T::Answer, TypedError> {
         let done = self.propose(Typed::<T>::encode(command)?);
-        let done = done.map_err(|error| self.requester.explained(error))?;
+        let done = done.map_err(|error| self.requester.to_typed_error(error))?;
         Ok(Typed::<T>::decode(&done.answer)?)
     }
 
@@ -20,8 +20,8 @@ impl SessionClient {
     #[deprecated = "use `Handle::read`"]
     pub fn state<T: Machine>(&mut self) -> Result<T, TypedError> {
         let done = self.read(WHOLE_STATE);
-        let done = done.map_err(|error| self.requester.explained(error))?;
-        Ok(answered(&done.answer)?)
+        let done = done.map_err(|error| self.requester.to_typed_error(error))?;
+        Ok(decode_answer(&done.answer)?)
     }
 }
 

@@ -104,7 +104,7 @@ impl ServerFailure {
 
 impl ServerError {
     /// Wraps a [`BeginError`] with the directory that it is about.
-    pub(super) fn begin(directory: &Path, source: BeginError) -> Self {
+    pub(super) fn from_begin_error(directory: &Path, source: BeginError) -> Self {
         Self::Begin {
             directory: directory.into(),
             source,
@@ -151,7 +151,7 @@ impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
     ) -> Result<Self, ServerError> {
         let name = format!("raft-sync-{}", options.id.number());
         let (syncer, finished_syncs) =
-            WalSyncer::with_thread(name, SyncTimeHistogram::of(options.id)).map_err(ServerError::Thread)?;
+            WalSyncer::with_thread(name, SyncTimeHistogram::new(options.id)).map_err(ServerError::Thread)?;
         Ok(Self {
             syncer,
             finished_syncs,
@@ -178,7 +178,7 @@ impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
 
         if let Some(disk) = &mut self.disk {
             node.keep_answers_in(SessionAnswerFile::open(disk.directory())?);
-            founding.mark()?;
+            founding.create_marker()?;
             starts::record(disk, node.settings().raft.incarnation)?;
         }
         Ok((founding, addresses))
@@ -190,7 +190,7 @@ impl<M: StateMachine, S: GroupSync> Node<M, S> {
     pub(crate) fn configure_as_real_server(&mut self, options: &ServerOptions, cache: Option<EntryCache>) {
         self.set_applying(options.applying);
         self.set_hosted();
-        self.host_machine();
+        self.mark_machine_as_hosted();
         self.enable_safeguards();
         self.set_budget(options.budget(), cache);
     }
@@ -199,7 +199,7 @@ impl<M: StateMachine, S: GroupSync> Node<M, S> {
 /// Opens and locks the directory of the server `node`, unless it contains an [alarm].
 fn open_directory(directory: &Path, node: NodeId) -> Result<RealDisk, ServerError> {
     let disk = RealDisk::open(directory)?;
-    alarm::check(&disk, node).map_err(|error| ServerError::begin(directory, error.into()))?;
+    alarm::check(&disk, node).map_err(|error| ServerError::from_begin_error(directory, error.into()))?;
     Ok(disk)
 }
 
@@ -224,7 +224,10 @@ fn check_machine_matches_log(
         "the state machine has applied entry {applied}, but the log ends at {last}. Give a new server an \
          empty state machine, or continue from the directory that belongs to this state"
     );
-    Err(ServerError::begin(directory, io::Error::other(reason).into()))
+    Err(ServerError::from_begin_error(
+        directory,
+        io::Error::other(reason).into(),
+    ))
 }
 
 /// The threads of a server beside its main thread. Each ends when the engine drops the channel to it.
@@ -295,14 +298,15 @@ impl Server {
         }
 
         let prepared = begin.prepare(disk, options.identity(), options.wal);
-        let (disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
-        let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
-        let volume = DiskSpaceProbe::of(directory.into());
+        let (disk, genesis) = prepared.map_err(|source| ServerError::from_begin_error(directory, source))?;
+        let settings =
+            options.node_settings(genesis, starts::next_incarnation(&disk).map_err(ServerError::Io)?);
+        let volume = DiskSpaceProbe::for_directory(directory.into());
         let storage = StorageParts::with_sync_thread(options, disk.share(), volume.clone(), |node| {
             DeferringWal::close(node.into_store());
         })?;
 
-        let cached_bytes = options.budget().cached(&options.limits);
+        let cached_bytes = options.budget().cache_bytes(&options.limits);
         let (wal, content, torn_tail) =
             DeferringWal::open(disk, volume, &settings, cached_bytes).map_err(StartError::from)?;
         let (node, effects) = Node::with_store(settings, wal, content, machine)?;
@@ -337,7 +341,7 @@ impl Server {
         check_machine_matches_log(&machine, Some(&content.log), directory)?;
         let mut disk = open_directory(directory, options.id)?;
         owner::check(&disk, options.identity(), &content.log)
-            .map_err(|error| ServerError::begin(directory, error.into()))?;
+            .map_err(|error| ServerError::from_begin_error(directory, error.into()))?;
 
         let is_empty =
             content.metadata == Metadata::default() && content.log.last_index() == LogIndex::GENESIS;
@@ -346,7 +350,7 @@ impl Server {
                 node: options.id,
                 missing: "the content of its store",
             };
-            return Err(ServerError::begin(directory, lost));
+            return Err(ServerError::from_begin_error(directory, lost));
         }
 
         let genesis = content
@@ -354,7 +358,8 @@ impl Server {
             .configuration_at(content.log.base().index)
             .as_ref()
             .clone();
-        let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
+        let settings =
+            options.node_settings(genesis, starts::next_incarnation(&disk).map_err(ServerError::Io)?);
         let (node, effects) = Node::with_store(settings, store, content, machine)?;
         owner::record(&mut disk, options.id).map_err(ServerError::Io)?;
 
@@ -381,7 +386,7 @@ impl Server {
 
         let genesis = begin
             .in_memory(options.id)
-            .map_err(|source| ServerError::begin(Path::new("in memory"), source))?;
+            .map_err(|source| ServerError::from_begin_error(Path::new("in memory"), source))?;
         let settings = options.node_settings(genesis.clone(), Incarnation::new(1));
         let content = Persistent {
             log: Log::after(LogPosition::GENESIS, genesis.into()),
@@ -450,7 +455,7 @@ impl Server {
         node.configure_as_real_server(options, log_reads.is_some().then(EntryCache::default));
         let timers = ServerTimers::new(options);
         let links = IncomingLinks::new(&mailbox, options.election_timeout);
-        let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
+        let watch = Watch::new(Status::from_node(&node, 0, &links, timers.now()), health.clone());
         let engine = Engine {
             peers: PeerIdentityChecks::new(&node, options, disk),
             node,

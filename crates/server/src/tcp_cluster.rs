@@ -145,7 +145,7 @@ impl TcpCluster {
             }
         }
 
-        let cluster = founding::draw();
+        let cluster = founding::draw_cluster_id();
         let begin = Begin::Found(Configuration::of_voters(founders.iter().copied()));
         for id in founders {
             self.create_folder(id, cluster, begin.clone())?;
@@ -166,7 +166,7 @@ impl TcpCluster {
     ///
     /// Returns an error if the cluster has no majority, or if the folder can't be written.
     pub fn add(&self, running: &Client) -> Result<u64, TcpClusterError> {
-        let token = JoinToken::new(founding::draw().number());
+        let token = JoinToken::new(founding::draw_cluster_id().number());
         let id = running
             .add_server_with_retries(token)
             .map_err(TcpClusterError::Add)?;
@@ -262,7 +262,7 @@ impl TcpCluster {
     /// Creates the folder of a server that has not run yet.
     fn create_folder(&self, id: NodeId, cluster: ClusterId, begin: Begin) -> Result<(), ServerError> {
         let folder = self.folder_of(id);
-        let begin_error = |source| ServerError::begin(&folder, source);
+        let begin_error = |source| ServerError::from_begin_error(&folder, source);
 
         // The cluster ID is stored first. After a crash, a folder that can start must not accept another
         // cluster.
@@ -300,6 +300,6 @@ fn is_folder_empty(folder: &Path) -> Result<bool, ServerError> {
     match fs::read_dir(folder) {
         Ok(mut files) => Ok(files.all(|entry| entry.is_ok_and(is_system_file))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
-        Err(error) => Err(ServerError::begin(folder, error.into())),
+        Err(error) => Err(ServerError::from_begin_error(folder, error.into())),
     }
 }

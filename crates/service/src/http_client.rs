@@ -11,11 +11,11 @@ use ureq::http::header::AUTHORIZATION;
 ///
 /// It returns a response with an error status as `Ok`, so that the caller can read the reason in the body.
 pub fn agent(timeout: Duration) -> ureq::Agent {
-    agent_with(timeout, None)
+    agent_with_secret(timeout, None)
 }
 
 /// Like [`agent`], but sends the cluster's secret as a bearer token with each request.
-pub fn agent_with(timeout: Duration, secret: Option<&str>) -> ureq::Agent {
+pub fn agent_with_secret(timeout: Duration, secret: Option<&str>) -> ureq::Agent {
     let header = secret.map(|secret| format!("Bearer {secret}"));
     let authorize = move |mut request: Request<ureq::SendBody>, next: ureq::middleware::MiddlewareNext| {
         if let Some(header) = &header {
@@ -36,7 +36,7 @@ pub fn agent_with(timeout: Duration, secret: Option<&str>) -> ureq::Agent {
 }
 
 /// Returns the base URL of a server, without a trailing slash. `host:7101/` becomes `http://host:7101`.
-pub fn url_of(server: &str) -> String {
+pub fn base_url(server: &str) -> String {
     let server = server.trim_end_matches('/');
     if server.contains("://") {
         server.to_owned()
@@ -51,7 +51,7 @@ pub fn url_of(server: &str) -> String {
 pub struct MissingPortError(String);
 
 /// Parses a server address from the command line. It must have a port or a protocol.
-pub fn server_address(text: &str) -> Result<String, MissingPortError> {
+pub fn parse_server_address(text: &str) -> Result<String, MissingPortError> {
     let address = text.trim_end_matches('/');
     let port = address.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
     let has_port = matches!(port, Some(Ok(_)));
@@ -62,7 +62,7 @@ pub fn server_address(text: &str) -> Result<String, MissingPortError> {
 }
 
 /// Says in a few words why a server did not answer.
-pub fn reason_of(error: &ureq::Error) -> String {
+pub fn describe_request_error(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Timeout(_) => "no answer".to_owned(),
         ureq::Error::Io(error) => match error.kind() {
@@ -85,7 +85,7 @@ pub fn reason_of(error: &ureq::Error) -> String {
 }
 
 /// Returns the `error` field from the JSON body of a response with an error status.
-pub fn refusal_in(body: &str) -> Option<String> {
+pub fn parse_error_reason(body: &str) -> Option<String> {
     let body: serde_json::Value = serde_json::from_str(body).ok()?;
     Some(body.get("error")?.as_str()?.to_owned())
 }
@@ -103,11 +103,11 @@ mod tests {
     #[test]
     fn the_address_of_a_server_needs_a_port() {
         for address in ["10.0.0.1:7101", "[::1]:7101", "laptop:7101", "http://10.0.0.1"] {
-            assert_eq!(server_address(address).as_deref(), Ok(address));
+            assert_eq!(parse_server_address(address).as_deref(), Ok(address));
         }
-        assert_eq!(server_address("laptop:7101/").as_deref(), Ok("laptop:7101"));
+        assert_eq!(parse_server_address("laptop:7101/").as_deref(), Ok("laptop:7101"));
         for address in ["10.0.0.1", "laptop", "laptop:", "laptop:x", "[::1]"] {
-            let error = server_address(address).unwrap_err().to_string();
+            let error = parse_server_address(address).unwrap_err().to_string();
             assert!(error.contains("the port is missing"), "{address}: {error}");
         }
     }

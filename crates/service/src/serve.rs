@@ -34,7 +34,7 @@ const DATA_FOLDER: &str = "raft";
 pub const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Parses a `HOST:PORT` address that other servers will connect to.
-pub fn checked_address(text: &str) -> Result<Address, AddressError> {
+pub fn parse_link_address(text: &str) -> Result<Address, AddressError> {
     let (host, port) = text
         .rsplit_once(':')
         .ok_or_else(|| AddressError::NoPort(text.to_owned()))?;
@@ -68,7 +68,7 @@ pub struct Credentials {
 
 /// Checks everything about the options that does not depend on other servers, and loads the credentials
 /// that they name.
-pub fn check(stored: &StoredOptions) -> Result<Credentials, SetupError> {
+pub fn check_options(stored: &StoredOptions) -> Result<Credentials, SetupError> {
     let listen = stored.listen.as_deref().unwrap_or_default();
     let http = stored.http.as_deref().unwrap_or_default();
 
@@ -90,7 +90,7 @@ pub fn check(stored: &StoredOptions) -> Result<Credentials, SetupError> {
 
     let tls = stored.tls.as_deref().map(read_tls).transpose()?;
     if let (Some(tls), Some(folder)) = (&tls, &stored.tls) {
-        let announced_address = checked_address(stored.address.as_deref().unwrap_or(listen))?;
+        let announced_address = parse_link_address(stored.address.as_deref().unwrap_or(listen))?;
         tls.check(&announced_address)
             .map_err(|source| SetupError::Certificate {
                 folder: folder.clone(),

@@ -10,10 +10,10 @@ pub use crate::playground::names::released_texts::{
     configuration_with_names, detail_with_names, error_with_names,
 };
 pub use crate::playground::names::{ServerName, ServerNames, is_name};
-pub use crate::playground::panics::{CaughtPanic, caught, note_if_caught};
+pub use crate::playground::panics::{CaughtPanic, catch_panic, record_panic_if_caught};
 pub use crate::playground::recording::{RecordedRaftMistake, with_network};
-pub use crate::playground::spacetime::diagram_of;
-pub use crate::playground::timeline::send_past;
+pub use crate::playground::spacetime::new_diagram;
+pub use crate::playground::timeline::replay_world_past;
 pub use crate::playground::world::{
     AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding,
     begin_world, earlier_and_latest_violations, finding_in, last_change_in, narrator_for, own_disks,
@@ -67,5 +67,5 @@ pub mod story {
     pub use crate::explain::story::sentence::{
         SentencePart, SentenceTone, StyledSentence, of_event, piece, plain, text_of,
     };
-    pub use crate::playground::spacetime::note_in_diagram;
+    pub use crate::playground::spacetime::add_to_diagram;
 }

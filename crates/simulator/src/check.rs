@@ -141,7 +141,7 @@ impl Checker {
     }
 
     /// Like [`watching`](Self::watching), but in place. Applies from the next fact on.
-    pub(crate) fn watch(&mut self, is_watched: impl Fn(Property) -> bool) {
+    pub(crate) fn set_watched(&mut self, is_watched: impl Fn(Property) -> bool) {
         let has_changed = Property::ALL
             .iter()
             .any(|property| is_watched(*property) != self.watched.contains(property));
@@ -155,7 +155,7 @@ impl Checker {
     }
 
     /// Records that a server is a program of the user.
-    pub(crate) fn note_program(&mut self, node: NodeId) {
+    pub(crate) fn mark_as_program(&mut self, node: NodeId) {
         self.programs.insert(node);
     }
 
@@ -277,7 +277,7 @@ impl Checker {
     }
 
     /// Records that a violation was found before the checker began.
-    pub(crate) fn note_earlier_violation(&mut self) {
+    pub(crate) fn record_earlier_violation(&mut self) {
         self.has_reported = true;
     }
 

@@ -58,7 +58,7 @@ pub(super) fn write_down<M: Workload>(
         failure.detail,
         command_line(vtable, args, options, seed)
     )?;
-    if vtable.is_own() && fuzz::run::<M>(seed, options).failure != run.failure {
+    if vtable.is_custom_machine() && fuzz::run::<M>(seed, options).failure != run.failure {
         writeln!(out, "  {IRREGULAR}")?;
     }
 
@@ -139,7 +139,7 @@ impl FuzzFailureFiles {
         let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at));
         write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
         writeln!(out, "  step by step: {line}")?;
-        if self.machine_vtable.is_own() {
+        if self.machine_vtable.is_custom_machine() {
             return self.write_end::<M>(&run.plan, run.end, failure, out);
         }
         writeln!(out, "  on the screen: {screen}")?;
@@ -203,7 +203,7 @@ impl FuzzFailureFiles {
             writeln!(out, "  on the screen: {screen}")?;
             return Ok(());
         }
-        if self.machine_vtable.is_own() {
+        if self.machine_vtable.is_custom_machine() {
             let plan = Plan {
                 commands: small.commands(),
                 ..plan.clone()

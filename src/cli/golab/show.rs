@@ -185,7 +185,7 @@ fn observations(run: &TestRun, explanation: &FailureExplanation) -> impl Iterato
                     GoHookObservation::Broken(broken) if !broken.is_doubtful => {
                         let mistake = broken.step_rule().map(RecordedRaftMistake::WrongStep);
                         let mistake = mistake.or(broken.on_channel().map(RecordedRaftMistake::Violation))?;
-                        Some(mistake.of(print(Some(NodeId::new(broken.server)), broken.sentence)))
+                        Some(mistake.attach_to(print(Some(NodeId::new(broken.server)), broken.sentence)))
                     }
                     _ => None,
                 }

@@ -6,7 +6,7 @@ use raft_play_files::__private::slides::StatusOutputFormat;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::{credit_to_script, tell_with_meanings};
 use raft_simulator::__private::request_ids;
-use raft_simulator::__private::story::note_in_diagram;
+use raft_simulator::__private::story::add_to_diagram;
 use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
 
 use super::AddedRunArgs;
@@ -97,7 +97,7 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
             credit_to_script(&mut told);
         }
         if let Some(diagram) = &mut self.diagram {
-            note_in_diagram(diagram, &records, &told);
+            add_to_diagram(diagram, &records, &told);
         }
 
         match &mut self.printer {

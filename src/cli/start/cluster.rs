@@ -141,7 +141,7 @@ impl RunStartSpec {
         // The released `--figure-2` begins from this scene. The events are the same, but a new cluster records
         // the starts of its servers, so its hash would be another one.
         let is_option_alone = self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_lines;
-        if is_option_alone && !vtable.is_own() && !self.continues_folder(vtable)? {
+        if is_option_alone && !vtable.is_custom_machine() && !self.continues_folder(vtable)? {
             let (nodes, seed) = (self.nodes.unwrap_or(NODES), self.seed.unwrap_or(SEED));
             let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
             run.save.image.settings.rules = self.rules_from(run.save.image.settings.rules);

@@ -219,7 +219,7 @@ fn without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliEr
         return Ok(found.expect("an experiment has a reader"));
     } else {
         let mut others: Vec<&str> = homework::shipped_names().chain(slides).collect();
-        others.retain(|_| !played_by(shelf).is_own());
+        others.retain(|_| !played_by(shelf).is_custom_machine());
         check_known(shelf, name, &others).map_err(|error| match error {
             SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
                 CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))

@@ -45,7 +45,7 @@ fn guesses(command: &Command, context: &ParseContext<'_>) -> Vec<String> {
 
     // No other line contains a user's text, so each `S1` in it is a server.
     let lines = with_usual_names(command, context, &names);
-    lines.iter().map(|line| names.apply(line)).collect()
+    lines.iter().map(|line| names.replace_usual_names(line)).collect()
 }
 
 /// Like [`guesses`], for a command of no client. The lines name each server as `S1` does.
@@ -102,7 +102,7 @@ fn of_client(command: &Command, names: &ServerNames) -> Option<String> {
             format!("read{} {query}{way}", server(*at, names))
         }
         Command::Load(None) => "workload off".to_owned(),
-        Command::Load(Some(load)) => names.apply(&of_workload(load)),
+        Command::Load(Some(load)) => names.replace_usual_names(&of_workload(load)),
         _ => return None,
     })
 }

@@ -57,7 +57,10 @@ pub fn why_unmet(
 ) -> RehearsalError {
     let servers = cluster.nodes.len() as u64;
     if let Some(problem) = condition.and_then(|condition| condition.impossible_with(&(servers..=servers))) {
-        return RehearsalError::Unreadable(format!("This can't happen: {}", names.apply(&problem)));
+        return RehearsalError::Unreadable(format!(
+            "This can't happen: {}",
+            names.replace_usual_names(&problem)
+        ));
     }
 
     let mut parts = Vec::new();

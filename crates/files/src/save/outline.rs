@@ -14,7 +14,7 @@ impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
     pub(super) fn short_text(&self, most: u64) -> Result<String, SaveError> {
         // Only the key-value store can be rebuilt from an outline.
-        if self.machine_vtable.is_own() {
+        if self.machine_vtable.is_custom_machine() {
             return Ok(without_blanks(&self.text(most)?));
         }
 

@@ -326,7 +326,10 @@ impl Shelf {
             elsewhere.take(LISTED_MAX).partition(|path| latest.contains(path));
         listed.extend(recent.iter().filter_map(|path| list_elsewhere(path, &mut room)));
 
-        for (name, text) in scenes::TEXTS.iter().filter(|_| !self.machine_vtable.is_own()) {
+        for (name, text) in scenes::TEXTS
+            .iter()
+            .filter(|_| !self.machine_vtable.is_custom_machine())
+        {
             match files.iter().position(|(file, _)| file == name) {
                 Some(place) => {
                     let (name, path) = files.remove(place);

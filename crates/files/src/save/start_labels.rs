@@ -46,7 +46,7 @@ impl StartStateLabels {
     /// Tells the author if the servers do not have the names that she has written.
     pub fn remark(&self) -> Option<&'static str> {
         // Rows called `1`, `2` and `3` are shown with their usual names anyway.
-        let is_renamed = self.0.shown_names().own().next().is_some();
+        let is_renamed = self.0.shown_names().custom_names().next().is_some();
         (is_renamed && self.0.hide_usual_names()).then_some(
             "The names in `start` are not used, because `S1` and `1` mean its first server here. Use names \
              such as Ann and Bob",

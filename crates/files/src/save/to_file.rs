@@ -384,7 +384,7 @@ pub(super) fn version_of(save: &Save, vtable: &MachineVtable) -> u64 {
         .any(lesson::Condition::has_signs)
     {
         super::SAVE_VERSION
-    } else if is_plain_figure_2(save.image.settings.rules) || vtable.is_own() {
+    } else if is_plain_figure_2(save.image.settings.rules) || vtable.is_custom_machine() {
         super::LABELS_VERSION
     } else {
         super::STATE_VERSION

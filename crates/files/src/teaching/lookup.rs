@@ -23,7 +23,7 @@ pub fn find_included_task(name: &str) -> Option<TaskText> {
 
 /// Returns "lecture" or "task" if an included one has this name.
 fn included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
-    if played_by(shelf).is_own() {
+    if played_by(shelf).is_custom_machine() {
         // An application with its own state machine can open neither.
         None
     } else if find_included_task(name).is_some() {
@@ -81,7 +81,7 @@ pub fn warning_about_save(shelf: &Shelf, name: &str) -> Option<String> {
 /// Names the included scene, lecture or task that the file at `path` hides, because both are called `name`.
 fn describe_hidden_included(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
     let kind = match shipped_text(name) {
-        Some(_) if played_by(shelf).is_own() => return None,
+        Some(_) if played_by(shelf).is_custom_machine() => return None,
         // An exact copy hides nothing. The program's sources have one of each scene.
         Some(scene) if read_text(path, 2 * scene.len() as u64).is_ok_and(|text| text == scene) => {
             return None;

@@ -8,12 +8,12 @@ use super::{Mapping, beginning, etcd, libraries, words};
 
 /// A line that announces a test.
 #[derive(Clone)]
-pub(super) struct TestTitle {
+pub(super) struct TestStartLine {
     pub(super) text: String,
     pub(super) line: usize,
 }
 
-impl TestTitle {
+impl TestStartLine {
     /// True if no test runner writes this form, so that a server may have printed the line. An example is
     /// `Testing connection...`.
     pub(super) fn is_informal(&self) -> bool {
@@ -31,7 +31,7 @@ impl TestTitle {
 /// A title, and the events up to the next title, each with the number of its line.
 pub(super) struct TestSection {
     /// `None` for the first section of a file, and only for that one.
-    pub(super) title: Option<TestTitle>,
+    pub(super) title: Option<TestStartLine>,
     pub(super) events: Vec<(usize, LoggedEvent)>,
 }
 
@@ -69,7 +69,7 @@ impl ParsedTestLogFile {
             let line = translated.as_deref().unwrap_or(whole).trim();
             if translated.is_none() && is_title(line) {
                 events.extend(std::mem::take(&mut traces).finish());
-                let next_title = TestTitle {
+                let next_title = TestStartLine {
                     text: beginning(line),
                     line: number,
                 };

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::builder::LocatedEvent;
-use super::file::{ParsedTestLogFile, TestSection, TestTitle};
+use super::file::{ParsedTestLogFile, TestSection, TestStartLine};
 use super::order::split_by_time;
 
 /// Identifies a test across files.
@@ -21,7 +21,7 @@ pub(super) struct SingleFileRun {
     /// Position among the runs of its test. A test has several if the time goes back.
     pub(super) number: usize,
     /// The last title before its events.
-    pub(super) title: Option<TestTitle>,
+    pub(super) title: Option<TestStartLine>,
     /// The line of a stray title at which another run may begin.
     pub(super) stray_line: Option<usize>,
     /// Never empty, and ordered by time.
@@ -63,7 +63,7 @@ pub(super) fn outline_files(files: &mut [ParsedTestLogFile], unit_us: Option<f64
         .filter(|file| has_events(file))
         .map(count_titles)
         .collect();
-    let is_stray = |title: &TestTitle| {
+    let is_stray = |title: &TestStartLine| {
         let first_count = title_counts[0].get(&title.text);
         title.is_informal()
             && title_counts
@@ -77,7 +77,7 @@ pub(super) fn outline_files(files: &mut [ParsedTestLogFile], unit_us: Option<f64
 
     let mut outlines = Vec::new();
     for (position, file) in files.iter_mut().enumerate().filter(|(_, file)| has_events(file)) {
-        let titles: Vec<TestTitle> = titles_in(file).cloned().collect();
+        let titles: Vec<TestStartLine> = titles_in(file).cloned().collect();
         let strays = titles.iter().filter(|title| is_stray(title));
         let stray_lines: Vec<usize> = strays.map(|title| title.line).collect();
         file.skipped.extend(&stray_lines);
@@ -118,7 +118,7 @@ pub(super) fn outline_files(files: &mut [ParsedTestLogFile], unit_us: Option<f64
     outlines
 }
 
-fn titles_in(file: &ParsedTestLogFile) -> impl Iterator<Item = &TestTitle> {
+fn titles_in(file: &ParsedTestLogFile) -> impl Iterator<Item = &TestStartLine> {
     file.sections.iter().filter_map(|section| section.title.as_ref())
 }
 
@@ -141,7 +141,7 @@ impl LogFileOutline {
         };
         for section in sections {
             let test = match section.title {
-                Some(TestTitle { text: title, .. }) => {
+                Some(TestStartLine { text: title, .. }) => {
                     let count = outline.title_counts.entry(title.clone()).or_default();
                     let repetition = *count;
                     *count += 1;

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::builder::LocatedEvent;
-use super::file::TestTitle;
+use super::file::TestStartLine;
 use super::order::{STEP_BACK_MAX, merge_by_time};
 use super::outline::{LogFileOutline, SingleFileRun, TestId};
 use super::suspicion::RunBoundaryAmbiguity;
@@ -251,7 +251,7 @@ fn dispute_overlapping_runs(outlines: &[LogFileOutline], pairings: &mut [CrossFi
         };
 
         // A test runner's title outweighs a small difference between the clocks, if both files have it.
-        let is_informal = next_run.title.as_ref().is_some_and(TestTitle::is_informal);
+        let is_informal = next_run.title.as_ref().is_some_and(TestStartLine::is_informal);
         let is_late = |member: &&SingleFileRunId| {
             let file = &outlines[member.outline];
             let trusts_title = !is_informal && file.has_test(&next_run.test);

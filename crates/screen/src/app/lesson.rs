@@ -61,7 +61,7 @@ impl<W: Playable> App<W> {
 
     /// Writes the open lesson, or else the current branch as a lesson.
     pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
-        if self.machine_vtable().is_own() {
+        if self.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::OwnMachine.into());
         }
 

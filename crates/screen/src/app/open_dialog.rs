@@ -52,7 +52,7 @@ impl<W: Playable> App<W> {
 
         // A page lists the lectures itself.
         if self.view.host == Host::Terminal
-            && !self.machine_vtable().is_own()
+            && !self.machine_vtable().is_custom_machine()
             && let Some(first_included) = rows.iter().position(|row| !row.is_own())
         {
             rows.splice(first_included..first_included, OpenRow::lectures());

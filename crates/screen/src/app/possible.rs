@@ -32,7 +32,7 @@ impl<W: Playable> App<W> {
             .has_impossible_start()
             .then(|| possible::objection(self.session.snapshot()));
         if let Some(reason) = reason.flatten() {
-            self.refute(&self.names().apply(&reason));
+            self.refute(&self.names().replace_usual_names(&reason));
         }
     }
 
@@ -72,12 +72,14 @@ impl<W: Playable> App<W> {
         };
 
         let shown = self.names();
-        let first = shown.own_name(NodeId::new(1)).filter(|name| name.ends_with('0'));
+        let first = shown
+            .custom_name(NodeId::new(1))
+            .filter(|name| name.ends_with('0'));
         let remarks = typed::remarks_on(state)
             .into_iter()
             .chain(typed::screen_legend(state))
             .chain(first.map(|first| format!("The key 1 picks {first}.")));
-        let reason = shown.apply(&answer.reason);
+        let reason = shown.replace_usual_names(&answer.reason);
         let remarks: String = remarks.flat_map(|remark| [" ".to_owned(), remark]).collect();
 
         match answer.answer {
@@ -226,7 +228,7 @@ impl<W: Playable> App<W> {
     /// `remark` takes the place of the question.
     fn show_answer(&mut self, question: Question, remark: Option<&str>) {
         let names = self.names().clone();
-        let asked = remark.map_or_else(|| names.apply(&question.sentence()), str::to_owned);
+        let asked = remark.map_or_else(|| names.replace_usual_names(&question.sentence()), str::to_owned);
         let shown = self.answer_of(question).and_then(|(answer, can_branch)| {
             self.show_run(&answer, question, can_branch)?;
             Ok(answer)
@@ -239,12 +241,15 @@ impl<W: Playable> App<W> {
             self.windows.why.clear_arrival();
             self.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: asked,
-                cause: Cause::Untold(names.apply(&answer.sentence())),
+                cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),
                 asked_in: None,
             })));
             return;
         }
-        let text = format!("{asked} {}", names.apply(&answer.sentence()).replace('\n', " "));
+        let text = format!(
+            "{asked} {}",
+            names.replace_usual_names(&answer.sentence()).replace('\n', " ")
+        );
         let button = if answer.run.is_some() {
             " ▶ plays the run."
         } else {
@@ -258,8 +263,8 @@ impl<W: Playable> App<W> {
         self.tell_keys(format!("{text}{key}"), format!("{text}{button}"));
         self.cx().prolong();
         let (verdict, reason) = answer.headline();
-        let headline = format!("{asked} {}", names.apply(&verdict));
-        let reason = names.apply(&reason);
+        let headline = format!("{asked} {}", names.replace_usual_names(&verdict));
+        let reason = names.replace_usual_names(&reason);
         self.give_verdict(headline.trim_end(), &format!("{reason}{button}"));
     }
 

@@ -80,7 +80,7 @@ impl<W: Playable> App<W> {
     /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most actions
     /// also need the past of an opened save, and are dropped while that is still being recovered.
     pub(super) fn dispatch_if_supported(&mut self, action: Action) {
-        if self.machine_vtable().is_own() && needs_key_value(&action) {
+        if self.machine_vtable().is_custom_machine() && needs_key_value(&action) {
             return self.complain(ONLY_KEY_VALUE);
         }
         if !self.view.servers.allow(&action) {

@@ -28,7 +28,7 @@ impl StateMachineFacts {
 
     pub(super) fn of<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
         let mut facts = Self::none();
-        if !played_in(world).is_own() {
+        if !played_in(world).is_custom_machine() {
             return facts;
         }
 

@@ -12,9 +12,9 @@ use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::{
     TraceFacts, credit_to_script, tell_with_meanings, trace_facts_of, with_names,
 };
-use raft_simulator::__private::story::{NarratedLine, note_in_diagram};
+use raft_simulator::__private::story::{NarratedLine, add_to_diagram};
 use raft_simulator::__private::{
-    MachineVtable, ServerNames, begin_world, diagram_of, earlier_and_latest_violations, error_with_names,
+    MachineVtable, ServerNames, begin_world, earlier_and_latest_violations, error_with_names, new_diagram,
     own_disks, played_in, request_ids, restore_world,
 };
 use raft_simulator::check::Property;
@@ -170,7 +170,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
         let cluster = self.world.snapshot();
-        self.diagram = Some(Box::new(diagram_of::<M>(
+        self.diagram = Some(Box::new(new_diagram::<M>(
             &cluster,
             from,
             to,
@@ -266,7 +266,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             credit_to_script(&mut lines);
         }
         if let Some(diagram) = &mut self.diagram {
-            note_in_diagram(diagram, &records, &lines);
+            add_to_diagram(diagram, &records, &lines);
         }
 
         self.told += lines.len() as u64;

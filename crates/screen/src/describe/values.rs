@@ -120,7 +120,7 @@ impl<'a> ValueDiff<'a> {
 /// An empty list or map has parts as well, so that its first part counts as added.
 fn nested_or_empty(text: &str) -> Option<CompoundValueText<'_>> {
     if text != "[]" && text != EMPTY_MAP {
-        return CompoundValueText::of(text);
+        return CompoundValueText::parse(text);
     }
     let (opening, closing) = text.split_at(1);
     Some(CompoundValueText {

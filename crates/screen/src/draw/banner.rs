@@ -14,7 +14,7 @@ pub(super) fn rows(input: &PaneInput<'_>, columns: u16) -> u16 {
         .view
         .violation
         .as_ref()
-        .filter(|_| input.story.machine_vtable().is_own());
+        .filter(|_| input.story.machine_vtable().is_custom_machine());
     let needed = own.map_or(0, |banner| {
         wrap(&message(input, banner), columns.saturating_sub(2)).len()
     });

@@ -40,7 +40,7 @@ fn cut_name(names: &ServerNames, id: NodeId, columns: u16) -> String {
 /// True if the names do not show the numbers by which keys pick their servers. `P1` does, but `Bob` and
 /// `S0` do not.
 pub(super) fn hide_numbers(names: &ServerNames) -> bool {
-    names.own().any(|(id, name)| {
+    names.custom_names().any(|(id, name)| {
         name.trim_start_matches(|sign: char| !sign.is_ascii_digit()) != id.number().to_string()
     })
 }

@@ -157,7 +157,7 @@ impl Layout {
             take_top(&mut rest, 1);
         }
 
-        if input.story.machine_vtable().is_own() {
+        if input.story.machine_vtable().is_custom_machine() {
             layout.place_state(input, frame.sides(), area, &mut rest);
         }
         if !rest.is_empty() {

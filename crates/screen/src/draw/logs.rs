@@ -48,7 +48,7 @@ fn hint(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, room: 
     if input.view.finger().is_some() {
         let can_edit = input.view.servers == Servers::Simulated
             && input.view.assignment.is_none()
-            && !input.story.machine_vtable().is_own();
+            && !input.story.machine_vtable().is_custom_machine();
         let keys = if can_edit {
             "edit: + - term · a add · d delete · c commit"
         } else {
@@ -110,7 +110,7 @@ fn hint(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, room: 
 
 /// Explains the newest visible command whose short form is not obvious.
 fn shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
-    if table.is_course || input.story.machine_vtable().is_own() {
+    if table.is_course || input.story.machine_vtable().is_custom_machine() {
         return None;
     }
 

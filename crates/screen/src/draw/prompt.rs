@@ -68,7 +68,7 @@ pub fn propose(
         .map(|id| pane_input.story.names().of(id));
     let label = to.map_or_else(|| " Propose: ".to_owned(), |to| format!(" Propose at {to}: "));
     let vtable = pane_input.story.machine_vtable();
-    let own = vtable.is_own().then(|| own_examples(vtable));
+    let own = vtable.is_custom_machine().then(|| own_examples(vtable));
     let examples = match pane_input.view.servers {
         Servers::Simulated => "x=7 · set x 7 · get x · delete x · cas x 7 8 · append x 1",
         Servers::Live | Servers::Recorded => "x=7 · get x · delete x",

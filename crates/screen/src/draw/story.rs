@@ -69,7 +69,7 @@ pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mu
             .skip(8)
             .write(&format!("only {text}{count}"), theme.warn);
     }
-    if input.view.welcomes && !input.story.machine_vtable().is_own() {
+    if input.view.welcomes && !input.story.machine_vtable().is_custom_machine() {
         let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
         pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
     }

@@ -259,7 +259,7 @@ fn server_in<'w>(word: &'w str, names: &ServerNames) -> Option<&'w str> {
 
     let usual = bare(word);
     let id = NodeId::new(usual.strip_prefix('S')?.parse().ok()?);
-    names.own_name(id).is_none().then_some(usual)
+    names.custom_name(id).is_none().then_some(usual)
 }
 
 fn term_style(previous: &str, word: &str, style: Style, theme: &Theme) -> Style {

@@ -19,7 +19,7 @@ use crossterm::terminal::{
 };
 use crossterm::{cursor, execute, style};
 use raft_play_system::signals::SUSPEND;
-use raft_simulator::__private::note_if_caught;
+use raft_simulator::__private::record_panic_if_caught;
 use ratatui::backend::{Backend, CrosstermBackend};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -291,7 +291,7 @@ pub fn guard_panics() {
         let is_node = thread::current()
             .name()
             .is_some_and(|name| name.starts_with("node-"));
-        if !note_if_caught(panic) && !is_node {
+        if !record_panic_if_caught(panic) && !is_node {
             give_back();
             speak(panic);
         }

@@ -56,7 +56,7 @@ pub struct Binding {
 impl Binding {
     fn works_with(&self, servers: Servers, vtable: &MachineVtable) -> bool {
         match &self.effect {
-            Effect::Does(action) if vtable.is_own() && needs_key_value(action) => false,
+            Effect::Does(action) if vtable.is_custom_machine() && needs_key_value(action) => false,
             Effect::Does(action) => servers.allow(action),
             Effect::WithNode(_) => true,
         }

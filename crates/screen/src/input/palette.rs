@@ -362,7 +362,7 @@ pub(crate) fn ask_for_harm(palette: &mut Palette) -> bool {
 fn usage(command: &PaletteCommand, vtable: &MachineVtable) -> PaletteRow {
     // The usual sentences are about the key-value store.
     let what = match command.name {
-        _ if !vtable.is_own() => command.what,
+        _ if !vtable.is_custom_machine() => command.what,
         "propose" => "send a command; a server's number can come first",
         "propose-in" => "send a command in the session with this number",
         "read" => "send a query; a server's number can come first",

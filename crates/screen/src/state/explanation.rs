@@ -167,7 +167,7 @@ impl MessageArrivalPreview {
         for (number, step) in (1..).zip(&self.steps) {
             let sign = if step.decides { "▸" } else { "" };
             // The steps speak only of terms, indices and servers, never of a command.
-            let step_in_words = names.apply(&format!("{} {}", step.question, step.finding));
+            let step_in_words = names.replace_usual_names(&format!("{} {}", step.question, step.finding));
             lines.push((format!("{sign}{number}. {step_in_words}"), step.decides));
         }
         if self.lacks_rule {

@@ -163,10 +163,13 @@ impl<'a> PaneInput<'a> {
                 format!("for {name}"),
             ];
             // On a small card, `for` would leave one letter of a name. A vote on a link has this sign.
-            forms.extend(names.own_name(vote).map(|name| format!("✓{name}")));
+            forms.extend(names.custom_name(vote).map(|name| format!("✓{name}")));
             return forms;
         }
-        if details.is_empty() && self.story.machine_vtable().is_own() && node.condition != Condition::Down {
+        if details.is_empty()
+            && self.story.machine_vtable().is_custom_machine()
+            && node.condition != Condition::Down
+        {
             return content::state_or_progress(node);
         }
         if details.is_empty() && self.view.shows_values() {

@@ -131,7 +131,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
     pub(crate) fn find(&mut self, opening: Opening) -> Result<ResolvedOpenRequest<W>, FileError> {
         let lesson = self.lesson_in(&opening);
         let is_cluster = matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
-        if self.played().is_own() && (lesson.is_some() || !is_cluster) {
+        if self.played().is_custom_machine() && (lesson.is_some() || !is_cluster) {
             return Err(UnsupportedError::OwnMachine.into());
         }
         if let Some(file) = lesson {

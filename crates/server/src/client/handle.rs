@@ -166,7 +166,7 @@ impl<T: Machine> Handle<T> {
         let handle = self.clone();
         Call::new(async move {
             let result = handle.client().watch.until_role(find).await;
-            result.map_err(|error| handle.requester.explained(error))
+            result.map_err(|error| handle.requester.to_typed_error(error))
         })
     }
 }
@@ -231,7 +231,7 @@ impl<T> Handle<T> {
         let has_no_leader = error == AskError::NotLeader { leader: None };
         match self.foreign_server_since(link_errors) {
             Some(server) if has_no_leader => Err(TypedError::OtherCluster { server }),
-            _ => Err(self.requester.explained(error)),
+            _ => Err(self.requester.to_typed_error(error)),
         }
     }
 

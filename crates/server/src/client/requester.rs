@@ -110,7 +110,7 @@ impl RetryingRequester {
 
     /// Converts an error to a [`TypedError`]. If a server has stopped for a lasting reason, and that can have
     /// caused the error, the result names the reason.
-    pub(crate) fn explained(&self, error: AskError) -> TypedError {
+    pub(crate) fn to_typed_error(&self, error: AskError) -> TypedError {
         let may_be_caused_by_stop = error.is_temporary() || error == AskError::Unknown;
         let mut servers = self.servers().iter();
         let failure = servers.find_map(|server| server.watch.lasting_failure());

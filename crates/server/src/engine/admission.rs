@@ -238,7 +238,7 @@ impl<S: Store> WriteAdmission<S> {
     /// Returns a refusal with the numbers of the limit that was reached.
     fn overload_refusal<M: StateMachine>(&self, node: &Node<M, S>, fits_on_disk: bool) -> ProposalRefusal {
         if !fits_on_disk {
-            return node.refusal_of_disk();
+            return node.disk_full_refusal();
         }
 
         let (weight, limit) = match &node.state().role {
@@ -248,7 +248,7 @@ impl<S: Store> WriteAdmission<S> {
                 forwarded_limit(node),
             ),
         };
-        node.refusal_of_log()
+        node.refusal_if_log_is_full()
             .unwrap_or(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
@@ -279,5 +279,5 @@ fn uncommitted_limit<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
 }
 
 fn forwarded_limit<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
-    node.share(MemoryBudgetShare::WINDOW).min(FORWARDED_MAX)
+    node.share_bytes(MemoryBudgetShare::WINDOW).min(FORWARDED_MAX)
 }

@@ -29,7 +29,7 @@ impl<M: StateMachine> ApplyThread<M> {
         let (work, work_receiver) = unbounded::<Work<M>>();
         let (result_sender, worked) = unbounded();
         let apply_all = move || {
-            for work in yielding::messages(&work_receiver) {
+            for work in yielding::receive_until_closed(&work_receiver) {
                 let begun = Instant::now();
                 drop(result_sender.send(work.run_while(|| begun.elapsed() < TURN)));
             }

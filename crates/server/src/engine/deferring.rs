@@ -136,7 +136,7 @@ impl<D: Disk> SharedWal<D> {
             self.deferred_bytes
                 .fetch_sub(write.append.weight(), Ordering::Relaxed);
             if replaces_files(&write) {
-                wal.free_replaced_files(self.volume.space())?;
+                wal.free_replaced_files(self.volume.measure())?;
             }
         }
         Ok(last_sync)
@@ -255,9 +255,9 @@ impl<D: Disk> SnapshotWriter for LazySnapshotWriter<D> {
 
         // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
         let deferred_bytes = self.shared.deferred_bytes.load(Ordering::Relaxed);
-        let mut space = self.shared.volume.space();
+        let mut space = self.shared.volume.measure();
         space.free = space.free.saturating_sub(deferred_bytes);
-        if !space.has_room_in_snapshot(self.length) {
+        if !space.allows_snapshot_to_grow(self.length) {
             let reason = format!(
                 "the disk has room for only {} MiB of the snapshot",
                 self.length >> 20

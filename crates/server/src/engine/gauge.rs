@@ -48,6 +48,6 @@ impl FreeSpaceGauge {
 
         self.last_measured = Some(now);
         self.bytes_written = 0;
-        Some(self.volume.space())
+        Some(self.volume.measure())
     }
 }

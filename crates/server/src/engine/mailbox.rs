@@ -152,7 +152,7 @@ impl Mailbox {
     /// transport must then open a new link.
     pub fn hello(&self, to: NodeId) -> Hello {
         Hello {
-            version: self.versions.choose(to),
+            version: self.versions.version_for(to),
             supported: self.versions.own,
             cluster: self.cluster,
             from: self.node,

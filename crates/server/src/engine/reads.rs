@@ -103,9 +103,9 @@ impl ReadQueue {
         &self,
         node: &Node<M, S>,
     ) -> Result<(), ProposalRefusal> {
-        let count = self.waiting.len() + node.open_reads();
+        let count = self.waiting.len() + node.open_read_count();
         let weight = (count * READ_BYTES) as u64 + self.long_query_bytes.load(Ordering::Relaxed);
-        let limit = node.share(MemoryBudgetShare::WAITING_READS);
+        let limit = node.share_bytes(MemoryBudgetShare::WAITING_READS);
         if weight >= limit {
             return Err(ProposalRefusal::TooMuchUncommitted { weight, limit });
         }
@@ -188,7 +188,7 @@ impl ReadQueue {
         });
         self.was_last_task_queries = true;
         let queries = self.waiting.iter().take(TASK_MAX);
-        node.take_queries(queries.map(|(query, _)| query.clone()).collect())
+        node.take_query_work(queries.map(|(query, _)| query.clone()).collect())
     }
 
     /// Answers queries for up to one [`TURN`], unless a query was slow recently.

@@ -349,12 +349,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             MailboxMessage::PeerMessage(cluster, envelope) => {
                 self.receive_without_link(cluster, Inbound::received(*envelope))?;
             }
-            MailboxMessage::LinkOpened(link, host) => self.links.begin(link, host),
+            MailboxMessage::LinkOpened(link, host) => self.links.record_host(link, host),
             MailboxMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,
             MailboxMessage::LinkClosed(link) => self.on_link_closed(link)?,
             MailboxMessage::Insecure(host, reason) => {
-                let error = self.links.note_insecure(host, reason);
-                self.reporter.link_closed(error, self.observer);
+                let error = self.links.record_insecure_connection(host, reason);
+                self.reporter.report_closed_link(error, self.observer);
             }
             MailboxMessage::LinkReport(to, failure) => self.on_link_report(to, failure.as_deref()),
             MailboxMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
@@ -379,11 +379,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     fn on_link_closed(&mut self, link: LinkId) -> Result<(), EngineError> {
-        if let Some(from) = self.links.sender_of_last(link) {
+        if let Some(from) = self.links.sender_if_only_link(link) {
             self.absorb(NodeInput::Disconnected(from))?;
         }
-        if let Err(error) = self.links.end(link) {
-            self.reporter.link_closed(error, self.observer);
+        if let Err(error) = self.links.remove_closed(link) {
+            self.reporter.report_closed_link(error, self.observer);
         }
         Ok(())
     }
@@ -395,7 +395,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             return;
         }
 
-        let has_changed = self.links.note_outgoing(to, failure);
+        let has_changed = self.links.update_reachability(to, failure);
         if has_changed {
             self.observer.link_changed(to, failure);
         }
@@ -422,19 +422,19 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), EngineError> {
         let length = chunks.iter().map(Bytes::len).sum();
         self.mailbox.unread.fetch_sub(length, Ordering::Relaxed);
-        let Some(mut incoming) = self.links.take(link, chunks) else {
+        let Some(mut incoming) = self.links.take_and_feed(link, chunks) else {
             return Ok(());
         };
 
         // `Ok(Some(sender))` means that a long message from that server is still arriving.
         let link_result = loop {
             let decoded = incoming.decoder.next_message();
-            let senders_cluster = incoming.decoder.senders_cluster();
+            let senders_cluster = incoming.decoder.sender_cluster();
             let refusal = match (decoded, senders_cluster) {
                 (Ok(Some(message)), Some(cluster)) => self.receive(cluster, message)?,
                 (Ok(_), _) => {
                     // No complete message is left, so the link waits for more bytes.
-                    let arriving = self.links.keep(link, incoming, self.now);
+                    let arriving = self.links.put_back(link, incoming, self.now);
                     let is_same_cluster = senders_cluster == Some(self.health.cluster);
                     break arriving.map(|sender| if is_same_cluster { sender } else { None });
                 }
@@ -446,9 +446,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         };
 
         match link_result {
-            Ok(Some(sender)) => self.node.note_arriving(self.now, sender),
+            Ok(Some(sender)) => self.node.on_message_arriving(self.now, sender),
             Ok(None) => {}
-            Err(error) => self.reporter.link_closed(error, self.observer),
+            Err(error) => self.reporter.report_closed_link(error, self.observer),
         }
         Ok(())
     }
@@ -538,7 +538,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Acts on all inputs, until no immediate work is left.
     fn act(&mut self) -> Result<RunState, EngineError> {
         loop {
-            self.founding.advance(self.node.state())?;
+            self.founding.draw_or_settle(self.node.state())?;
             self.health.cluster = self.cluster();
             self.greet_peers();
             self.node.act(self.now, &mut self.effects, &mut self.journal)?;
@@ -586,7 +586,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
 
         if let Some(read_thread) = &self.log_reads {
-            for first_index in self.node.take_reads() {
+            for first_index in self.node.take_entry_reads() {
                 read_thread.read(first_index);
             }
         }
@@ -622,13 +622,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn publish_status(&mut self) {
         let open_count = self.open_requests.count();
-        let mut status = Status::of(&self.node, open_count, &self.links, self.now);
+        let mut status = Status::from_node(&self.node, open_count, &self.links, self.now);
         self.mark_emptied_peers(&mut status);
 
         self.health.shortage = self.node.shortage(self.now);
         self.reporter.update(&status, self.now, self.observer);
         self.reporter
-            .note_shortage(self.health.shortage, self.now, self.observer);
+            .report_shortage(self.health.shortage, self.now, self.observer);
 
         if !self.node.is_machine_away() {
             self.health.sessions = self.node.sessions().len();
@@ -686,7 +686,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 continue;
             }
 
-            let has_changed = self.links.note_address(to, sent.address.is_some());
+            let has_changed = self.links.update_address_known(to, sent.address.is_some());
             if has_changed {
                 let reason = self.links.unreachable.get(&to).map(String::as_str);
                 self.observer.link_changed(to, reason);
@@ -739,7 +739,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.snapshots.write_piece(piece);
         }
         if let Some(reason) = self.effects.snapshot_failure.take() {
-            self.reporter.snapshot_failed(&reason, self.observer);
+            self.reporter.report_snapshot_failure(&reason, self.observer);
             self.health.snapshot_failures += 1;
             self.health.last_snapshot_failure = Some(reason.into());
         }

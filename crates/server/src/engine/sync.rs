@@ -116,7 +116,7 @@ fn run_syncs<S: GroupSync>(
     sync_times: &SyncTimeHistogram,
     streak: &QuickSyncStreak,
 ) {
-    for first in yielding::messages(pending) {
+    for first in yielding::receive_until_closed(pending) {
         let group: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
         let begun = Instant::now();
         let result = Pending::sync_all(group);

@@ -127,7 +127,7 @@ pub(crate) fn receive<T>(channel: &Receiver<T>, timeout: Duration) -> Result<T, 
 }
 
 /// Returns the messages of a channel, until it is closed.
-pub(crate) fn messages<T>(channel: &Receiver<T>) -> impl Iterator<Item = T> {
+pub(crate) fn receive_until_closed<T>(channel: &Receiver<T>) -> impl Iterator<Item = T> {
     std::iter::from_fn(|| receive(channel, Duration::MAX).ok())
 }
 
@@ -183,7 +183,7 @@ mod tests {
             std::thread::sleep(SLICE);
             sender.send(7)
         });
-        assert_eq!(messages(&channel).collect::<Vec<_>>(), [7]);
+        assert_eq!(receive_until_closed(&channel).collect::<Vec<_>>(), [7]);
         late.unwrap().join().unwrap().unwrap();
     }
 }

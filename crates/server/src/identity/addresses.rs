@@ -132,7 +132,7 @@ impl AddressBook {
     ///
     /// The record should be durable before the voter counts. But a slow disk must not cost the
     /// leadership, so this waits only up to `max_wait`.
-    pub(crate) fn note_taking_part(&mut self, voter: NodeId, max_wait: Duration) -> io::Result<()> {
+    pub(crate) fn record_taking_part(&mut self, voter: NodeId, max_wait: Duration) -> io::Result<()> {
         if self.stored.taking_part.insert(voter) {
             self.store_in_background(max_wait)?;
         }

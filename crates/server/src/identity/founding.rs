@@ -81,7 +81,7 @@ impl FoundingIdFile {
     }
 
     /// Creates the marker file, so that a later loss of the ID's file is detected.
-    pub(crate) fn mark(&mut self) -> io::Result<()> {
+    pub(crate) fn create_marker(&mut self) -> io::Result<()> {
         if !self.is_settled() {
             self.store()?;
         }
@@ -111,7 +111,7 @@ impl FoundingIdFile {
 
     /// Draws an ID if this leader has written entry 1, and settles the ID once that entry is committed.
     /// Call it before the messages of a step leave, and before its write.
-    pub(crate) fn advance(&mut self, state: &State) -> io::Result<()> {
+    pub(crate) fn draw_or_settle(&mut self, state: &State) -> io::Result<()> {
         let StoredFoundingId::Open(id_by_term) = &mut self.stored else {
             return Ok(());
         };
@@ -121,7 +121,7 @@ impl FoundingIdFile {
         let has_written_first_entry =
             state.role.name() == RoleName::Leader && log.term_at(FIRST_INDEX) == Some(term);
         if has_written_first_entry && !id_by_term.contains_key(&term) {
-            id_by_term.insert(term, draw().number());
+            id_by_term.insert(term, draw_cluster_id().number());
             self.store()?;
         }
 
@@ -195,7 +195,7 @@ pub(crate) fn has_committed(disk: &impl Disk) -> io::Result<bool> {
 
 /// Gives a stopped server a new random cluster ID.
 pub(crate) fn renew(disk: &mut impl Disk) -> io::Result<ClusterId> {
-    let cluster = draw();
+    let cluster = draw_cluster_id();
     assign(disk, cluster)?;
     Ok(cluster)
 }
@@ -206,7 +206,7 @@ pub(crate) fn assign(disk: &mut impl Disk, cluster: ClusterId) -> io::Result<()>
 }
 
 /// Returns a random cluster ID.
-pub(crate) fn draw() -> ClusterId {
+pub(crate) fn draw_cluster_id() -> ClusterId {
     // The time is in the seed, because an application can give `fastrand` a fixed one.
     ClusterId::new(fastrand::Rng::with_seed(fastrand::u64(..) ^ unix_time()).u64(DRAWN_CLUSTERS))
 }
@@ -248,7 +248,7 @@ mod tests {
             log.push(noop(term));
             log
         };
-        let (first, second) = (draw(), draw());
+        let (first, second) = (draw_cluster_id(), draw_cluster_id());
         assert!(
             !admit(&log_of(1), first, append((0, 0), 2)),
             "a log without the file keeps its 0"

@@ -30,9 +30,9 @@ const HELD_MAX: usize = 4096;
 
 /// The peer `witness` has seen this server take part in the cluster, although its folder is new.
 #[derive(Debug, thiserror::Error)]
-#[error("{}", self.alarm().explain(self.own))]
+#[error("{}", self.alarm().explain(self.node))]
 pub(crate) struct LostFolderEvidence {
-    pub(crate) own: NodeId,
+    pub(crate) node: NodeId,
     pub(crate) witness: NodeId,
 }
 

@@ -51,7 +51,7 @@ impl ClusterIdMismatchFilter {
     }
 
     /// Records that `from` has sent a message with the ID of this cluster.
-    pub(crate) fn note_settled(&mut self, from: NodeId, now: LocalTime) {
+    pub(crate) fn record_matching_message(&mut self, from: NodeId, now: LocalTime) {
         self.last_matching_message.insert(from, now);
     }
 
@@ -61,7 +61,7 @@ impl ClusterIdMismatchFilter {
 
     /// Reduces a message with another cluster ID to what a newcomer needs. Returns false if the message
     /// must be dropped.
-    pub(crate) fn screen(
+    pub(crate) fn filter_message(
         &self,
         envelope: &mut Envelope,
         (state, routes): (&State, &Routes),

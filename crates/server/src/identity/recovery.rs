@@ -75,7 +75,7 @@ impl Recovery {
     pub fn open(options: &ServerOptions, directory: &Path) -> Result<Self, ServerError> {
         let (disk, genesis) = Begin::Continue
             .prepare(RealDisk::open(directory)?, options.identity(), options.wal)
-            .map_err(|source| ServerError::begin(directory, source))?;
+            .map_err(|source| ServerError::from_begin_error(directory, source))?;
         let opened = Wal::open(disk, options.identity(), options.wal);
         let (wal, recovered) = opened.map_err(StartError::from)?;
 
@@ -120,7 +120,7 @@ impl Recovery {
                 configuration: Box::new(configuration),
                 reason: "the server must be a voter, and the configuration must not be joint",
             };
-            return Err(ServerError::begin(&self.directory, source));
+            return Err(ServerError::from_begin_error(&self.directory, source));
         }
 
         if self.has_drawn_number && configuration.members().len() == 1 {

@@ -12,7 +12,7 @@ use crate::identity::side_file;
 pub(crate) const FILE: &str = "starts";
 
 /// Returns the number of the next start. It must be [recorded](record) before the server runs.
-pub(crate) fn next(disk: &impl Disk) -> io::Result<Incarnation> {
+pub(crate) fn next_incarnation(disk: &impl Disk) -> io::Result<Incarnation> {
     let previous = if side_file::exists(disk, FILE)? {
         read_last_incarnation(disk)?
     } else {
@@ -52,12 +52,15 @@ mod tests {
     fn no_two_starts_have_the_same_number() {
         let mut disk = SimulatedDisk::default();
         for number in 1..=3 {
-            assert_eq!(next(&disk).unwrap(), Incarnation::new(number));
+            assert_eq!(next_incarnation(&disk).unwrap(), Incarnation::new(number));
             record(&mut disk, Incarnation::new(number)).unwrap();
             disk.power_cut_losing_everything();
         }
         disk.write_at(FILE, 0, b"x").unwrap();
-        assert_eq!(next(&disk).unwrap_err().kind(), io::ErrorKind::InvalidData);
+        assert_eq!(
+            next_incarnation(&disk).unwrap_err().kind(),
+            io::ErrorKind::InvalidData
+        );
     }
 
     #[test]

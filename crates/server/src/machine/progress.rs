@@ -49,13 +49,13 @@ struct MachineCallGuard(MachineCallMonitor);
 
 impl MachineCallMonitor {
     /// Records the calls on this thread from now on.
-    pub fn follow_this_thread(self) {
+    pub fn monitor_this_thread(self) {
         MONITOR.set(self);
         IS_MONITORED.set(true);
     }
 
     /// Stops recording the calls on this thread.
-    pub fn leave_this_thread() {
+    pub fn stop_monitoring_this_thread() {
         IS_MONITORED.set(false);
     }
 

@@ -225,7 +225,7 @@ impl<T: Machine> Typed<T> {
 
     /// Decodes the answer to a command.
     pub fn decode(answer: &[u8]) -> Result<T::Answer, EncodingError> {
-        answered(answer)
+        decode_answer(answer)
     }
 
     pub(crate) fn state(&self) -> &T {
@@ -469,7 +469,7 @@ fn shorten(text: &str, max_chars: usize) -> String {
 }
 
 /// Decodes an answer. A refusal becomes [`EncodingError::Refused`].
-pub(crate) fn answered<V: DeserializeOwned>(answer: &[u8]) -> Result<V, EncodingError> {
+pub(crate) fn decode_answer<V: DeserializeOwned>(answer: &[u8]) -> Result<V, EncodingError> {
     match answer.strip_prefix(REFUSAL_PREFIX) {
         Some(reason) => Err(EncodingError::Refused(plain(&String::from_utf8_lossy(reason)))),
         None => Ok(decode_ignoring_unknown_fields(answer)?),

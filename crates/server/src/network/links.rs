@@ -68,7 +68,7 @@ impl PeerVersions {
     }
 
     /// Returns the protocol version for a link to the server `to`.
-    pub(crate) fn choose(&self, to: NodeId) -> u16 {
+    pub(crate) fn version_for(&self, to: NodeId) -> u16 {
         let peers = self.peers.read().unwrap_or_else(PoisonError::into_inner);
         self.own.choose(peers.get(&to).copied())
     }
@@ -101,7 +101,7 @@ pub(crate) struct IncomingLinks {
     closed: ClosedLinkErrors,
     versions: PeerVersions,
     /// Number of links that were closed because of invalid bytes.
-    pub(crate) errors: u64,
+    pub(crate) error_count: u64,
     pub(crate) last_error: Option<LinkError>,
     /// Why the links to other servers fail. Links that work are not listed.
     pub(crate) unreachable: BTreeMap<NodeId, String>,
@@ -141,20 +141,20 @@ impl IncomingLinks {
             hosts: BTreeMap::new(),
             closed: mailbox.closed_link_errors.clone(),
             versions: mailbox.versions.clone(),
-            errors: 0,
+            error_count: 0,
             last_error: None,
             unreachable: BTreeMap::new(),
         }
     }
 
     /// Records which computer opened a link.
-    pub(crate) fn begin(&mut self, link: LinkId, host: IpAddr) {
+    pub(crate) fn record_host(&mut self, link: LinkId, host: IpAddr) {
         self.hosts.insert(link, host);
     }
 
     /// Takes a link out of the map to decode its messages, after adding the received bytes. Returns
     /// `None` if the link was closed because of invalid bytes.
-    pub(crate) fn take(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<IncomingLink> {
+    pub(crate) fn take_and_feed(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<IncomingLink> {
         let existing = self.open.remove(&link);
         if existing.is_none() && self.closed.error(link).is_some() {
             return None;
@@ -163,7 +163,7 @@ impl IncomingLinks {
         let mut incoming = existing.unwrap_or_else(|| IncomingLink {
             decoder: Decoder::new(self.cluster, self.node, Limits::default())
                 .with_versions(self.versions.own)
-                .following_cluster(),
+                .allowing_cluster_change(),
             is_new: true,
             incomplete: None,
         });
@@ -180,7 +180,7 @@ impl IncomingLinks {
     ///
     /// Returns an error if the last frame has made no progress for too long. A wrong length or lost
     /// bytes could otherwise make one frame swallow minutes of messages.
-    pub(crate) fn keep(
+    pub(crate) fn put_back(
         &mut self,
         link: LinkId,
         mut incoming: IncomingLink,
@@ -233,7 +233,7 @@ impl IncomingLinks {
     pub(crate) fn refuse(&mut self, link: LinkId, incoming: &IncomingLink, error: WireError) -> LinkError {
         self.closed.insert(link, error.clone());
         let host = self.hosts.get(&link).copied();
-        self.note(host, incoming.sender(), error)
+        self.record_error(host, incoming.sender(), error)
     }
 
     /// Closes the links of a server that was removed from the cluster, and forgets it. Returns true
@@ -256,7 +256,7 @@ impl IncomingLinks {
     }
 
     /// Returns the server that opened a link, if this is that server's only link to this one.
-    pub(crate) fn sender_of_last(&self, link: LinkId) -> Option<NodeId> {
+    pub(crate) fn sender_if_only_link(&self, link: LinkId) -> Option<NodeId> {
         let sender = self.open.get(&link)?.sender()?;
         let mut other_links = self.open.iter().filter(|(other, _)| **other != link);
         let is_only_link = other_links.all(|(_, other)| other.sender() != Some(sender));
@@ -268,7 +268,7 @@ impl IncomingLinks {
     /// # Errors
     ///
     /// Returns an error if the link ended within a frame.
-    pub(crate) fn end(&mut self, link: LinkId) -> Result<(), LinkError> {
+    pub(crate) fn remove_closed(&mut self, link: LinkId) -> Result<(), LinkError> {
         self.closed.remove(link);
         let host = self.hosts.remove(&link);
         let Some(incoming) = self.open.remove(&link) else {
@@ -277,12 +277,12 @@ impl IncomingLinks {
         incoming
             .decoder
             .end()
-            .map_err(|error| self.note(host, incoming.sender(), error))
+            .map_err(|error| self.record_error(host, incoming.sender(), error))
     }
 
     /// Records that the link to another server has failed or works again. Returns true if that is a
     /// change.
-    pub(crate) fn note_outgoing(&mut self, to: NodeId, failure: Option<&str>) -> bool {
+    pub(crate) fn update_reachability(&mut self, to: NodeId, failure: Option<&str>) -> bool {
         match failure {
             Some(failure) => {
                 let previous_failure = self.unreachable.insert(to, failure.to_owned());
@@ -293,28 +293,33 @@ impl IncomingLinks {
     }
 
     /// Records whether the address of another server is known. Returns true if that is a change.
-    pub(crate) fn note_address(&mut self, to: NodeId, is_known: bool) -> bool {
+    pub(crate) fn update_address_known(&mut self, to: NodeId, is_known: bool) -> bool {
         let was_unknown = self
             .unreachable
             .get(&to)
             .is_some_and(|reason| reason == NO_ADDRESS);
         let has_changed = was_unknown == is_known;
         if has_changed {
-            self.note_outgoing(to, (!is_known).then_some(NO_ADDRESS));
+            self.update_reachability(to, (!is_known).then_some(NO_ADDRESS));
         }
         has_changed
     }
 
     /// Records a connection that could not be secured.
-    pub(crate) fn note_insecure(&mut self, host: IpAddr, reason: String) -> LinkError {
+    pub(crate) fn record_insecure_connection(&mut self, host: IpAddr, reason: String) -> LinkError {
         let fault = Fault::Insecure(reason);
-        self.note(Some(host), None, WireError { offset: 0, fault })
+        self.record_error(Some(host), None, WireError { offset: 0, fault })
     }
 
     /// Counts an error and keeps it as the latest one, for the status. Returns it for the log.
-    pub(crate) fn note(&mut self, host: Option<IpAddr>, from: Option<NodeId>, error: WireError) -> LinkError {
+    pub(crate) fn record_error(
+        &mut self,
+        host: Option<IpAddr>,
+        from: Option<NodeId>,
+        error: WireError,
+    ) -> LinkError {
         let error = LinkError { host, from, error };
-        self.errors += 1;
+        self.error_count += 1;
         self.last_error = Some(error.clone());
         error
     }

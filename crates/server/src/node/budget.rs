@@ -90,7 +90,7 @@ impl MemoryBudget {
     }
 
     /// Returns the size of the cache in bytes.
-    pub(crate) fn cached(self, limits: &Limits) -> u64 {
+    pub(crate) fn cache_bytes(self, limits: &Limits) -> u64 {
         MemoryBudgetShare::PART_OF_LOG.bytes_within(self.limit(limits, 0))
     }
 
@@ -126,7 +126,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns a share of the current limit, in bytes.
-    pub(crate) fn share(&self, share: MemoryBudgetShare) -> u64 {
+    pub(crate) fn share_bytes(&self, share: MemoryBudgetShare) -> u64 {
         // Only a log without a cache must hold entries of the size of a snapshot in memory.
         let snapshot_bytes = if self.cache.is_some() {
             0

@@ -31,12 +31,12 @@ pub(crate) struct EntryCache {
 
 impl Default for EntryCache {
     fn default() -> Self {
-        Self::keeping(MIN_RETAINED_BYTES)
+        Self::with_min_retained_bytes(MIN_RETAINED_BYTES)
     }
 }
 
 impl EntryCache {
-    pub(crate) fn keeping(min_retained_bytes: u64) -> Self {
+    pub(crate) fn with_min_retained_bytes(min_retained_bytes: u64) -> Self {
         Self {
             pending_reads: BTreeMap::new(),
             min_retained_bytes,
@@ -83,7 +83,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let state = self.state();
         let last_evictable = state.volatile.applied.min(state.volatile.durability.through);
-        let cache_bytes = self.share(MemoryBudgetShare::PART_OF_LOG);
+        let cache_bytes = self.share_bytes(MemoryBudgetShare::PART_OF_LOG);
         if let Some(through) = last_to_evict(&state.persistent.log, cache_bytes, last_evictable) {
             self.raft.__private_evict(through);
         }
@@ -104,7 +104,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns the indices at which the host must start reading evicted entries. A read is returned only
     /// once while it runs.
-    pub(crate) fn take_reads(&mut self) -> Vec<LogIndex> {
+    pub(crate) fn take_entry_reads(&mut self) -> Vec<LogIndex> {
         let term = self.state().persistent.metadata.term;
         let Some(cache) = &mut self.cache else {
             return Vec::new();

@@ -24,7 +24,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns the number of reads that wait for the leader or for an entry.
-    pub(crate) fn open_reads(&self) -> usize {
+    pub(crate) fn open_read_count(&self) -> usize {
         self.read_queries.len()
     }
 
@@ -267,7 +267,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// See [`Raft::note_arriving`](raft_consensus::Raft::note_arriving). While a long message from the
     /// leader arrives, waiting requests do not time out.
-    pub(crate) fn note_arriving(&mut self, now: LocalTime, from: NodeId) {
+    pub(crate) fn on_message_arriving(&mut self, now: LocalTime, from: NodeId) {
         self.raft.note_arriving(now, from);
         if self.raft.state().role.leader() == Some(from) {
             self.waiting_since = None;

@@ -10,12 +10,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Sends the known addresses to a peer. `draw` selects the peer.
     pub(super) fn gossip_with_random_peer(&mut self, now: LocalTime, draw: u64) {
         if let Some(peer) = self.routes.choose_peer(draw) {
-            self.greet(now, peer);
+            self.push_routes_to(now, peer);
         }
     }
 
     /// Sends the known addresses to this peer, which replies.
-    pub(crate) fn greet(&mut self, now: LocalTime, peer: NodeId) {
+    pub(crate) fn push_routes_to(&mut self, now: LocalTime, peer: NodeId) {
         self.send_gossip(now, peer, self.routes.push_message(now));
     }
 

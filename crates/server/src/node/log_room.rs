@@ -20,8 +20,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         // A log that uses its reserve takes that memory from the waiting writes.
         let borrowed = self
             .log_bytes()
-            .saturating_sub(self.share(MemoryBudgetShare::FOLLOWERS_LOG));
-        self.share(MemoryBudgetShare::WAITING_WRITES)
+            .saturating_sub(self.share_bytes(MemoryBudgetShare::FOLLOWERS_LOG));
+        self.share_bytes(MemoryBudgetShare::WAITING_WRITES)
             .saturating_sub(borrowed)
     }
 
@@ -31,7 +31,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns the refusal for new writes if the log fills its share of memory, or `None`.
-    pub(crate) fn refusal_of_log(&self) -> Option<ProposalRefusal> {
+    pub(crate) fn refusal_if_log_is_full(&self) -> Option<ProposalRefusal> {
         let weight = self.log_bytes();
         let limit = self.log_limit();
         (weight >= limit).then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
@@ -54,20 +54,21 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let is_memory_full = volatile.commit > freed_through && self.room_in_memory() == 0;
 
         // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
-        let room = if is_memory_full && self.log_bytes() >= self.share(MemoryBudgetShare::LOG_WITH_RESERVE) {
-            LogRoom::Exhausted
-        } else if is_memory_full || !self.has_disk_room(1) {
-            LogRoom::Reserve
-        } else {
-            LogRoom::Enough
-        };
+        let room =
+            if is_memory_full && self.log_bytes() >= self.share_bytes(MemoryBudgetShare::LOG_WITH_RESERVE) {
+                LogRoom::Exhausted
+            } else if is_memory_full || !self.has_disk_room(1) {
+                LogRoom::Reserve
+            } else {
+                LogRoom::Enough
+            };
         self.raft.__private_throttle(room);
     }
 
     /// Returns the log's share of the memory limit in the current role, in bytes.
     fn log_limit(&self) -> u64 {
         let is_leader = matches!(self.state().role, Role::Leader(_));
-        self.share(if is_leader {
+        self.share_bytes(if is_leader {
             MemoryBudgetShare::LEADERS_LOG
         } else {
             MemoryBudgetShare::FOLLOWERS_LOG

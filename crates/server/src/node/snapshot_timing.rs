@@ -66,9 +66,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 }
                 let entry_count = volatile.applied.since(self.snapshot_index());
                 let freed_bytes = self.weight_of_applied_entries() + OVERHEAD * entry_count;
-                freed_bytes >= self.share(MemoryBudgetShare::PART_OF_LOG)
+                freed_bytes >= self.share_bytes(MemoryBudgetShare::PART_OF_LOG)
             };
-            return self.log_bytes() >= self.share(MemoryBudgetShare::OVERDUE_LOG) && is_worthwhile();
+            return self.log_bytes() >= self.share_bytes(MemoryBudgetShare::OVERDUE_LOG) && is_worthwhile();
         }
 
         // With a cache, the log costs disk space instead of memory.

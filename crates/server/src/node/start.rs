@@ -93,7 +93,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Tells the state machine that a real server runs it. Must be called before the first step.
-    pub(crate) fn host_machine(&mut self) {
+    pub(crate) fn mark_machine_as_hosted(&mut self) {
         self.machine.expect_here_mut().machine_mut().__private_host();
     }
 

@@ -133,7 +133,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns the refusal for commands that do not fit on the disk.
-    pub(crate) fn refusal_of_disk(&self) -> ProposalRefusal {
+    pub(crate) fn disk_full_refusal(&self) -> ProposalRefusal {
         let DiskSpace { size, free } = self.volume.space;
         ProposalRefusal::TooMuchUncommitted {
             weight: size.saturating_sub(free),

@@ -196,7 +196,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns the state machine with queries for another thread, unless one has it already.
-    pub(crate) fn take_queries(&mut self, queries: Vec<StateQuery>) -> Option<Work<M>> {
+    pub(crate) fn take_query_work(&mut self, queries: Vec<StateQuery>) -> Option<Work<M>> {
         self.lend_machine(MachineTask::Query(queries))
     }
 

@@ -94,7 +94,7 @@ impl StatusChangeReporter {
             stderr: StderrWarningLog::new(node),
             #[cfg(feature = "metrics")]
             metrics: ServerMetrics::new(node),
-            sync_time: SyncTimeHistogram::of(node),
+            sync_time: SyncTimeHistogram::new(node),
         }
     }
 
@@ -196,7 +196,7 @@ impl StatusChangeReporter {
         }
     }
 
-    pub(crate) fn snapshot_failed(&mut self, reason: &str, log: TracingObserver) {
+    pub(crate) fn report_snapshot_failure(&mut self, reason: &str, log: TracingObserver) {
         log.snapshot_failed(reason);
         self.stderr.print_once(
             StderrWarningTopic::SnapshotFailure(self.snapshot),
@@ -205,7 +205,12 @@ impl StatusChangeReporter {
     }
 
     /// Reports the current shortage, or that there is none.
-    pub(crate) fn note_shortage(&mut self, shortage: Option<Shortage>, now: LocalTime, log: TracingObserver) {
+    pub(crate) fn report_shortage(
+        &mut self,
+        shortage: Option<Shortage>,
+        now: LocalTime,
+        log: TracingObserver,
+    ) {
         #[cfg(feature = "metrics")]
         self.metrics.set_shortage(shortage);
 
@@ -245,7 +250,7 @@ impl StatusChangeReporter {
     }
 
     /// Reports an alert. The same alert is logged only once in [`TROUBLE_INTERVAL`].
-    pub(crate) fn alert(&mut self, alert: OperatorAlert, now: LocalTime, log: TracingObserver) {
+    pub(crate) fn report_alert(&mut self, alert: OperatorAlert, now: LocalTime, log: TracingObserver) {
         self.stderr.print_once(StderrWarningTopic::Alert(alert), alert);
         self.alerts
             .retain(|_, logged| now.since(*logged) < TROUBLE_INTERVAL);
@@ -257,7 +262,7 @@ impl StatusChangeReporter {
 
     /// Reports why a link was closed. The sender tries again several times per second, so the same
     /// error is logged only once in [`LINK_ERROR_INTERVAL`].
-    pub(crate) fn link_closed(&mut self, error: LinkError, log: TracingObserver) {
+    pub(crate) fn report_closed_link(&mut self, error: LinkError, log: TracingObserver) {
         let now = Instant::now();
         self.link_errors
             .retain(|(logged, _)| now.duration_since(*logged) < LINK_ERROR_INTERVAL);
@@ -299,7 +304,7 @@ pub(crate) struct SyncTimeHistogram {
 
 #[cfg(feature = "metrics")]
 impl SyncTimeHistogram {
-    pub(crate) fn of(node: NodeId) -> Self {
+    pub(crate) fn new(node: NodeId) -> Self {
         let server = node.number().to_string();
         metrics::describe_histogram!("raft_sync_seconds", "Duration of a sync of the log");
         let histogram = metrics::histogram!("raft_sync_seconds", "server" => server);
@@ -313,7 +318,7 @@ impl SyncTimeHistogram {
 
 #[cfg(not(feature = "metrics"))]
 impl SyncTimeHistogram {
-    pub(crate) fn of(_: NodeId) -> Self {
+    pub(crate) fn new(_: NodeId) -> Self {
         Self {}
     }
 

@@ -107,7 +107,7 @@ pub enum ReplicationStatus {
 }
 
 impl Status {
-    pub(crate) fn of<M: StateMachine, S: Store>(
+    pub(crate) fn from_node<M: StateMachine, S: Store>(
         node: &Node<M, S>,
         open: usize,
         links: &IncomingLinks,
@@ -143,7 +143,7 @@ impl Status {
             log_weight: log.__private_weight_in_memory(),
             open,
             peers,
-            link_errors: links.errors,
+            link_errors: links.error_count,
             last_link_error: links.last_error.clone(),
             unreachable: links.unreachable.clone(),
         }

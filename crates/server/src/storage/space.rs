@@ -40,7 +40,7 @@ impl DiskSpace {
     /// True if a snapshot of `length` bytes may grow further.
     ///
     /// With less than half of the reserve left, only a small snapshot may grow, because it frees the log.
-    pub(crate) fn has_room_in_snapshot(self, length: u64) -> bool {
+    pub(crate) fn allows_snapshot_to_grow(self, length: u64) -> bool {
         self.free >= self.reserve() / 2 || self.free / 4 >= length.max(SNAPSHOT_MIN)
     }
 
@@ -71,7 +71,7 @@ impl DiskSpaceProbe {
 
     /// Creates a probe for the volume that holds `directory`.
     #[cfg(unix)]
-    pub(crate) fn of(directory: PathBuf) -> Self {
+    pub(crate) fn for_directory(directory: PathBuf) -> Self {
         Self::new(move || match rustix::fs::statvfs(&directory) {
             // Some user-space file systems report only zeros.
             Ok(stats) if stats.f_blocks > 0 => DiskSpace {
@@ -83,12 +83,12 @@ impl DiskSpaceProbe {
     }
 
     #[cfg(not(unix))]
-    pub(crate) fn of(_: PathBuf) -> Self {
+    pub(crate) fn for_directory(_: PathBuf) -> Self {
         Self::unknown()
     }
 
     /// Measures the volume now.
-    pub(crate) fn space(&self) -> DiskSpace {
+    pub(crate) fn measure(&self) -> DiskSpace {
         self.0()
     }
 }
@@ -103,9 +103,9 @@ mod tests {
             size: 256 << 20,
             free: free << 20,
         };
-        assert!(space(16).has_room_in_snapshot(100 << 20));
-        assert!(!space(15).has_room_in_snapshot(4 << 20));
-        assert!(space(2).has_room_in_snapshot(80));
-        assert!(!space(1).has_room_in_snapshot(80));
+        assert!(space(16).allows_snapshot_to_grow(100 << 20));
+        assert!(!space(15).allows_snapshot_to_grow(4 << 20));
+        assert!(space(2).allows_snapshot_to_grow(80));
+        assert!(!space(1).allows_snapshot_to_grow(80));
     }
 }

@@ -85,7 +85,7 @@ impl Decoder {
 
     /// Also accepts senders that may not have agreed on their cluster's ID yet. They announce each new ID
     /// with another hello.
-    pub(crate) fn following_cluster(mut self) -> Self {
+    pub(crate) fn allowing_cluster_change(mut self) -> Self {
         self.allows_cluster_change = true;
         self
     }
@@ -127,7 +127,7 @@ impl Decoder {
     }
 
     /// Returns the sender's cluster for the message that has just been decoded, or is incomplete.
-    pub(crate) fn senders_cluster(&self) -> Option<ClusterId> {
+    pub(crate) fn sender_cluster(&self) -> Option<ClusterId> {
         match self.announced {
             Some(announced) if announced.message_offset == self.current_frame_offset => {
                 Some(announced.cluster)

@@ -16,12 +16,12 @@ use raft_server::StreamLayer;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::stored::{MemberOrigin, StoredOptions, write};
+use super::stored::{MemberOrigin, StoredOptions, write_ron_file};
 use super::{
-    Credentials, ServeError, ServerRunError, SetupError, checked_address, folder, is_loopback, listen_error,
-    retry,
+    Credentials, ServeError, ServerRunError, SetupError, folder, is_loopback, listen_error,
+    parse_link_address, retry,
 };
-use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
+use crate::http_client::{agent_with_secret, base_url, describe_request_error, parse_error_reason};
 
 /// The name of the file with the random number that identifies a server until it has an id.
 pub(crate) const TICKET_FILE: &str = "join.ron";
@@ -114,19 +114,19 @@ fn parse_response<T: DeserializeOwned>(
 ) -> Result<Result<T, String>, String> {
     let mut response = match response {
         Ok(response) => response,
-        Err(error @ ureq::Error::Protocol(_)) => return Ok(Err(reason_of(&error))),
-        Err(error) => return Err(reason_of(&error)),
+        Err(error @ ureq::Error::Protocol(_)) => return Ok(Err(describe_request_error(&error))),
+        Err(error) => return Err(describe_request_error(&error)),
     };
 
     let status = response.status();
     let body = response.body_mut().read_to_string();
-    let body = body.map_err(|error| reason_of(&error))?;
+    let body = body.map_err(|error| describe_request_error(&error))?;
     if status.is_success() {
         let parsed = serde_json::from_str(&body);
         return Ok(parsed.map_err(|_| "it is no server of raft-play, or has another version".to_owned()));
     }
 
-    let reason = refusal_in(&body).unwrap_or_else(|| format!("status {status}"));
+    let reason = parse_error_reason(&body).unwrap_or_else(|| format!("status {status}"));
     if status.is_client_error() {
         Ok(Err(reason))
     } else {
@@ -144,7 +144,7 @@ fn servers_folder() -> Option<PathBuf> {
 ///
 /// This asks no member. The cluster can need this server to elect a leader, so the server must be able to
 /// start while `member` is down.
-pub fn last_folder(member: &str) -> Option<PathBuf> {
+pub fn find_stopped_server_folder(member: &str) -> Option<PathBuf> {
     let address = member.trim_start_matches("http://");
     let is_usable = |folder: &PathBuf| {
         let Ok(Some(stored)) = StoredOptions::read(folder) else {
@@ -164,9 +164,9 @@ pub fn last_folder(member: &str) -> Option<PathBuf> {
 
 impl ClusterInfoResponse {
     /// Asks a member about its cluster.
-    pub fn of(member: &str, secret: Option<&str>, must_stop: &AtomicBool) -> Result<Self, ServerRunError> {
-        let url = format!("{}/members", url_of(member));
-        let agent = agent_with(ANSWER_TIMEOUT, secret);
+    pub fn fetch(member: &str, secret: Option<&str>, must_stop: &AtomicBool) -> Result<Self, ServerRunError> {
+        let url = format!("{}/members", base_url(member));
+        let agent = agent_with_secret(ANSWER_TIMEOUT, secret);
         let result = retry(2 * ANSWER_TIMEOUT, must_stop, || {
             parse_response(agent.get(&url).call())
         });
@@ -175,7 +175,7 @@ impl ClusterInfoResponse {
                 // To find out if reads are private, ask again without the secret. That works
                 // with every release.
                 let answers_without_secret = || {
-                    agent_with(ANSWER_TIMEOUT, None)
+                    agent_with_secret(ANSWER_TIMEOUT, None)
                         .get(&url)
                         .call()
                         .is_ok_and(|response| response.status().is_success())
@@ -200,7 +200,7 @@ impl ClusterInfoResponse {
     /// Returns the folder for a server that joins without `--data-dir`. If this computer has a server
     /// of the same cluster that does not run, it is the folder of this server, so that the same
     /// command starts it again.
-    pub fn folder(&self) -> Result<PathBuf, ServeError> {
+    pub fn choose_folder(&self) -> Result<PathBuf, ServeError> {
         let Some(home) = servers_folder() else {
             return Err(SetupError::NoFolder.into());
         };
@@ -250,7 +250,7 @@ impl ClusterInfoResponse {
     }
 
     /// Returns the options of a new server that has no id yet.
-    pub fn draft(&self) -> StoredOptions {
+    pub fn new_server_options(&self) -> StoredOptions {
         StoredOptions {
             cluster: self.number,
             // A cluster with a token is not open to everybody, but its links can trust the network.
@@ -265,7 +265,11 @@ impl ClusterInfoResponse {
 
     /// Checks if a new server with these options can work. The cluster must not get a member that
     /// never runs, because nothing would remove it.
-    pub fn check(&self, draft: &StoredOptions, credentials: &Credentials) -> Result<(), ServeError> {
+    pub fn check_new_server(
+        &self,
+        draft: &StoredOptions,
+        credentials: &Credentials,
+    ) -> Result<(), ServeError> {
         if self.has_private_reads && !draft.private_reads {
             return Err(SetupError::ClusterIsPrivate.into());
         }
@@ -310,7 +314,7 @@ impl ClusterInfoResponse {
         }
 
         if let Some(tls) = &credentials.tls {
-            let address = checked_address(address).map_err(SetupError::from)?;
+            let address = parse_link_address(address).map_err(SetupError::from)?;
             tls.connect(socket, &address)
                 .map_err(|source| SetupError::Handshake { address, source })?;
         }
@@ -340,7 +344,7 @@ impl ClusterInfoResponse {
         } else {
             ""
         };
-        let url = format!("{}/members/{}", url_of(member), id.number());
+        let url = format!("{}/members/{}", base_url(member), id.number());
         let removal = format!("curl -X DELETE{header} {}", SHELL.quote(&url));
         Err(SetupError::AddressOfMember { id, address, removal }.into())
     }
@@ -374,14 +378,14 @@ fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId,
         member: member.to_owned(),
         reason,
     };
-    let response = agent_with(LEADER_TIMEOUT, secret)
-        .get(format!("{}/journal", url_of(member)))
+    let response = agent_with_secret(LEADER_TIMEOUT, secret)
+        .get(format!("{}/journal", base_url(member)))
         .call();
     let text = response.and_then(|mut response| response.body_mut().read_to_string());
-    let text = text.map_err(|error| refused(reason_of(&error)))?;
+    let text = text.map_err(|error| refused(describe_request_error(&error)))?;
 
-    let report: MemberJournalResponse =
-        ron::from_str(&text).map_err(|error| refused(refusal_in(&text).unwrap_or(error.to_string())))?;
+    let report: MemberJournalResponse = ron::from_str(&text)
+        .map_err(|error| refused(parse_error_reason(&text).unwrap_or(error.to_string())))?;
     Ok(report.journal.addresses)
 }
 
@@ -398,11 +402,11 @@ fn ask_for_id(
     let ticket = stored_ticket.unwrap_or_else(|| fastrand::u64(..));
     let is_new_directory = !directory.exists();
     if stored_ticket.is_none() {
-        write(directory, TICKET_FILE, &ticket)?;
+        write_ron_file(directory, TICKET_FILE, &ticket)?;
     }
 
-    let url = format!("{}/members?token={ticket}", url_of(member));
-    let agent = agent_with(LEADER_TIMEOUT, token);
+    let url = format!("{}/members?token={ticket}", base_url(member));
+    let agent = agent_with_secret(LEADER_TIMEOUT, token);
     let mut last_failure = None;
     let ask = || {
         let result = parse_response(agent.post(&url).send_empty());

@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::stored::{MemberOrigin, StoredOptions};
 use super::{
-    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, check, folder,
+    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, check_options, folder,
     is_loopback, join, listen_error, recovery, retry,
 };
 use crate::http_server;
@@ -44,7 +44,7 @@ pub fn run(
     must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
-    let Credentials { token, tls } = check(stored)?;
+    let Credentials { token, tls } = check_options(stored)?;
     let listen = stored.listen.clone().unwrap_or_default();
     let cannot_listen = |error| listen_error("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();

@@ -16,7 +16,7 @@ use raft_server::ServerOptions;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use serde::{Deserialize, Serialize};
 
-use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, checked_address};
+use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, parse_link_address};
 use crate::network::{own_address, own_address_for};
 
 /// The name of the file.
@@ -82,7 +82,7 @@ pub enum MemberOrigin {
 
 impl StoredOptions {
     /// Returns the options of a server that founds a cluster together with `peers`.
-    pub fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
+    pub fn for_founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
         let peers = peers
             .iter()
             .map(|(id, address)| (NodeId::new(*id), address.clone()));
@@ -108,7 +108,7 @@ impl StoredOptions {
     /// Converts these options to those of the Raft server.
     pub(crate) fn server_options(&self) -> Result<ServerOptions, SetupError> {
         const MILLION: u64 = 1_000_000;
-        let mut options = ServerOptions::new(self.id, checked_address(self.announced_address())?);
+        let mut options = ServerOptions::new(self.id, parse_link_address(self.announced_address())?);
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
         // A server of an earlier release joins without checking its address.
@@ -126,7 +126,7 @@ impl StoredOptions {
         options.drift_ppm = u32::try_from(clock_speed_ppm - MILLION).unwrap_or(u32::MAX);
 
         for (id, text) in &self.peers {
-            options.peers.push((*id, checked_address(text)?));
+            options.peers.push((*id, parse_link_address(text)?));
         }
         Ok(options)
     }
@@ -193,7 +193,7 @@ impl StoredOptions {
     }
 
     pub fn write(&self, directory: &Path) -> Result<(), ServeError> {
-        write(directory, FILE, self)
+        write_ron_file(directory, FILE, self)
     }
 
     /// Returns when the options were written. Each start writes them.
@@ -209,7 +209,7 @@ impl StoredOptions {
 }
 
 /// Writes `value` as RON to the file `name` in `directory`. Creates the directory if necessary.
-pub fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), ServeError> {
+pub fn write_ron_file(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), ServeError> {
     let path: PathBuf = directory.join(name);
     let write_error = |reason| ServerRunError::StoredOptions {
         path: path.clone(),

@@ -31,13 +31,13 @@ pub(crate) struct UnobservedHistoryBounds {
 
 impl UnobservedHistoryBounds {
     /// Records that a server may have received votes in this term.
-    pub(crate) fn note_campaign(&mut self, candidate: NodeId, term: Term) {
+    pub(crate) fn record_campaign(&mut self, candidate: NodeId, term: Term) {
         let highest = self.highest_campaign_terms.entry(candidate).or_default();
         *highest = term.max(*highest);
     }
 
     /// Records that an entry with this index existed.
-    pub(crate) fn note_entry(&mut self, index: LogIndex) {
+    pub(crate) fn record_entry(&mut self, index: LogIndex) {
         self.last_entry = self.last_entry.max(index);
     }
 
@@ -56,8 +56,8 @@ impl Checker {
     /// fact.
     pub(crate) fn begin_at_save(&mut self, mut bounds: UnobservedHistoryBounds) {
         for (id, server) in self.servers.iter() {
-            bounds.note_campaign(*id, server.ballot.term);
-            bounds.note_entry(server.log.last_index());
+            bounds.record_campaign(*id, server.ballot.term);
+            bounds.record_entry(server.log.last_index());
             if let Some(term) = server.leader_term {
                 bounds.record_leader(term, server.log.last_index());
             }

@@ -326,7 +326,7 @@ impl CauseTracker {
                 self.triggers.removal_of(own),
             ),
             ClientAnswer::Refused(reason) => (refusal(names, reason), None),
-            ClientAnswer::TransferRefused(reason) => (names.apply(&reason.to_string()), None),
+            ClientAnswer::TransferRefused(reason) => (names.replace_usual_names(&reason.to_string()), None),
             ClientAnswer::ChangeRefused(reason) => {
                 let line = match reason {
                     ChangeRefusal::UnderWay { .. } => self.members,
@@ -340,7 +340,7 @@ impl CauseTracker {
                     }
                     _ => None,
                 };
-                (names.apply(&reason.to_string()), line)
+                (names.replace_usual_names(&reason.to_string()), line)
             }
             _ => return StoryLineCause::default(),
         };

@@ -63,7 +63,7 @@ pub(crate) struct Wording<'a> {
 impl<'a> Wording<'a> {
     /// Describes the command that a typed line means, as a part of a sentence.
     pub(super) fn typed(self, line: &str) -> String {
-        self.entry(&Payload::Command(self.machine_vtable.command(line)))
+        self.entry(&Payload::Command(self.machine_vtable.encode_command(line)))
     }
 
     /// Describes the content of an entry, as a part of a sentence.
@@ -101,7 +101,7 @@ impl<'a> Wording<'a> {
 
     /// Makes a command or an answer short enough for a part of a sentence.
     pub(super) fn label(self, text: &str) -> String {
-        if self.machine_vtable.is_own() {
+        if self.machine_vtable.is_custom_machine() {
             words::wide_label(text)
         } else {
             words::label(text)

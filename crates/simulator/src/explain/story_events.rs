@@ -329,7 +329,7 @@ pub(super) fn answer(
             answer,
         ))),
         ClientAnswer::Read { answer, .. } => {
-            RequestAnswer::Done(last_label(&wording.machine_vtable.answer(answer)))
+            RequestAnswer::Done(last_label(&wording.machine_vtable.answer_text(answer)))
         }
         ClientAnswer::SessionOpened(session) => RequestAnswer::Done(format!("number {}", session.number())),
         ClientAnswer::Joined(node) => RequestAnswer::Done(wording.names.of(*node).to_string()),

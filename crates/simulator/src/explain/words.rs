@@ -125,7 +125,7 @@ fn joined(names: impl Iterator<Item = String>) -> String {
 
 /// Groups consecutive servers with usual names into ranges, each with its first and last ID.
 fn runs(names: &ServerNames, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
-    let is_usual = |id| names.own_name(id).is_none();
+    let is_usual = |id| names.custom_name(id).is_none();
     let mut runs: Vec<(NodeId, NodeId)> = Vec::new();
     for &node in nodes {
         match runs.last_mut() {

@@ -238,7 +238,7 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
 
         let mut coverage = generator.coverage;
         let end = Moment::of(&world);
-        coverage.examined = world.examined();
+        coverage.examined = world.state_machine_check_counts();
         RunOutcome {
             faults,
             calm_from,
@@ -278,7 +278,7 @@ fn find_refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
     let mut random = Random::new(seed, SAMPLES_PURPOSE);
     let mut lines = (0..SAMPLE_COUNT).map(|_| M::command(&mut random));
     lines.find_map(|line| {
-        let refusal = M::substitute_for(&World::<M>::bytes_of(&line))?;
+        let refusal = M::substitute_for(&World::<M>::encode_command(&line))?;
         let reason = match M::parse_command(&line) {
             Ok(_) => M::describe(&refusal),
             Err(error) => error.to_string(),

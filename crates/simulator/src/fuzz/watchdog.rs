@@ -48,14 +48,14 @@ impl ApplyHangWatchdog {
             .spawn(watch)
             .ok()?;
 
-        monitor.follow_this_thread();
+        monitor.monitor_this_thread();
         Some(Self { _running: running })
     }
 }
 
 impl Drop for ApplyHangWatchdog {
     fn drop(&mut self) {
-        MachineCallMonitor::leave_this_thread();
+        MachineCallMonitor::stop_monitoring_this_thread();
     }
 }
 

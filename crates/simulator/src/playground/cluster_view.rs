@@ -260,7 +260,7 @@ pub struct DiskView {
 
 impl DiskView {
     /// Returns the state of a disk, without its contents.
-    pub(super) fn of(disk: &SimulatedDisk) -> Self {
+    pub(super) fn from_disk(disk: &SimulatedDisk) -> Self {
         Self {
             used: disk.used(),
             unsynced: disk.unsynced_bytes(),

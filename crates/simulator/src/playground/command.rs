@@ -398,7 +398,7 @@ impl Command {
     /// # Errors
     ///
     /// [`CommandError::NoLeader`] if the command names the leader, but no server leads.
-    pub(super) fn resolved(mut self, leader: Option<NodeId>) -> Result<Self, CommandError> {
+    pub(super) fn resolve_leader(mut self, leader: Option<NodeId>) -> Result<Self, CommandError> {
         let mut is_resolved = true;
         self.for_each_node_id(&mut |id| {
             if *id == NodeId::LEADER {

@@ -164,7 +164,7 @@ pub fn has_figure_2(folder: &Path) -> bool {
 }
 
 /// Durably creates or removes the marker file that says that the cluster runs with plain Figure 2.
-pub(super) fn note_rules(data_dir: &DataDir, rules: RuleSet) -> Result<(), DataDirError> {
+pub(super) fn write_rules_marker(data_dir: &DataDir, rules: RuleSet) -> Result<(), DataDirError> {
     let path = data_dir.path.join(FIGURE_2_MARKER);
     let update = match (is_plain_figure_2(rules), path.exists()) {
         (true, false) => fs::write(&path, ""),
@@ -233,7 +233,10 @@ fn parse_cluster_file(vtable: &MachineVtable, path: &Path, text: &str) -> Result
 
 /// Prepares a data directory for a cluster: for a new one, or for the one that it contains. A new
 /// cluster must be [marked](mark) as complete when all its nodes have started.
-pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<ClusterFoundingInfo, DataDirError> {
+pub(super) fn prepare_for_cluster(
+    data_dir: &DataDir,
+    nodes: u64,
+) -> Result<ClusterFoundingInfo, DataDirError> {
     let folder = &data_dir.path;
     match read_cluster_file(data_dir.machine_vtable, folder)? {
         None => {
@@ -268,7 +271,7 @@ pub(super) fn check_vacant(data_dir: &DataDir) -> Result<(), DataDirError> {
 }
 
 /// Durably removes the description of the cluster while the nodes' files are written.
-pub(super) fn unmark(data_dir: &DataDir) -> Result<(), DataDirError> {
+pub(super) fn mark_incomplete(data_dir: &DataDir) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
     let remove_cluster_file = || {
         fs::create_dir_all(folder)?;
@@ -285,7 +288,7 @@ pub(super) fn unmark(data_dir: &DataDir) -> Result<(), DataDirError> {
 }
 
 /// Atomically writes the description of a complete cluster.
-pub(super) fn mark(data_dir: &DataDir, nodes: u64, founders: u64) -> Result<(), DataDirError> {
+pub(super) fn mark_complete(data_dir: &DataDir, nodes: u64, founders: u64) -> Result<(), DataDirError> {
     let founding = ClusterFoundingInfo {
         founders,
         is_founding: false,
@@ -311,7 +314,7 @@ fn write_cluster_file(
     fs::create_dir_all(folder).map_err(io_error)?;
 
     let text = ron::to_string(&ClusterFile {
-        version: if data_dir.machine_vtable.is_own() {
+        version: if data_dir.machine_vtable.is_custom_machine() {
             VERSION
         } else {
             KEY_VALUE_VERSION
@@ -381,11 +384,11 @@ mod tests {
         let folder = parent.path().join("data");
         let data_dir = DataDir::lasting(MachineVtable::key_value(), folder.clone());
         assert_eq!(stored_nodes(&folder).unwrap(), None);
-        power_on(&data_dir, 5).unwrap();
+        prepare_for_cluster(&data_dir, 5).unwrap();
         assert_eq!(stored_nodes(&folder).unwrap(), Some(5));
-        power_on(&data_dir, 5).unwrap();
+        prepare_for_cluster(&data_dir, 5).unwrap();
         assert!(matches!(
-            power_on(&data_dir, 3),
+            prepare_for_cluster(&data_dir, 3),
             Err(DataDirError::OtherSize {
                 found: 5,
                 asked: 3,
@@ -396,7 +399,7 @@ mod tests {
             check_vacant(&data_dir),
             Err(DataDirError::Occupied { .. })
         ));
-        unmark(&data_dir).unwrap();
+        mark_incomplete(&data_dir).unwrap();
         assert_eq!(stored_nodes(&folder).unwrap(), None);
     }
 
@@ -405,7 +408,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("thesis.tex"), "").unwrap();
         assert!(matches!(
-            power_on(
+            prepare_for_cluster(
                 &DataDir::lasting(MachineVtable::key_value(), folder.path().into()),
                 3
             ),

@@ -58,7 +58,7 @@ pub enum Fate {
 
 impl DiskRecords {
     /// Creates the list of writes. `last_begun` is the number of the last write if the node is running.
-    pub(super) fn of(
+    pub(super) fn from_listing(
         node: NodeId,
         disk: &SimulatedDisk,
         listing: Listing,
@@ -108,7 +108,7 @@ impl DiskRecords {
     }
 
     /// Sets the time at which the sync of each write at risk completes.
-    pub(super) fn note_syncs(&mut self, sync_time: impl Fn(WriteSequence) -> Option<VirtualTime>) {
+    pub(super) fn set_sync_times(&mut self, sync_time: impl Fn(WriteSequence) -> Option<VirtualTime>) {
         for write in &mut self.writes {
             if let (Fate::AtRisk { until }, Some(sequence)) = (&mut write.fate, write.sequence) {
                 *until = sync_time(sequence);

@@ -67,7 +67,7 @@ impl Load {
     }
 
     /// Returns the range of the pause between two requests. It is uniform up to twice the average pause.
-    pub(super) fn pause(&self) -> Span {
+    pub(super) fn pause_range(&self) -> Span {
         let longest = Duration::from_secs(2) / self.per_second.max(1);
         Span::new(Duration::ZERO, longest).expect("two seconds are less than the hour that a span can last")
     }

@@ -79,7 +79,7 @@ impl MachineVtable {
     }
 
     /// Collects the functions of a user's state machine. A program does this once, so the result is never freed.
-    pub fn of<M: Inspect + Default>(program: String, example: fn(u64) -> String) -> &'static Self {
+    pub fn for_machine<M: Inspect + Default>(program: String, example: fn(u64) -> String) -> &'static Self {
         Box::leak(Box::new(Self::new::<M>(
             M::machine_name(),
             program.leak(),
@@ -116,13 +116,13 @@ impl MachineVtable {
 
     /// True for a user's state machine. Scenes, lessons, tasks and the course need the key-value store
     /// instead.
-    pub fn is_own(&self) -> bool {
+    pub fn is_custom_machine(&self) -> bool {
         self.name.is_some()
     }
 
     /// Shortens the description of a command for a sentence or a cell.
     pub fn abbreviated(&self, command: String) -> String {
-        if self.is_own() {
+        if self.is_custom_machine() {
             without_field_names(command)
         } else {
             command
@@ -151,12 +151,12 @@ impl MachineVtable {
     }
 
     /// Encodes a typed line as a command. If the line can't be parsed, its bytes are the command.
-    pub(crate) fn command(&self, line: &str) -> Bytes {
+    pub(crate) fn encode_command(&self, line: &str) -> Bytes {
         (self.parse_command)(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
     }
 
     /// Describes an answer of the state machine as plain text.
-    pub(crate) fn answer(&self, answer: &[u8]) -> String {
+    pub(crate) fn answer_text(&self, answer: &[u8]) -> String {
         plain(&(self.describe_answer)(answer))
     }
 }

@@ -25,11 +25,11 @@ impl DiskFileMirror {
     /// Writes the contents of a disk to real files, and mirrors its changes from then on.
     pub(super) fn begin(mut disk: RealDisk, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
         storage::mirror(contents, &mut disk)?;
-        Ok(Self::waiting(disk))
+        Ok(Self::unwritten(disk))
     }
 
     /// Returns a mirror to which nothing was written yet.
-    pub(super) fn waiting(disk: RealDisk) -> Self {
+    pub(super) fn unwritten(disk: RealDisk) -> Self {
         Self {
             disk,
             unsynced: BTreeSet::new(),
@@ -50,7 +50,7 @@ impl DiskFileMirror {
 
     /// Rewrites the files that another program has deleted or changed, and returns a message if there were
     /// any. Files that do not belong to the disk stay.
-    pub(super) fn mend(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
+    pub(super) fn repair_files(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
         let failure_message = self.apply_changes(disk.drain_journal());
 
         let contents = disk.contents();

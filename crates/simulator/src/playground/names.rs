@@ -47,7 +47,7 @@ impl FromIterator<Option<String>> for ServerNames {
     fn from_iter<I: IntoIterator<Item = Option<String>>>(names: I) -> Self {
         let or_usual = |(name, id): (Option<String>, NodeId)| name.unwrap_or_else(|| id.to_string());
         let names = Self(names.into_iter().zip(all_ids()).map(or_usual).collect());
-        if names.own().next().is_some() {
+        if names.custom_names().next().is_some() {
             names
         } else {
             Self::default()
@@ -107,13 +107,15 @@ impl ServerNames {
     }
 
     /// Returns each server whose name is not the usual one.
-    pub fn own(&self) -> impl Iterator<Item = (NodeId, &str)> {
+    pub fn custom_names(&self) -> impl Iterator<Item = (NodeId, &str)> {
         self.all().filter(|(id, name)| id.to_string() != *name)
     }
 
     /// Returns the name of a server, unless it is the usual one.
-    pub fn own_name(&self, id: NodeId) -> Option<&str> {
-        self.own().find(|(server, _)| *server == id).map(|(_, name)| name)
+    pub fn custom_name(&self, id: NodeId) -> Option<&str> {
+        self.custom_names()
+            .find(|(server, _)| *server == id)
+            .map(|(_, name)| name)
     }
 
     /// Returns the server with a name. Case and parentheses are ignored.
@@ -126,7 +128,7 @@ impl ServerNames {
     /// Replaces `S1` and so on in a sentence whose words are fixed, such as a released error.
     ///
     /// The sentence must not contain a user's text, because `owner=S1` would change, too.
-    pub fn apply(&self, text: &str) -> String {
+    pub fn replace_usual_names(&self, text: &str) -> String {
         let rename = |piece: &str| {
             let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
             match parse_usual_name(word) {

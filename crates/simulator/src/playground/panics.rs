@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use raft_server::machine::plain;
 
 thread_local! {
-    /// True while this thread runs inside [`caught`].
+    /// True while this thread runs inside [`catch_panic`].
     static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
     /// File and line of the panic that is unwinding. The panic hook sets it, because the payload lacks it.
     static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
@@ -18,7 +18,7 @@ thread_local! {
 pub struct CaughtPanic {
     /// The panic message, or `None` if the payload is not a string.
     pub message: Option<String>,
-    /// Its file and line. Only a hook that calls [`note_if_caught`] learns them.
+    /// Its file and line. Only a hook that calls [`record_panic_if_caught`] learns them.
     place: Option<String>,
 }
 
@@ -33,7 +33,7 @@ impl fmt::Display for CaughtPanic {
 }
 
 /// Calls `work`, and returns its panic as an error.
-pub fn caught<T>(work: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
+pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
     let was_catching = IS_CATCHING.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
     IS_CATCHING.set(was_catching);
@@ -49,7 +49,7 @@ pub fn caught<T>(work: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
 
 /// For a panic hook: returns true if the simulator will report this panic, so that the hook must print
 /// nothing.
-pub fn note_if_caught(panic: &PanicHookInfo<'_>) -> bool {
+pub fn record_panic_if_caught(panic: &PanicHookInfo<'_>) -> bool {
     if IS_CATCHING.get() {
         let location = panic.location();
         LOCATION.set(location.map(|location| format!("{}:{}", location.file(), location.line())));

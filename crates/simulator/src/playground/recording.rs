@@ -96,14 +96,14 @@ pub struct RecordedPrint {
     pub(super) mistake: Option<RecordedRaftMistake>,
     /// `Some` if the line describes a change of the network. Maps each running server to the servers that it
     /// can reach.
-    pub(super) reached: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
+    pub(super) reachable: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
 }
 
 /// Marks a line as describing a change of the network. `reached` maps each running server to the servers
 /// that it can reach, including itself.
 pub fn with_network(print: RecordedPrint, reached: BTreeMap<NodeId, BTreeSet<NodeId>>) -> RecordedPrint {
     RecordedPrint {
-        reached: Some(reached),
+        reachable: Some(reached),
         ..print
     }
 }
@@ -119,7 +119,7 @@ pub enum RecordedRaftMistake {
 
 impl RecordedRaftMistake {
     /// Marks a line as describing this mistake.
-    pub fn of(self, print: RecordedPrint) -> RecordedPrint {
+    pub fn attach_to(self, print: RecordedPrint) -> RecordedPrint {
         RecordedPrint {
             mistake: Some(self),
             ..print
@@ -139,7 +139,7 @@ impl RecordedPrint {
             node,
             text,
             mistake: None,
-            reached: None,
+            reachable: None,
         }
     }
 }

@@ -125,7 +125,7 @@ impl Spacetime {
     pub fn note(&mut self, record: &Record) {
         let records = std::slice::from_ref(record);
         let lines = tell_with_meanings(&mut self.narrator, records, &[]);
-        note_in_diagram(self, records, &lines);
+        add_to_diagram(self, records, &lines);
     }
 
     /// Begins a new span at the time `at` for each node whose role or frozen state has changed.
@@ -248,7 +248,7 @@ const ARROWS_MOST: usize = 50_000;
 const FLIGHTS_MOST: usize = 10_000;
 
 /// Like [`Spacetime::new`], for the state machine `vtable`, and with the names of the servers.
-pub fn diagram_of<M: Inspect>(
+pub fn new_diagram<M: Inspect>(
     cluster: &ClusterView,
     from: VirtualTime,
     to: VirtualTime,
@@ -261,7 +261,7 @@ pub fn diagram_of<M: Inspect>(
 
 /// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
 /// knows the IDs of requests, and the source of each command.
-pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[NarratedLine]) {
+pub fn add_to_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[NarratedLine]) {
     for record in records {
         if record.at > diagram.to {
             break;

@@ -486,7 +486,7 @@ impl<C> Timeline<C> {
 
 /// Like [`Timeline::go_past`], for a world in any state. The timeline stays at its own moment. With
 /// `stops_short`, the world stops just before the event or the command that makes the record.
-pub fn send_past<W: Rewind>(
+pub fn replay_world_past<W: Rewind>(
     timeline: &mut Timeline<W::Checkpoint>,
     world: &mut W,
     told: u64,

@@ -67,14 +67,14 @@ impl TraceBuffer {
     }
 
     /// Attaches a request's ID to the last record.
-    pub(super) fn note_request(&mut self, id: ProposalId) {
+    pub(super) fn attach_request_id(&mut self, id: ProposalId) {
         if let Some(record) = self.uncollected.last() {
             self.requests.push((record.ordinal, id));
         }
     }
 
     /// Returns the ordinal and the ID of each request among the uncollected records.
-    pub(super) fn requests(&self) -> &[(u64, ProposalId)] {
+    pub(super) fn request_ids(&self) -> &[(u64, ProposalId)] {
         &self.requests
     }
 

@@ -117,7 +117,7 @@ pub struct World<M> {
 
 /// Returns the ordinal and the request ID of each client request among the records that are not drained yet.
 pub fn request_ids<M>(world: &World<M>) -> Vec<(u64, ProposalId)> {
-    world.trace.requests().to_vec()
+    world.trace.request_ids().to_vec()
 }
 
 /// Returns the servers whose disks have their own settings.
@@ -359,7 +359,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the number of checks of a user's state machine.
-    pub(crate) fn examined(&self) -> StateMachineCheckCounts {
+    pub(crate) fn state_machine_check_counts(&self) -> StateMachineCheckCounts {
         self.reference_machine.examined
     }
 

@@ -174,7 +174,7 @@ fn numbered(word: &ArgumentWord, context: &ParseContext<'_>) -> Result<ArgumentW
 fn with_number(number: u64, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
     let names = context.names.shown();
     let number_in = |name: &str| number_of_node(name.trim_start_matches(|it: char| !it.is_ascii_digit()));
-    let has_numbers = names.own().any(|(_, name)| number_in(name).is_some());
+    let has_numbers = names.custom_names().any(|(_, name)| number_in(name).is_some());
     if !has_numbers {
         return Ok(ArgumentWord {
             had_noun: true,

@@ -108,7 +108,7 @@ impl CommandSynonym {
         let captures = captures(&parts, words)?;
 
         Some(match self.target {
-            _ if self.needs_store && vtable.is_own() => SynonymMatch::OtherMachine,
+            _ if self.needs_store && vtable.is_custom_machine() => SynonymMatch::OtherMachine,
             SynonymTarget::Unclear(advice) => SynonymMatch::Unclear(advice),
             SynonymTarget::Line(line) => SynonymMatch::Line(filled(line, &captures)),
         })

@@ -11,7 +11,7 @@ use crate::language::{LEADER, number_of_node};
 impl LogTableLabels {
     /// True if a name also means a server without own names, as `S1`, `1` and `leader` do.
     pub(crate) fn hide_usual_names(&self) -> bool {
-        let mut own = self.names.own();
+        let mut own = self.names.custom_names();
         own.any(|(_, name)| name == LEADER || number_of_node(name).is_some())
     }
 

@@ -13,7 +13,7 @@ fn read(text: &str) -> String {
             Some(command) => format!("{}<{command}>", entry.term),
             None => entry.term.to_string(),
         });
-        let words = [logs.labels.names.apply(&format!("S{id}:"))]
+        let words = [logs.labels.names.replace_usual_names(&format!("S{id}:"))]
             .into_iter()
             .chain(entries)
             .chain(row.term.map(|term| format!("t{term}")))
@@ -254,7 +254,10 @@ fn names_on_the_screen_are_no_wider_than_the_usual_ones() {
     ] {
         let names: ServerNames = names.split(' ').map(|name| Some(name.to_owned())).collect();
         let labels = super::LogTableLabels { names, unwritten: 0 };
-        assert_eq!(labels.shown_names().shortened().apply("S1 S2 S3"), expected);
+        assert_eq!(
+            labels.shown_names().shortened().replace_usual_names("S1 S2 S3"),
+            expected
+        );
     }
 }
 

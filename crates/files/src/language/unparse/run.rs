@@ -106,7 +106,10 @@ impl RunCommandFormatter {
         let (verbs, ids): (Vec<&str>, Vec<NodeId>) = on_servers.into_iter().flatten().unzip();
         match verbs.first() {
             Some(verb) if verbs.iter().all(|other| other == verb) => {
-                format!("{verb} {}", self.words.apply(&list(&ids, &self.words)))
+                format!(
+                    "{verb} {}",
+                    self.words.replace_usual_names(&list(&ids, &self.words))
+                )
             }
             _ if commands.iter().all(|command| is_remedy(command)) => "heal all".to_owned(),
             _ => {
@@ -134,7 +137,7 @@ impl RunCommandFormatter {
                 format!("{} via {}", self.of_command(command), self.words.of(*node))
             }
             _ => of_client(command, &self.words)
-                .or_else(|| Some(self.words.apply(&self.with_usual_names(command)?)))
+                .or_else(|| Some(self.words.replace_usual_names(&self.with_usual_names(command)?)))
                 .unwrap_or_else(|| StoredCommand::from(command.clone()).text()),
         }
     }

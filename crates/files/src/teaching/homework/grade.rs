@@ -293,9 +293,13 @@ impl GradingRun<'_> {
             let problem =
                 problem.or_else(
                     || match self.follow(world, CommandPlayer::giving([timed.clone()])) {
-                        PlayerStopReason::Refused(_, error) => {
-                            Some(self.task.variant.labels.shown_names().apply(&error.to_string()))
-                        }
+                        PlayerStopReason::Refused(_, error) => Some(
+                            self.task
+                                .variant
+                                .labels
+                                .shown_names()
+                                .replace_usual_names(&error.to_string()),
+                        ),
                         PlayerStopReason::Interrupted => Some("the run was stopped before".to_owned()),
                         PlayerStopReason::Goal | PlayerStopReason::Limit | PlayerStopReason::Violation => {
                             None

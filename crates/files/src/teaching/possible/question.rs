@@ -219,13 +219,13 @@ impl State {
         let plain = name.trim_start_matches('s').parse::<u64>().ok();
         let names = &self.labels.names;
         let numbered = names
-            .own()
+            .custom_names()
             .find(|(_, own)| plain.is_some() && number_in(own) == plain);
         let short = || self.labels.shown_names().shortened().find(name);
         let own = names.find(name).or(numbered.map(|(id, _)| id)).or_else(short);
 
         // If the user counts from S0, then S1 is never the first server.
-        let has_numbers = names.own().any(|(_, own)| number_in(own).is_some());
+        let has_numbers = names.custom_names().any(|(_, own)| number_in(own).is_some());
         own.or(plain
             .filter(|number| *number > 0 && !has_numbers)
             .map(NodeId::new))

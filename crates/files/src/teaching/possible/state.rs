@@ -127,7 +127,7 @@ impl State {
 
     /// Replaces `S1` and so on in a text with the names of the typed logs.
     pub fn named(&self, text: &str) -> String {
-        self.labels.names.apply(text)
+        self.labels.names.replace_usual_names(text)
     }
 
     /// Says which server has which name of the typed logs: `A is S1, B is S2`. `None` if there are no names.
@@ -136,7 +136,7 @@ impl State {
             KnownServerDetail::Nothing => Some(format!("{} starts empty for `?`", server.id)),
             KnownServerDetail::All | KnownServerDetail::Log => Some(format!(
                 "{} is {}",
-                self.labels.names.own_name(server.id)?,
+                self.labels.names.custom_name(server.id)?,
                 server.id
             )),
         };

@@ -121,9 +121,9 @@ pub fn with_names(mut answer: Answer, state: &State) -> Answer {
 /// Returns the scene of an answer, with these names in its notes.
 pub fn scene_of(answer: &Answer, question: Question, names: &ServerNames) -> Option<Save> {
     let mut save = answer.save(question)?;
-    save.title = save.title.map(|title| names.apply(&title));
+    save.title = save.title.map(|title| names.replace_usual_names(&title));
     for note in &mut save.notes {
-        *note = note.reworded(|text| names.apply(text));
+        *note = note.reworded(|text| names.replace_usual_names(text));
     }
     Some(save)
 }

@@ -14,9 +14,7 @@ pub(super) use self::block::ClusterSlideSource;
 use self::block::PlayedCommandBlock;
 use self::parts::LecturePartDraft;
 pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};
-use super::markdown::{
-    CommandBlockLine, HiddenElementKind, MarkdownElement, MarkdownOutline, outline, plain,
-};
+use super::markdown::{CommandBlockLine, HiddenElementKind, MarkdownElement, ParsedMarkdown, outline, plain};
 use super::recipe::RunRecipe;
 use super::slide::{InitialClusterState, SlideClusterSetup};
 use super::stamp::{CommandBlockChecksum, CommandLinesHash};
@@ -111,7 +109,7 @@ pub(super) fn compile(text: &str, name: &str, surroundings: &dyn LectureCompileH
 }
 
 /// Names the first element beyond a limit, before anything is played.
-fn beyond_limits(outline: &MarkdownOutline) -> Option<AuthorFinding> {
+fn beyond_limits(outline: &ParsedMarkdown) -> Option<AuthorFinding> {
     let mut parts = 0;
     let mut paragraphs = 0;
     let mut blocks = 0;

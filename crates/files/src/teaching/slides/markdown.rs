@@ -79,7 +79,7 @@ pub(super) struct CommandBlockLine {
 
 /// The elements with their first lines, and what is not shown.
 #[derive(Debug, Default)]
-pub(super) struct MarkdownOutline {
+pub(super) struct ParsedMarkdown {
     /// True if rules end the slides.
     pub(super) is_deck: bool,
     /// The title in the front matter.
@@ -88,10 +88,10 @@ pub(super) struct MarkdownOutline {
     pub(super) findings: Vec<AuthorFinding>,
 }
 
-pub(super) fn outline(text: &str, read_file: ReadFileFn<'_>) -> MarkdownOutline {
+pub(super) fn outline(text: &str, read_file: ReadFileFn<'_>) -> ParsedMarkdown {
     let deck = SlideDeck::of(text);
     let mut pictures = PictureCache::new(read_file);
-    let mut outline = MarkdownOutline {
+    let mut outline = ParsedMarkdown {
         is_deck: deck.has_slides,
         title: deck.title.as_deref().map(plain),
         elements: Vec::new(),

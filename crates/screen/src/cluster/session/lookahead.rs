@@ -7,7 +7,7 @@ use raft_play_files::__private::language::WaitCommand;
 use raft_play_files::__private::player::{
     CommandPlayer, PlayableCluster, PlayerStopReason, end_of_effect, usual_effect,
 };
-use raft_simulator::__private::send_past;
+use raft_simulator::__private::replay_world_past;
 use raft_simulator::playground::{ClusterView, Command, CommandError};
 
 use super::moment_preview::aside;
@@ -40,7 +40,7 @@ impl<W: Playable> Session<W> {
         leader: Option<NodeId>,
     ) -> Option<VirtualTime> {
         aside(&mut self.world, |world| {
-            if !send_past(&mut self.timeline, world, told.checked_sub(1)?, false) {
+            if !replay_world_past(&mut self.timeline, world, told.checked_sub(1)?, false) {
                 return None;
             }
 

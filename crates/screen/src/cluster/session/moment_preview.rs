@@ -4,7 +4,7 @@
 
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::send_past;
+use raft_simulator::__private::replay_world_past;
 use raft_simulator::playground::{ClientBar, ClusterView};
 
 use super::{Playable, Session, machine_facts_of, own_disks_of};
@@ -55,7 +55,7 @@ impl<W: Playable> Session<W> {
         // The words of a deletion are about entries that are gone afterwards.
         let is_deletion = matches!(self.story.meaning(line).event, StoryEvent::Deleted(_));
         aside(&mut self.world, |world| {
-            if !send_past(&mut self.timeline, world, told, is_deletion) {
+            if !replay_world_past(&mut self.timeline, world, told, is_deletion) {
                 return;
             }
 

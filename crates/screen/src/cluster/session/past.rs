@@ -213,7 +213,10 @@ impl<W: Playable> SessionHistoryRecovery<W> {
             return Err(OTHER_RUN.to_owned());
         }
         // A mistake of a user's state machine can depend on chance. The user opens this save to see it.
-        if stored.story.machine_vtable().is_own() && stored.world.is_halted() && !session.world.is_halted() {
+        if stored.story.machine_vtable().is_custom_machine()
+            && stored.world.is_halted()
+            && !session.world.is_halted()
+        {
             return Err("the mistake of your state machine does not occur in every run".to_owned());
         }
         session.travels.undoing = past.is_undone.then_some(past.shown.moment);

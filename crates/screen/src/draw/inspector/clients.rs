@@ -119,7 +119,7 @@ pub(in crate::draw) fn verdict(
             ],
             theme.good,
         ),
-        (ClientsVerdict::Undecided, None) if input.story.machine_vtable().is_own() => (
+        (ClientsVerdict::Undecided, None) if input.story.machine_vtable().is_custom_machine() => (
             glyph::CHECK,
             vec![format!("all answers agree with the log   ({calls})")],
             theme.good,

@@ -272,7 +272,7 @@ fn what_is_read(node: &NodeView, input: &PaneInput<'_>) -> QuestionAndAnswer {
     } else {
         pairs.join(" ")
     };
-    let is_own = input.story.machine_vtable().is_own();
+    let is_own = input.story.machine_vtable().is_custom_machine();
     let contents = fit(&contents, if is_own { LOCAL_OWN } else { LOCAL });
     let others = other_reads(node, input.snapshot, input.story.names());
     (question, format!("its own state is {contents}. {others}"))

@@ -31,7 +31,7 @@ impl Layout {
             let mut layout = self;
             let mut rest = rest;
             let top = take_top(&mut rest, rows);
-            if input.story.machine_vtable().is_own() {
+            if input.story.machine_vtable().is_custom_machine() {
                 layout.place_state(input, frame.sides(), screen, &mut rest);
             }
 

@@ -131,7 +131,7 @@ impl LogColumnPlanner<'_, '_> {
             .explained()
             .and_then(|line| input.story.get(line)?.why.index);
         let decision_annotations = input.decision_annotations().unwrap_or_default();
-        let is_own = input.story.machine_vtable().is_own();
+        let is_own = input.story.machine_vtable().is_custom_machine();
         let last_command = (is_own || (!is_course && has_sessions(input)))
             .then(|| last_command(input))
             .flatten();

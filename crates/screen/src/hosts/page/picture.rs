@@ -207,7 +207,11 @@ impl PageClusterDiagram {
                 .nodes
                 .iter()
                 .map(|node| (node.id.to_string(), names.of(node.id).to_string()))
-                .chain(names.own().map(|(id, name)| (id.to_string(), name.to_owned())))
+                .chain(
+                    names
+                        .custom_names()
+                        .map(|(id, name)| (id.to_string(), name.to_owned())),
+                )
                 .filter(|(usual, own)| usual != own)
                 .collect(),
         }

@@ -73,7 +73,7 @@ fn surprise(first: &str, line: &CanonicalLine, scope: &CommandScope<'_>) -> Opti
         ("loss", _) if text.starts_with("0.") && !text.ends_with('%') => {
             format!("That set the loss to {text}%. For a tenth of all messages, type :loss 10%")
         }
-        ("propose", _) if !scope.machine_vtable.is_own() => return not_an_assignment(text, scope),
+        ("propose", _) if !scope.machine_vtable.is_custom_machine() => return not_an_assignment(text, scope),
         _ => return None,
     })
 }

@@ -156,7 +156,7 @@ impl PaletteCommand {
     /// Returns the example, unless it is only the name, or needs another state machine.
     pub(super) fn example_for(&self, vtable: &MachineVtable) -> Option<&'static str> {
         let needs_key_value = ["propose", "propose-in", "read", "until"].contains(&self.name);
-        let fits = !(needs_key_value && vtable.is_own());
+        let fits = !(needs_key_value && vtable.is_custom_machine());
         (fits && self.example != self.name).then_some(self.example)
     }
 

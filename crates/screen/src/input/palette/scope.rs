@@ -49,6 +49,6 @@ impl<'a> CommandScope<'a> {
 
 /// Returns the commands that work with a state machine, in the order of the palette.
 pub(super) fn words_for(vtable: &MachineVtable) -> impl Iterator<Item = &'static PaletteCommand> + use<> {
-    let has_all = !vtable.is_own();
+    let has_all = !vtable.is_custom_machine();
     words().filter(move |command| has_all || !KEY_VALUE_WORDS.contains(&command.name))
 }

@@ -147,7 +147,7 @@ fn of_answer(article: &SearchArticle, hit: SearchHit<'_>, scope: &CommandScope<'
         Some(SearchTarget::Without(rule)) => ("rule".to_owned(), Some(format!("without {rule}"))),
     };
 
-    let can_open = scope.servers == Servers::Simulated && !scope.machine_vtable.is_own();
+    let can_open = scope.servers == Servers::Simulated && !scope.machine_vtable.is_custom_machine();
     SearchResult {
         title: article.title.clone(),
         source,

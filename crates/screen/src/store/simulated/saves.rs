@@ -39,7 +39,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn list(&self) -> Vec<OpenRow> {
-        let tasks = tasks::shipped_names().filter(|_| !self.machine_vtable().is_own());
+        let tasks = tasks::shipped_names().filter(|_| !self.machine_vtable().is_custom_machine());
         let tasks = tasks.map(|name| OpenRow {
             name: format!("{TASK}{name}"),
             title: tasks::named(name).map_or_else(|error| error.to_string(), |task| task.title),

@@ -103,9 +103,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let receiver = (self.node.state(), self.node.routes());
         if self.founding.is_settled() {
             if senders_cluster == self.cluster() {
-                self.peers.newcomers.note_settled(message.get().from, self.now);
+                self.peers
+                    .newcomers
+                    .record_matching_message(message.get().from, self.now);
             } else {
-                let is_allowed = self.peers.newcomers.screen(message.get_mut(), receiver, self.now);
+                let is_allowed = self
+                    .peers
+                    .newcomers
+                    .filter_message(message.get_mut(), receiver, self.now);
                 if !is_allowed {
                     return Ok(None);
                 }
@@ -127,7 +132,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let from = Some(message.get().from);
         if let Some(error) = self.receive(senders_cluster, message)? {
             self.reporter
-                .link_closed(self.links.note(None, from, error), self.observer);
+                .report_closed_link(self.links.record_error(None, from, error), self.observer);
         }
         Ok(())
     }
@@ -150,7 +155,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.store_alarm(DataLossAlarm::ContradictedCommit { leader });
         self.health.contradicting_leader = Some(leader);
         self.reporter
-            .alert(OperatorAlert::Contradiction(leader), self.now, self.observer);
+            .report_alert(OperatorAlert::Contradiction(leader), self.now, self.observer);
     }
 
     /// Writes an alarm to the directory, unless one is stored already.
@@ -165,7 +170,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             Ok(()) => self.peers.alarm_disk = None,
             Err(error) => {
                 let alert = OperatorAlert::AlarmNotStored(error.kind());
-                self.reporter.alert(alert, self.now, self.observer);
+                self.reporter.report_alert(alert, self.now, self.observer);
             }
         }
     }
@@ -198,7 +203,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if lost_folder::is_notice(envelope) {
             if lost_folder::is_blank(self.term(), self.cluster(), senders_cluster) {
                 let witness = envelope.from;
-                let evidence = LostFolderEvidence { own: own_id, witness };
+                let evidence = LostFolderEvidence {
+                    node: own_id,
+                    witness,
+                };
                 self.store_alarm(evidence.alarm());
                 return Err(evidence);
             }
@@ -234,13 +242,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 self.node.send_gossip(self.now, from, lost_folder::notice(from));
                 self.peers.emptied_voters.insert(from);
                 self.reporter
-                    .alert(OperatorAlert::EmptyVoter(from), self.now, self.observer);
+                    .report_alert(OperatorAlert::EmptyVoter(from), self.now, self.observer);
                 return Ok(false);
             }
         } else if senders_cluster == cluster {
             self.peers.emptied_voters.remove(&from);
             self.addresses
-                .note_taking_part(from, self.timers.heartbeat_interval)?;
+                .record_taking_part(from, self.timers.heartbeat_interval)?;
         }
         Ok(true)
     }
@@ -262,7 +270,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let Some(&voter) = members.voters.range(..learner).find(has_same_address) else {
             return true;
         };
-        self.reporter.alert(
+        self.reporter.report_alert(
             OperatorAlert::SharedAddress { learner, voter },
             self.now,
             self.observer,
@@ -279,7 +287,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     pub(super) fn greet_peers(&mut self) {
         if self.term() == Term::default() {
             for peer in self.peers.inquiry.take_questions(self.now) {
-                self.node.greet(self.now, peer);
+                self.node.push_routes_to(self.now, peer);
             }
             if let Some(left) = self.peers.inquiry.time_to_next_question(self.now) {
                 self.timers.wake_within(left);
@@ -295,7 +303,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         for voter in members.voters_beside(self.mailbox.node) {
             if !self.addresses.has_taken_part(voter) && self.node.routes().address_of(voter).is_some() {
-                self.node.greet(self.now, voter);
+                self.node.push_routes_to(self.now, voter);
             }
         }
     }

@@ -278,9 +278,9 @@ impl SimulatedHost {
         let cache = self
             .properties
             .has_cache
-            .then(|| EntryCache::keeping(KEPT_FOR_FOLLOWERS));
+            .then(|| EntryCache::with_min_retained_bytes(KEPT_FOR_FOLLOWERS));
         let cached = if cache.is_some() {
-            self.options.budget().cached(&self.options.limits)
+            self.options.budget().cache_bytes(&self.options.limits)
         } else {
             u64::MAX
         };
@@ -330,7 +330,7 @@ impl SimulatedHost {
         process
             .snapshot_jobs
             .extend(effects.pieces.drain(..).map(SimulatedSnapshotJob::Piece));
-        process.reads.extend(process.node.take_reads());
+        process.reads.extend(process.node.take_entry_reads());
         self.snapshot_failures.extend(effects.snapshot_failure.take());
         effects.commit = None;
         effects.routes.clear();

@@ -103,8 +103,8 @@ fn compare_values<'a>(
         }]);
     }
 
-    let original = CompoundValueText::of(original)?;
-    let copy = CompoundValueText::of(copy)?;
+    let original = CompoundValueText::parse(original)?;
+    let copy = CompoundValueText::parse(copy)?;
     if original.opening != copy.opening {
         return None;
     }
@@ -153,7 +153,7 @@ fn comparable_parts<'a>(
 
 /// Adds the names of all fields inside `value`, at any depth.
 fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
-    let Some(compound) = CompoundValueText::of(value) else {
+    let Some(compound) = CompoundValueText::parse(value) else {
         return;
     };
     for part in &compound.parts {

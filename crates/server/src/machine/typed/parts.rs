@@ -23,7 +23,7 @@ pub struct CompoundValuePart<'a> {
 
 impl<'a> CompoundValueText<'a> {
     /// Returns `None` if the text is not one pair of brackets with something inside.
-    pub fn of(text: &'a str) -> Option<Self> {
+    pub fn parse(text: &'a str) -> Option<Self> {
         let [(open, '(' | '[' | '{'), (close, _)] = top_level_delimiters(text)[..] else {
             return None;
         };
@@ -59,7 +59,8 @@ impl<'a> CompoundValuePart<'a> {
 /// Leaves out the names of the fields: `Acquire(name:"a",seconds:3)` becomes `Acquire(a,3)`.
 pub fn without_field_names(text: String) -> String {
     let has_name = |part: &CompoundValuePart<'_>| part.label.starts_with(char::is_alphabetic);
-    let Some(compound) = CompoundValueText::of(&text).filter(|compound| compound.parts.iter().all(has_name))
+    let Some(compound) =
+        CompoundValueText::parse(&text).filter(|compound| compound.parts.iter().all(has_name))
     else {
         return text;
     };
@@ -154,7 +155,7 @@ mod tests {
     proptest! {
         #[test]
         fn the_parts_of_any_text_give_that_text_again(text in r#"a?[({\[][ ä1:,'"\\(){}]{0,12}[)}\]]"#) {
-            if let Some(nested) = CompoundValueText::of(&text) {
+            if let Some(nested) = CompoundValueText::parse(&text) {
                 let whole = |part: &CompoundValuePart<'_>| [part.label, part.value].concat();
                 let parts: Vec<String> = nested.parts.iter().map(whole).collect();
                 let again = [nested.opening, &parts.join(","), nested.closing].concat();

@@ -145,7 +145,7 @@ struct LinkWriter<L: StreamLayer> {
 impl<L: StreamLayer> LinkWriter<L> {
     /// Writes the queued frames until the [`OutgoingLink`] is dropped.
     fn run(mut self, queue: &Receiver<(ClusterId, Vec<Bytes>)>, queued: &AtomicUsize) {
-        for (cluster, frames) in yielding::messages(queue) {
+        for (cluster, frames) in yielding::receive_until_closed(queue) {
             let byte_count: usize = frames.iter().map(Bytes::len).sum();
             if let Err(error) = self.write_frames(cluster, &frames) {
                 self.handle_failure(error);

@@ -49,7 +49,7 @@ pub(crate) fn applied(
     match execution {
         Execution::Executed(answer) => draft.value(format!(
             "the answer of the state machine: {}",
-            wording.machine_vtable.answer(answer)
+            wording.machine_vtable.answer_text(answer)
         )),
         _ => draft,
     }

@@ -223,7 +223,7 @@ pub(crate) fn violated(wording: Wording<'_>, property: &str, detail: &str) -> Li
         known,
         Some(Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog)
     );
-    let is_own = is_about_states && wording.machine_vtable.is_own();
+    let is_own = is_about_states && wording.machine_vtable.is_custom_machine();
     let (sentence, section) = if is_own {
         (
             "The same commands must lead to the same valid state and answers on every server",

@@ -85,8 +85,8 @@ pub(crate) fn answer_came(
             format!("{own} hears from {leader}: the transfer has begun"),
         ),
         ProposalOutcome::Refused(reason) => refused(refusal(names, reason)),
-        ProposalOutcome::ChangeRefused(reason) => refused(names.apply(&reason.to_string())),
-        ProposalOutcome::TransferRefused(reason) => refused(names.apply(&reason.to_string())),
+        ProposalOutcome::ChangeRefused(reason) => refused(names.replace_usual_names(&reason.to_string())),
+        ProposalOutcome::TransferRefused(reason) => refused(names.replace_usual_names(&reason.to_string())),
         ProposalOutcome::Unknown => (
             format!("{own} hears: outcome unknown"),
             format!("{own} hears from {leader}: the outcome is unknown"),

@@ -125,7 +125,7 @@ pub(crate) fn changed(
 }
 
 pub(crate) fn refused(own: ServerName<'_>, reason: ChangeRefusal) -> LineDraft {
-    let why = own.names.apply(&reason.to_string());
+    let why = own.names.replace_usual_names(&reason.to_string());
     let draft = LineDraft::step(own, format!("{own} refuses the change: {why}")).value(why.clone());
     match reason {
         ChangeRefusal::NothingCommitted { .. } => draft.rule(Rule::OwnTermCommitBeforeChange).otherwise(

@@ -126,6 +126,6 @@ pub(crate) fn answer_for(wording: Wording<'_>, entry: Option<&Entry>, answer: &[
         Some(Payload::Configuration(configuration)) if !wording.names.is_empty() => {
             configuration_with_names(configuration, wording.names)
         }
-        _ => wording.machine_vtable.answer(answer),
+        _ => wording.machine_vtable.answer_text(answer),
     }
 }

@@ -274,7 +274,7 @@ pub(crate) fn transfer_refused(
     own: ServerName<'_>,
     reason: TransferRefusal,
 ) -> LineDraft {
-    let reason = own.names.apply(&reason.to_string());
+    let reason = own.names.replace_usual_names(&reason.to_string());
     LineDraft::step(own, format!("{own} refuses the transfer: {reason}"))
         .because(
             "Only a leader can transfer its leadership, to one voter at a time",

@@ -154,8 +154,8 @@ pub(crate) fn answered(
     answer: &[u8],
 ) -> LineDraft {
     let (brief, answer) = (
-        label(&wording.machine_vtable.answer(answer)),
-        last_label(&wording.machine_vtable.answer(answer)),
+        label(&wording.machine_vtable.answer_text(answer)),
+        last_label(&wording.machine_vtable.answer_text(answer)),
     );
     LineDraft::step(own, format!("{own} answers the read: {brief}"))
         .long(format!(

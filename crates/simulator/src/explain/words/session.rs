@@ -207,7 +207,7 @@ pub(crate) fn repeated(
         ))
         .value(format!(
             "the stored answer: {}",
-            wording.machine_vtable.answer(answer)
+            wording.machine_vtable.answer_text(answer)
         ))
         .otherwise("Without the serial number, it would have been executed twice.")
         .about(index)

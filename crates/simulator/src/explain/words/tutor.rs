@@ -9,7 +9,7 @@ use crate::playground::names::ServerName;
 
 pub(crate) fn compared(own: ServerName<'_>, difference: &Difference) -> LineDraft {
     // The sentence is a part of the trace, so it has the usual names. It quotes no command.
-    let sentence = own.names.apply(&plain(&difference.sentence));
+    let sentence = own.names.replace_usual_names(&plain(&difference.sentence));
     let Some(rule) = difference.broken else {
         return LineDraft::routine(own, sentence.clone())
             .long(format!("Allowed: {sentence}"))

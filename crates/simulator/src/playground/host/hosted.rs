@@ -22,7 +22,7 @@ use crate::playground::clock::Clock;
 use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
 use crate::playground::disk_writes::{DiskRecords, LISTED};
 use crate::playground::mirror::DiskFileMirror;
-use crate::playground::panics::{CaughtPanic, caught};
+use crate::playground::panics::{CaughtPanic, catch_panic};
 use crate::playground::recording::Unknown;
 use crate::playground::settings::DiskFault;
 
@@ -225,7 +225,7 @@ impl<M: Inspect + Default> HostedNode<M> {
 
     /// Executes a request. A panic stops the node, not the world.
     pub(super) fn serve(&mut self, request: HostRequest) -> HostResponse {
-        caught(|| self.execute(request)).unwrap_or_else(|panic| {
+        catch_panic(|| self.execute(request)).unwrap_or_else(|panic| {
             if M::machine_name().is_some()
                 && let Some((index, payload)) = self.entry_that_panicked()
             {
@@ -285,7 +285,7 @@ impl<M: Inspect + Default> HostedNode<M> {
             HostRequest::MendMirror => HostResponse::Done(
                 self.mirror
                     .as_mut()
-                    .and_then(|mirror| mirror.mend(self.node.disk_mut())),
+                    .and_then(|mirror| mirror.repair_files(self.node.disk_mut())),
             ),
             HostRequest::SyncMirror => {
                 HostResponse::Done(self.mirror.as_mut().and_then(DiskFileMirror::sync))
@@ -361,7 +361,9 @@ impl<M: Inspect + Default> HostedNode<M> {
 
     fn list_disk_records(&self) -> DiskRecords {
         match self.node.list(LISTED) {
-            Ok((listing, begun)) => DiskRecords::of(self.id, self.node.wal().disk(), listing, Some(begun)),
+            Ok((listing, begun)) => {
+                DiskRecords::from_listing(self.id, self.node.wal().disk(), listing, Some(begun))
+            }
             Err(error) => DiskRecords::unreadable(self.id, error.to_string()),
         }
     }
@@ -389,7 +391,7 @@ impl<M: Inspect + Default> HostedNode<M> {
             routes: self.node.routes().clone(),
             backlog: 0,
             failure: None,
-            disk: DiskView::of(self.node.wal().disk()),
+            disk: DiskView::from_disk(self.node.wal().disk()),
             unknown: Unknown::default(),
             unreachable: None,
         }

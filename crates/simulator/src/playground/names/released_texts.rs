@@ -19,9 +19,9 @@ pub fn detail_with_names(property: Property, detail: &str, names: &ServerNames) 
     // These details go on to quote a client's request and its answer, or a line of a program.
     let quotes_user = matches!(property, Property::ClientsSeeOneLog | Property::ProgramAnswers);
     if quotes_user {
-        return format!("{} {rest}", names.apply(subject));
+        return format!("{} {rest}", names.replace_usual_names(subject));
     }
-    names.apply(detail)
+    names.replace_usual_names(detail)
 }
 
 /// True for `S1` and `S1's`.
@@ -45,7 +45,7 @@ pub fn error_with_names(error: &CommandError, names: &ServerNames) -> String {
         }
         // The text comes from outside.
         CommandError::Observed(text) => text.clone(),
-        _ => names.apply(&error.to_string()),
+        _ => names.replace_usual_names(&error.to_string()),
     }
 }
 

@@ -68,7 +68,7 @@ impl ProgramDisk {
     }
 
     /// Returns the number of values that are not durable yet.
-    pub(in crate::playground) fn pending(&self) -> u64 {
+    pub(in crate::playground) fn pending_count(&self) -> u64 {
         self.pending.len() as u64
     }
 

@@ -97,7 +97,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// # Errors
     ///
     /// If the state is impossible.
-    pub(in crate::playground) fn adopt(
+    pub(in crate::playground) fn adopt_recorded_state(
         &mut self,
         recorded: &RecordedStep,
     ) -> Result<(ProgramStep, State), String> {

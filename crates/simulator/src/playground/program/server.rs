@@ -514,7 +514,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let state = &mut self.state;
 
         let is_alone = state.founders.voters.len() == 1;
-        if is_alone && state.disk.pending() > 0 {
+        if is_alone && state.disk.pending_count() > 0 {
             return Ok(());
         }
         if state.commit != previous_commit || (is_alone && state.commit > state.applied) {

@@ -214,7 +214,7 @@ impl ProgramServerState {
     }
 
     /// Returns how long a program with a clock wants to sleep.
-    pub(in crate::playground) fn sleep(&self) -> Option<Duration> {
+    pub(in crate::playground) fn time_until_wake_up(&self) -> Option<Duration> {
         Some(
             self.clock?
                 .wake_at?

@@ -88,11 +88,11 @@ impl SafetyChecks {
 
     /// Selects the properties that the next facts can violate.
     pub(super) fn select_properties(&mut self, is_watched: impl Fn(Property) -> bool) {
-        self.checker.watch(is_watched);
+        self.checker.set_watched(is_watched);
     }
 
     pub(super) fn mark_as_program(&mut self, node: NodeId) {
-        self.checker.note_program(node);
+        self.checker.mark_as_program(node);
     }
 
     /// Turns all checks off.
@@ -104,7 +104,7 @@ impl SafetyChecks {
     pub(super) fn restore_violations(&mut self, violations: Vec<Violation>) {
         self.violated_properties = violations.iter().map(|violation| violation.property).collect();
         if !violations.is_empty() {
-            self.checker.note_earlier_violation();
+            self.checker.record_earlier_violation();
         }
         self.earlier_count = violations.len().saturating_sub(1);
         self.violations = violations;

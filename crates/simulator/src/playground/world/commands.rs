@@ -27,7 +27,7 @@ impl<M: Inspect + Default> World<M> {
     ///
     /// Only an invalid sample of the workload can fail to parse, because all other lines were checked before.
     /// The state machine then gets the raw text, and answers with an error.
-    pub(crate) fn bytes_of(line: &str) -> Bytes {
+    pub(crate) fn encode_command(line: &str) -> Bytes {
         M::parse_command(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
     }
 
@@ -39,7 +39,7 @@ impl<M: Inspect + Default> World<M> {
     #[inline(never)]
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
         let leader = self.leader();
-        let mut command = command.resolved(leader)?;
+        let mut command = command.resolve_leader(leader)?;
         self.check(&command)?;
 
         // Fill in the defaults first, so that the trace has the actual receiver and serial number.
@@ -80,7 +80,7 @@ impl<M: Inspect + Default> World<M> {
             Command::Propose { to, command } => {
                 self.propose(
                     to.expect("the command is resolved"),
-                    Self::bytes_of(&command),
+                    Self::encode_command(&command),
                     false,
                 );
             }
@@ -114,7 +114,7 @@ impl<M: Inspect + Default> World<M> {
                 self.propose_in(
                     to.expect("the command is resolved"),
                     place,
-                    Self::bytes_of(&command),
+                    Self::encode_command(&command),
                 );
             }
             Command::Retry { to } => self.retry(to.expect("the command is resolved")),

@@ -26,7 +26,7 @@ pub use self::difference::StateContents;
 use self::difference::StateDifference;
 pub(super) use self::entry::{StateMachineInputEntry, describe};
 use crate::check::{Property, Violation};
-use crate::playground::panics::{CaughtPanic, caught};
+use crate::playground::panics::{CaughtPanic, catch_panic};
 
 /// A state of this size is compared after every second command, one of twice the size after every third, and
 /// so on. So the cost of a command does not grow with the state.
@@ -216,7 +216,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         node: NodeId,
         entry: &StateMachineInputEntry,
     ) -> Result<(), Box<StateMachineFinding>> {
-        let result = caught(|| self.apply_and_compare(entry))
+        let result = catch_panic(|| self.apply_and_compare(entry))
             .unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
         self.remember_entry(entry.clone());
         result.map_err(|mistake| mistake.into_finding::<M>(node, entry.index, &entry.payload))
@@ -230,7 +230,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         self.next_restart = 2 * self.entry_count;
 
         let entries = &*self.recent_entries.make_contiguous();
-        let result = caught(|| restarts::check_all_scenarios::<M>(entries));
+        let result = catch_panic(|| restarts::check_all_scenarios::<M>(entries));
         let result = result.unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
 
         let last = &entries[entries.len() - 1];

@@ -30,7 +30,7 @@ enum WorkloadOperation {
 
 /// Returns the pause before the next request.
 pub(super) fn client_pause(random: RandomSource, load: Load, ordinal: u64) -> Duration {
-    random.duration(RandomPurpose::LoadPause, &[ordinal], load.pause())
+    random.duration(RandomPurpose::LoadPause, &[ordinal], load.pause_range())
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -56,7 +56,7 @@ impl<M: Inspect + Default> World<M> {
                     }));
                     // `Retry` repeats the user's latest command, not one of the workload.
                     let last = self.clients.last.take();
-                    self.propose(node, Self::bytes_of(&command), false);
+                    self.propose(node, Self::encode_command(&command), false);
                     self.clients.last = last;
                 }
                 WorkloadOperation::Query(query) => {

@@ -105,7 +105,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Uses the heartbeat timer to wake a program with a clock.
     fn set_alarm(&mut self, id: NodeId) {
-        let Some(sleep) = self.program(id).state().sleep() else {
+        let Some(sleep) = self.program(id).state().time_until_wake_up() else {
             return self.cancel_timer(id, Timer::Heartbeat);
         };
         // A clock with drift rounds, and the protocol has whole microseconds.

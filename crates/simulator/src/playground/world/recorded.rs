@@ -196,7 +196,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     fn play_print(&mut self, print: RecordedPrint) {
-        if let Some(reached) = &print.reached {
+        if let Some(reached) = &print.reachable {
             self.show_network(reached);
         }
 
@@ -377,7 +377,7 @@ impl<M: Inspect + Default> World<M> {
     /// did before is unknown, so the checks trust this state.
     fn adopt_server(&mut self, step: &RecordedStep, is_restart: bool) -> Result<(), String> {
         let id = step.node;
-        let (effects, mut state) = self.program(id).adopt(step)?;
+        let (effects, mut state) = self.program(id).adopt_recorded_state(step)?;
         if step.unknown.term {
             state.role = Role::Follower(Follower::default());
         }

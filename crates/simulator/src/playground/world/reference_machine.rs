@@ -28,7 +28,7 @@ use super::examiner::{
     StateMachineMistake,
 };
 use crate::check::{Violation, WrongAnswer};
-use crate::playground::panics::caught;
+use crate::playground::panics::catch_panic;
 
 /// Minimum number of latest entries that are kept. The maximum is twice as many. Answers from older
 /// states are not checked.
@@ -310,7 +310,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             })
         };
         let attempts = (ATTEMPTED_ENTRIES_MAX / count).clamp(1, ATTEMPTS_MAX);
-        (0..attempts).find_map(|_| caught(attempt).ok()?)
+        (0..attempts).find_map(|_| catch_panic(attempt).ok()?)
     }
 
     /// Moves the base to the snapshot from the last call, drops the entries that it covers, and takes the

@@ -129,7 +129,7 @@ impl<M: Inspect + Default> World<M> {
 
         let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
         let founding = match &data_dir {
-            Some(folder) => data_dir::power_on(folder, nodes)?,
+            Some(folder) => data_dir::prepare_for_cluster(folder, nodes)?,
             None => ClusterFoundingInfo {
                 founders: nodes,
                 is_founding: true,
@@ -184,10 +184,10 @@ impl<M: Inspect + Default> World<M> {
             && founding.is_founding
         {
             world.sync_mirrors();
-            data_dir::mark(folder, nodes, founding.founders)?;
+            data_dir::mark_complete(folder, nodes, founding.founders)?;
         }
         if let Some(folder) = &data_dir {
-            data_dir::note_rules(folder, world.settings.rules)?;
+            data_dir::write_rules_marker(folder, world.settings.rules)?;
         }
         world.data_dir = data_dir;
         Ok(world)
@@ -245,7 +245,7 @@ impl<M: Inspect + Default> World<M> {
         };
         self.sync_mirrors();
         let founders = self.configuration.voters.len() as u64;
-        if let Err(error) = data_dir::mark(&folder, id.number(), founders) {
+        if let Err(error) = data_dir::mark_complete(&folder, id.number(), founders) {
             self.mirror_errors.push(error.to_string());
         }
     }
@@ -260,7 +260,7 @@ impl<M: Inspect + Default> World<M> {
         for id in first_nodes(self.nodes.len() as u64) {
             let message = match &mut self.server(id).stopped {
                 Some(StoppedNode { mirror, disk, .. }) => {
-                    mirror.as_mut().and_then(|mirror| mirror.mend(disk))
+                    mirror.as_mut().and_then(|mirror| mirror.repair_files(disk))
                 }
                 None => match self.host.call(id, HostRequest::MendMirror) {
                     HostResponse::Done(message) => message,
@@ -272,7 +272,7 @@ impl<M: Inspect + Default> World<M> {
 
         let founders = self.configuration.voters.len() as u64;
         if !folder.is_marked()
-            && let Err(error) = data_dir::mark(&folder, self.nodes.len() as u64, founders)
+            && let Err(error) = data_dir::mark_complete(&folder, self.nodes.len() as u64, founders)
         {
             self.mirror_errors.push(error.to_string());
         }

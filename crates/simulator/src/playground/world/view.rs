@@ -132,7 +132,7 @@ impl<M: Inspect + Default> World<M> {
                 .expect("the world keeps the disk of a stopped node");
             let listing = node::list(&server.settings, &stopped.disk, LISTED);
             return Some(match listing {
-                Ok(listing) => DiskRecords::of(id, &stopped.disk, listing, None),
+                Ok(listing) => DiskRecords::from_listing(id, &stopped.disk, listing, None),
                 Err(error) => DiskRecords::unreadable(id, error.to_string()),
             });
         }
@@ -150,7 +150,7 @@ impl<M: Inspect + Default> World<M> {
         };
 
         let syncs = &self.nodes[&id].syncs;
-        records.note_syncs(|sequence| syncs.get(&sequence).map(|slot| slot.at));
+        records.set_sync_times(|sequence| syncs.get(&sequence).map(|slot| slot.at));
         Some(records)
     }
 
@@ -214,7 +214,7 @@ fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
         routes: stopped.routes.clone(),
         backlog: 0,
         failure,
-        disk: DiskView::of(&stopped.disk),
+        disk: DiskView::from_disk(&stopped.disk),
         unknown: Unknown::default(),
         unreachable: None,
     }

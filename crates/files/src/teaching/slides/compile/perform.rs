@@ -228,7 +228,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
                 && !self
                     .lecture_cluster_state
                     .rehearsal
-                    .with_cluster(|context| context.machine_vtable.is_own())
+                    .with_cluster(|context| context.machine_vtable.is_custom_machine())
             {
                 self.remark(line.number, doubt);
             }
@@ -266,7 +266,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         };
         if let Some(problem) = condition.impossible_with(&(servers..=most)) {
             return Err(RehearsalError::Unreadable(
-                rehearsal.shown_names().apply(&problem),
+                rehearsal.shown_names().replace_usual_names(&problem),
             ));
         }
 

@@ -8,7 +8,7 @@ use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
 use super::divs::NoteDivLineRole;
 use super::inline::{HTML_BREAK, InlineParser, is_inline};
-use super::{HiddenElementKind, MarkdownElement, MarkdownOutline, lines_of, printable};
+use super::{HiddenElementKind, MarkdownElement, ParsedMarkdown, lines_of, printable};
 use crate::teaching::slides::content::{ColumnAlignment, ListItem, RichText, TextBlock, TextSpan};
 use crate::teaching::slides::stamp::CommandBlockChecksum;
 use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
@@ -47,7 +47,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         }
     }
 
-    pub(super) fn read(mut self, outline: &mut MarkdownOutline) {
+    pub(super) fn read(mut self, outline: &mut ParsedMarkdown) {
         if self.deck.has_slides && !self.section.is_notes {
             outline.elements.push((self.section.line, MarkdownElement::Rule));
         }
@@ -82,7 +82,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         outline.elements.append(&mut placeholders);
     }
 
-    fn flush_notes(&mut self, line: usize, outline: &mut MarkdownOutline) {
+    fn flush_notes(&mut self, line: usize, outline: &mut ParsedMarkdown) {
         outline.findings.append(&mut self.inline.findings);
         outline.findings.append(&mut self.quotation_remarks);
         if !self.inline.notes.is_empty() {

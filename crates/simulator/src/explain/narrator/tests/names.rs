@@ -8,7 +8,7 @@ use super::*;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::sentence::{of_event, text_of};
 use crate::playground::names::released_texts::{detail_with_names, error_with_names};
-use crate::playground::spacetime::{diagram_of, note_in_diagram};
+use crate::playground::spacetime::{add_to_diagram, new_diagram};
 use crate::playground::world::request_ids;
 use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, World, WorldOptions};
 
@@ -119,7 +119,7 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     };
     let mut world = World::<KeyValue>::new(options).unwrap();
     let end = VirtualTime::from_nanos(20_000_000_000);
-    let mut diagram = diagram_of::<KeyValue>(
+    let mut diagram = new_diagram::<KeyValue>(
         &world.snapshot(),
         world.now(),
         end,
@@ -143,7 +143,7 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     for line in records.iter().filter_map(|record| narrator.tell(record)) {
         texts.extend(texts_of(&line));
     }
-    note_in_diagram(&mut diagram, &records, &told);
+    add_to_diagram(&mut diagram, &records, &told);
     texts.extend(diagram.svg("A run").lines().map(str::to_owned));
 
     let mut history = StoryHistory::default();

@@ -199,8 +199,8 @@ impl<M: Inspect + Default> World<M> {
     /// exist, or a value is out of range. Everything else depends on the moment.
     #[inline(never)]
     pub fn never_possible(&self, command: &Command) -> Option<CommandError> {
-        let names_leader = command.clone().resolved(None).is_err();
-        let command = command.clone().resolved(Some(NodeId::new(1))).ok()?;
+        let names_leader = command.clone().resolve_leader(None).is_err();
+        let command = command.clone().resolve_leader(Some(NodeId::new(1))).ok()?;
         let error = self.check(&command).err()?;
         let is_always_invalid = matches!(error, CommandError::NoSuchNode(..) | CommandError::Setting(_));
         let repeats_node = matches!(

@@ -48,7 +48,9 @@ impl<M: Inspect + Default> World<M> {
             let disk = program.disk_mut();
             disk.cut_power(match effect {
                 PowerLossEffect::LosingEverything => 0,
-                PowerLossEffect::Torn => random.survivors(&[id.number(), syncs_begun, 1], disk.pending()),
+                PowerLossEffect::Torn => {
+                    random.survivors(&[id.number(), syncs_begun, 1], disk.pending_count())
+                }
             });
         }
 

@@ -17,7 +17,7 @@ impl<M: Inspect + Default> World<M> {
         let id = self.next_proposal;
         self.next_proposal = id.next();
         self.requests.asked += 1;
-        self.trace.note_request(id);
+        self.trace.attach_request_id(id);
         id
     }
 

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 
 use super::difference::StateDifference;
 use super::{StateMachineInputEntry, StateMachineMistake, restore_machine, take_machine_snapshot};
-use crate::playground::panics::caught;
+use crate::playground::panics::catch_panic;
 
 /// A sequence of crashes and restarts after which the state machine had a wrong state.
 #[derive(Clone, Copy, Debug)]
@@ -78,7 +78,7 @@ struct MachineOnDisk<M> {
 /// This needs no temporary folder, which a state machine in memory must be able to do without.
 pub(super) fn has_disk<M: Inspect>() -> bool {
     // No file can have this path. A state machine with a disk fails, or even panics.
-    let opened = caught(|| M::open_in(Path::new("\0")).is_some());
+    let opened = catch_panic(|| M::open_in(Path::new("\0")).is_some());
     opened.unwrap_or(true)
 }
 

@@ -46,8 +46,8 @@ impl ImagePendingEffects {
 
     fn add_message(&mut self, envelope: &Envelope) {
         match &envelope.message {
-            Message::RequestVoteResponse(_) => self.bounds.note_campaign(envelope.to, envelope.term),
-            Message::InstallSnapshot(piece) => self.bounds.note_entry(piece.last.index),
+            Message::RequestVoteResponse(_) => self.bounds.record_campaign(envelope.to, envelope.term),
+            Message::InstallSnapshot(piece) => self.bounds.record_entry(piece.last.index),
             Message::Forward(forward) => self.add_request(envelope.from, forward.id, &forward.request),
             _ => {}
         }

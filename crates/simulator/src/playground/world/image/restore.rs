@@ -149,7 +149,7 @@ impl<M: Inspect + Default> World<M> {
     /// Writes all disks to the data directory. The description of the cluster is removed first and
     /// written last, so that an incomplete folder is never used as a cluster.
     fn write_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
-        data_dir::unmark(folder)?;
+        data_dir::mark_incomplete(folder)?;
 
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {
@@ -158,7 +158,7 @@ impl<M: Inspect + Default> World<M> {
                 continue;
             }
 
-            let mirror = DiskFileMirror::waiting(open_folder(folder, id)?);
+            let mirror = DiskFileMirror::unwritten(open_folder(folder, id)?);
             if let HostResponse::Done(Some(mirror_error)) =
                 self.host.call(id, HostRequest::BeginMirror(mirror))
             {
@@ -166,8 +166,8 @@ impl<M: Inspect + Default> World<M> {
             }
         }
 
-        data_dir::note_rules(folder, self.settings.rules)?;
-        data_dir::mark(
+        data_dir::write_rules_marker(folder, self.settings.rules)?;
+        data_dir::mark_complete(
             folder,
             self.nodes.len() as u64,
             self.configuration.voters.len() as u64,

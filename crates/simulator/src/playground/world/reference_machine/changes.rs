@@ -10,7 +10,7 @@ use raft_server::machine::{Inspect, plain};
 
 use super::super::examiner::{StateContents, describe};
 use super::{MachineReplay, ReferenceMachine};
-use crate::playground::panics::caught;
+use crate::playground::panics::catch_panic;
 
 /// The last command that a node has applied, or a later advance of the time that has changed its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
         let pending = self.position_of(tracker.replay.applied.next())?..self.position_of(applied.next())?;
         let payloads: Vec<&Payload> = self.entries.range(pending).map(|entry| &entry.payload).collect();
-        caught(|| tracker.apply_and_track_change(&payloads)).ok()?;
+        catch_panic(|| tracker.apply_and_track_change(&payloads)).ok()?;
 
         let tracker = self.change_replays.entry(node).or_insert(tracker);
         tracker.change.clone()
