@@ -116,7 +116,11 @@ impl PartialEq for SnapshotData {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Memory(left), Self::Memory(right)) => left == right,
-            (Self::Stored(left), Self::Stored(right)) if Arc::ptr_eq(&left.file, &right.file) => true,
+            (Self::Stored(left), Self::Stored(right))
+                if Arc::ptr_eq(&left.file, &right.file) && left.range == right.range =>
+            {
+                true
+            }
             (Self::Memory(_) | Self::Stored(_), _) => {
                 if self.len() != other.len() {
                     return false;
@@ -189,5 +193,42 @@ impl Read for SnapshotReader {
         }
         self.offset += count as u64;
         Ok(count)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A file that contains only zeros.
+    struct Zeros;
+
+    impl ReadAt for Zeros {
+        fn len(&self) -> io::Result<u64> {
+            Ok(8)
+        }
+
+        fn read_exact_at(&self, _offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+            buffer.fill(0);
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn ranges_of_one_file_are_equal_only_if_their_bytes_are() {
+        let file: Arc<dyn ReadAt> = Arc::new(Zeros);
+        let stored = |range| {
+            SnapshotData::Stored(StoredSnapshot {
+                number: 1,
+                file_bytes: 8,
+                checksum: 0,
+                range,
+                file: Arc::clone(&file),
+            })
+        };
+
+        assert_eq!(stored(0..2), stored(0..2));
+        assert_eq!(stored(0..2), stored(4..6));
+        assert_ne!(stored(0..1), stored(0..2));
     }
 }
