@@ -155,7 +155,7 @@ fn batch_offsets(seed: ChecksumSeed, bytes: &[u8], start: usize) -> (Vec<usize>,
     while let Some(header) = record::batch_header_at(seed, bytes, offset) {
         let batch_end = usize::try_from(header.bytes)
             .ok()
-            .and_then(|length| offset.checked_add(record::BATCH_HEADER_BYTES + length))
+            .and_then(|length| length.checked_add(offset + record::BATCH_HEADER_BYTES))
             .filter(|end| *end <= bytes.len());
         let Some(end) = batch_end else { break };
         offsets.push(offset);
@@ -243,6 +243,23 @@ mod tests {
     fn says(listing: &Listing) -> Vec<Vec<Says>> {
         let of_batch = |batch: &ListedBatch| batch.records.iter().map(|record| record.says.clone()).collect();
         listing.batches.iter().map(of_batch).collect()
+    }
+
+    #[test]
+    fn a_batch_whose_length_overflows_ends_the_list() {
+        let seed = ChecksumSeed::new(IDENTITY, 1);
+        let mut bytes = record::encode_batch(seed, 0, 0, &write(1, 1, &[]), None, |_, _| {}).unwrap();
+        assert_eq!(
+            batch_offsets(seed, &bytes, 0),
+            (vec![0], record::BATCH_HEADER_BYTES)
+        );
+
+        // The length is the last field of the header, and the checksum is the first.
+        bytes[record::BATCH_HEADER_BYTES - 8..].fill(0xff);
+        let checksum = seed.checksum(0, &bytes[4..]);
+        bytes[..4].copy_from_slice(&checksum.to_le_bytes());
+
+        assert_eq!(batch_offsets(seed, &bytes, 0), (vec![], 0));
     }
 
     /// Checks content, order and offsets over several segments, and that a limited list holds the

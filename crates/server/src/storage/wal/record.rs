@@ -67,7 +67,7 @@ impl ChecksumSeed {
     }
 
     /// Returns the checksum of the record at `offset`. `record` excludes the checksum field.
-    fn checksum(self, offset: usize, record: &[u8]) -> u32 {
+    pub(super) fn checksum(self, offset: usize, record: &[u8]) -> u32 {
         crc32c::crc32c_append(
             crc32c::crc32c_append(self.0, &(offset as u64).to_le_bytes()),
             record,
