@@ -1,5 +1,6 @@
-//! Every proposal gets a final result.
+//! Every proposal and every snapshot of a node gets a final result.
 
+use std::task::{Context, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -203,4 +204,20 @@ fn a_place_that_a_later_term_has_overtaken_is_not_waited_for() {
     };
     assert_eq!(server.ended, [(1, 5), (2, 6)].map(overwritten));
     assert_eq!(server.node.open_proposals().count(), 0);
+}
+
+#[test]
+fn a_snapshot_survives_an_early_request_to_write_it() {
+    let mut server = Server::new();
+    server.follow(1, &[Entry::noop(Term::new(1))]);
+    server.step(NodeInput::TakeSnapshot);
+    let mut effects = Effects::default();
+    assert!(server.node.write_snapshot(&mut effects).is_none());
+
+    assert!(
+        server
+            .node
+            .is_snapshot_made(&mut Context::from_waker(Waker::noop()))
+    );
+    assert!(server.node.write_snapshot(&mut effects).is_some());
 }

@@ -430,6 +430,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// [`NodeInput::SnapshotWritten`](super::NodeInput::SnapshotWritten).
     pub fn write_snapshot(&mut self, effects: &mut Effects<S>) -> Option<SnapshotJob> {
         let in_progress = self.snapshot_in_progress.as_mut()?;
+        // Replacing the stage now would drop the state machine's task.
+        if matches!(in_progress.stage, SnapshotStage::Taking(_)) {
+            return None;
+        }
         let SnapshotStage::Taken(result) = std::mem::replace(&mut in_progress.stage, SnapshotStage::Writing)
         else {
             return None;
