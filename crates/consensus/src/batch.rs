@@ -152,9 +152,11 @@ impl Raft {
             DurabilityRequirement::Metadata => durability.metadata,
             DurabilityRequirement::Log(through) => {
                 let through = through.min(self.state.persistent.log.last_index());
-                durability
-                    .write_of(through)
-                    .map_or(durability.metadata, |write| write.max(durability.metadata))
+                match durability.write_of(through) {
+                    Some(log_write) => log_write.max(durability.metadata),
+                    // The entries are durable already.
+                    None => durability.metadata,
+                }
             }
         };
         PendingSend::new(
@@ -224,12 +226,14 @@ impl Raft {
         }
 
         let first_kept = base.index.next();
-        if log.term_at(base.index) == Some(base.term) {
+        let has_base_entry = log.term_at(base.index) == Some(base.term);
+        if has_base_entry {
             // The next write must not touch the discarded entries.
             let after_base = |index: LogIndex| index.max(first_kept);
             self.batch.truncated_from = self.batch.truncated_from.map(after_base);
             self.batch.changed_from = self.batch.changed_from.map(after_base);
         } else {
+            // The whole log is replaced, so this batch has no entries left to write.
             let first_uncommitted = self.state.volatile.commit.next();
             self.state.volatile.durability.truncate_from(first_uncommitted);
             self.batch.truncated_from = Some(first_kept);

@@ -233,9 +233,11 @@ impl Raft {
 
     /// A leader has become available for requests. It can be this server or another one.
     pub(super) fn after_new_leader(&mut self, observer: &mut impl Observer) {
-        // A leader must finish a membership change that it inherits.
+        // A leader must finish a membership change that it inherits. For that, it must commit an entry of its
+        // own term.
         let (index, configuration) = self.state.persistent.log.latest_configuration();
-        if *index > self.state.volatile.commit || configuration.is_joint() {
+        let is_change_unfinished = *index > self.state.volatile.commit || configuration.is_joint();
+        if is_change_unfinished {
             self.append_late_noop(observer);
         }
 
@@ -357,8 +359,9 @@ impl Raft {
         // committed it, this leader acts when it commits the first entry of its own term.
         let log = &self.state.persistent.log;
         let (configuration_index, _) = log.latest_configuration();
+        let was_configuration_uncommitted = *configuration_index > before;
         let may_have_committed_configuration =
-            *configuration_index > before || log.term_at(before) != Some(self.term());
+            was_configuration_uncommitted || log.term_at(before) != Some(self.term());
 
         self.serve_reads(observer);
         if may_have_committed_configuration {

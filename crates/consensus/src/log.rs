@@ -226,8 +226,8 @@ impl Log {
             let offset = usize::try_from(index.since(last_sealed_index) - 1).ok()?;
             return self.tail.get(offset);
         }
-        let loaded = || self.evicted.loaded_run(index)?.entry(index);
-        self.runs.entry(index).or_else(loaded)
+        let reloaded_entry = || self.evicted.loaded_run(index)?.entry(index);
+        self.runs.entry(index).or_else(reloaded_entry)
     }
 
     /// Iterates over the entries with their indices.
@@ -310,9 +310,9 @@ impl Log {
         self.configurations.retain(|(at, _)| *at < index);
 
         let last_sealed_index = self.last_sealed_index();
-        let kept_in_tail =
+        let remaining_tail_len =
             usize::try_from(index.since(last_sealed_index).saturating_sub(1)).unwrap_or(usize::MAX);
-        let removed = self.tail.drain(kept_in_tail.min(self.tail.len())..);
+        let removed = self.tail.drain(remaining_tail_len.min(self.tail.len())..);
         self.tail_weight -= removed.map(|entry| entry.weight()).sum::<u64>();
 
         self.runs.truncate_from(index);
@@ -371,12 +371,13 @@ impl Log {
         }
     }
 
-    /// Returns the next index to send to a follower that responded with this hint. If the entry
-    /// there was compacted, the follower needs a snapshot.
+    /// Returns the next index to send to a follower that rejected a request. `hint` is the last position at
+    /// which its log may match. If the entry at the result was compacted, the follower needs a snapshot.
     pub fn next_after_hint(&self, hint: LogPosition) -> LogIndex {
         let last_possible_match = self.last_not_after(hint.index, hint.term);
         let is_before_base = hint.index < self.base.index || last_possible_match.term > hint.term;
         if is_before_base {
+            // The logs can match only before the base, so the result must be a compacted index.
             hint.index.next().min(self.base.index)
         } else {
             last_possible_match.index.next()

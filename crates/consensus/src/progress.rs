@@ -247,7 +247,9 @@ impl Progress {
         }
 
         match &mut self.flow {
+            // The follower still lacks compacted entries, so the transfer continues.
             ReplicationState::Snapshot(_) if through < base => {}
+            // The logs match, so the leader can send without waiting for responses.
             ReplicationState::Probe(_) | ReplicationState::Snapshot(_) => {
                 self.next = self.matched.next();
                 self.flow = ReplicationState::Replicate {
@@ -295,7 +297,8 @@ impl Progress {
             ReplicationState::Probe(probe) => *probe = Probe::Awaiting,
             ReplicationState::Snapshot(_) => {}
             ReplicationState::Replicate { in_flight } => {
-                if last >= self.next {
+                let has_new_entries = last >= self.next;
+                if has_new_entries {
                     in_flight.push_back(InFlight { last, weight });
                     self.next = last.next();
                 }

@@ -151,9 +151,10 @@ impl RuleSet {
     /// Returns the set with this rule, including all its parts.
     #[must_use]
     pub const fn with(self, rule: Rule) -> Self {
-        let mut broken = self.broken & !(1 << rule as u64);
+        let rule_bit = 1 << rule as u64;
+        let mut broken = self.broken & !rule_bit;
 
-        // A `const fn` can't use a `for` loop.
+        // Also enable the parts of the rule that can be disabled alone. A `const fn` can't use a `for` loop.
         let mut rest = Pitfall::ALL.as_slice();
         while let [pitfall, others @ ..] = rest {
             if pitfall.whole() as u64 == rule as u64 {

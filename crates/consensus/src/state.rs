@@ -55,6 +55,8 @@ impl Persistent {
         if let Some(snapshot) = &write.snapshot {
             self.snapshot = Some(snapshot.clone());
         }
+
+        // The order matters: compaction, truncation, then the new entries.
         if let Some(base) = write.compact
             && base.index >= self.log.base().index
         {

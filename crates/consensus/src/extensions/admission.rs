@@ -36,6 +36,8 @@ impl Raft {
                 let outcome = self.append_proposed(id, entry, observer);
                 self.batch.answers.push(Answer { id, outcome });
             }
+
+            // The command that ended the loop has left `requests`, so it gets its refusal here.
             if let Some((id, payload)) = refused {
                 self.on_propose(Caller::Here(id), payload, observer);
             }

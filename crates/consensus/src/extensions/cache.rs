@@ -33,6 +33,7 @@ impl Raft {
             return Vec::new();
         }
 
+        // Collect the next entry that the state machine needs, and that of each follower.
         let mut needed = SmallVec::<[LogIndex; 8]>::new();
         let volatile = &self.state.volatile;
         if volatile.applied < volatile.commit {

@@ -41,8 +41,8 @@ impl Raft {
         self.leader_stickiness().or_else(|| self.restarted_recently())
     }
 
-    /// Returns the reason if this server heard from a leader, or as a leader from a majority, less
-    /// than an election timeout ago.
+    /// Returns a reason to ignore candidates if this server heard from a leader, or as a leader from a
+    /// majority, less than an election timeout ago.
     pub(crate) fn leader_stickiness(&self) -> Option<Quiet> {
         if !self.rules().keeps(Rule::PromiseRunOut) {
             return None;
@@ -52,15 +52,16 @@ impl Raft {
             return self.has_heard_quorum(leader).then_some(Quiet::Leads);
         }
 
-        let elapsed = self.batch.now.since(self.state.volatile.heard?);
+        let last_heard_leader = self.state.volatile.heard?;
+        let elapsed = self.batch.now.since(last_heard_leader);
         (elapsed < timeout).then(|| Quiet::HeardLeader {
             ago_nanos: saturating_nanos(elapsed),
             promise_nanos: saturating_nanos(timeout),
         })
     }
 
-    /// Returns the reason if this server restarted less than an election timeout ago. It does not
-    /// know when it last heard from a leader. On the first start ever there was no leader before.
+    /// Returns a reason to ignore candidates if this server restarted less than an election timeout ago. It
+    /// does not know when it last heard from a leader. On the first start ever there was no leader before.
     fn restarted_recently(&self) -> Option<Quiet> {
         let timeout = self.settings.election_timeout;
         let elapsed = self.batch.now.since(self.settings.started);

@@ -74,21 +74,24 @@ impl Raft {
             return self.answer(Caller::Here(id), outcome);
         }
 
-        match self.reachable_leader() {
-            Some(_) if request.command_bytes() > self.settings.limits.command_bytes => {
-                let reason = self.too_long_refusal(request.command_bytes());
-                let outcome = Self::refuse_proposal(id, reason, observer);
-                self.answer(Caller::Here(id), outcome);
-            }
-            Some(leader) if self.settings.reroute && self.disconnected_leader == Some(leader) => {
-                self.queue_for_leader(leader, id, request);
-            }
-            Some(leader) if self.settings.reroute => {
-                let request = self.new_forwarded_request(leader, id, request);
-                self.forward_to_leader(&request, observer);
-                self.state.volatile.passed_on.push_back(request);
-            }
-            Some(_) | None => self.handle_locally(Caller::Here(id), request, observer),
+        // This server is the leader, or has none to forward to and so refuses the request.
+        let Some(leader) = self.reachable_leader() else {
+            return self.handle_locally(Caller::Here(id), request, observer);
+        };
+
+        if request.command_bytes() > self.settings.limits.command_bytes {
+            let reason = self.too_long_refusal(request.command_bytes());
+            let outcome = Self::refuse_proposal(id, reason, observer);
+            self.answer(Caller::Here(id), outcome);
+        } else if !self.settings.reroute {
+            // Forwarding is off, so the client gets a refusal that names the leader.
+            self.handle_locally(Caller::Here(id), request, observer);
+        } else if self.disconnected_leader == Some(leader) {
+            self.queue_for_leader(leader, id, request);
+        } else {
+            let request = self.new_forwarded_request(leader, id, request);
+            self.forward_to_leader(&request, observer);
+            self.state.volatile.passed_on.push_back(request);
         }
     }
 
@@ -201,6 +204,7 @@ impl Raft {
         match self.next_forwarding_step(&request, transit_time) {
             NextForwardingStep::Wait => Some(request),
             NextForwardingStep::WaitForEarlierLeader => {
+                // The grace period begins when the later leader is first noticed.
                 let superseded = request.superseded.or(Some(self.batch.now));
                 Some(ForwardedRequest {
                     superseded,
@@ -247,27 +251,45 @@ impl Raft {
         let known_leader = self.state.role.leader();
         let connected_leader = known_leader.filter(|&leader| self.disconnected_leader != Some(leader));
 
-        // A later leader does not remember the request, so it gets a copy only if that is harmless.
-        if request.term < self.term() && (connected_leader.is_some() || self.is_leader()) {
-            let may_repeat = was_refused || is_idempotent(&request.request);
-            let grace_period = self.settings.election_timeout / 4;
-            let is_grace_period_over = request.superseded.is_some_and(|at| now.since(at) >= grace_period);
-            return match connected_leader {
-                None if may_repeat => NextForwardingStep::HandleLocally,
-                Some(leader) if may_repeat && self.settings.reroute => NextForwardingStep::ForwardTo(leader),
-                _ if is_grace_period_over => NextForwardingStep::Fail,
-                _ => NextForwardingStep::WaitForEarlierLeader,
-            };
+        let has_later_leader = request.term < self.term() && (connected_leader.is_some() || self.is_leader());
+        if has_later_leader {
+            return self.step_under_later_leader(request, connected_leader);
         }
 
         // The same leader remembers the request, so it can safely get another copy if no answer comes.
-        if !was_refused
-            && connected_leader == Some(request.to)
-            && now.since(request.sent) >= self.settings.election_timeout + transit_time
-        {
+        let awaits_current_leader = !was_refused && connected_leader == Some(request.to);
+        if awaits_current_leader && now.since(request.sent) >= self.settings.election_timeout + transit_time {
             NextForwardingStep::ForwardTo(request.to)
         } else {
             NextForwardingStep::Wait
+        }
+    }
+
+    /// Decides what to do with a request that was forwarded before the current leader's term. `other_leader`
+    /// is that leader, or `None` if it is this server.
+    fn step_under_later_leader(
+        &self,
+        request: &ForwardedRequest,
+        other_leader: Option<NodeId>,
+    ) -> NextForwardingStep {
+        // The later leader does not remember the request, so it gets a copy only if that is harmless.
+        let may_repeat = request.refusal.is_some() || is_idempotent(&request.request);
+        if may_repeat {
+            match other_leader {
+                None => return NextForwardingStep::HandleLocally,
+                Some(leader) if self.settings.reroute => return NextForwardingStep::ForwardTo(leader),
+                Some(_) => {}
+            }
+        }
+
+        // Otherwise only the earlier leader can tell the outcome. It gets a short time to answer.
+        let now = self.batch.now;
+        let grace_period = self.settings.election_timeout / 4;
+        let is_grace_period_over = request.superseded.is_some_and(|at| now.since(at) >= grace_period);
+        if is_grace_period_over {
+            NextForwardingStep::Fail
+        } else {
+            NextForwardingStep::WaitForEarlierLeader
         }
     }
 
@@ -324,25 +346,8 @@ impl Raft {
         response: ForwardResponse,
         observer: &mut impl Observer,
     ) {
-        let ForwardResponse {
-            incarnation,
-            id,
-            outcome,
-        } = response;
-
-        // Find the request. A refusal from an earlier term than the last forwarding refers only to an
-        // earlier copy of the request.
-        let is_refusal = matches!(outcome, ProposalOutcome::Refused(_));
-        let is_answered = |request: &ForwardedRequest| {
-            let refuses_earlier_copy = is_refusal && term < request.term;
-            request.id == id && request.to == from && !refuses_earlier_copy
-        };
-        let index = if incarnation == self.settings.incarnation {
-            self.state.volatile.passed_on.iter().position(is_answered)
-        } else {
-            None
-        };
-        let Some(index) = index else {
+        let ForwardResponse { id, outcome, .. } = response;
+        let Some(index) = self.position_of_answered_request(from, term, &response) else {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(from, MessageKind::ForwardResponse, reason, observer);
         };
@@ -369,6 +374,28 @@ impl Raft {
 
         self.state.volatile.passed_on.remove(index);
         self.batch.answers.push(Answer { id, outcome });
+    }
+
+    /// Returns the position in `passed_on` of the request that `from` has answered in `term`. Returns `None`
+    /// if no request waits for this response.
+    fn position_of_answered_request(
+        &self,
+        from: NodeId,
+        term: Term,
+        response: &ForwardResponse,
+    ) -> Option<usize> {
+        let is_from_before_restart = response.incarnation != self.settings.incarnation;
+        if is_from_before_restart {
+            return None;
+        }
+
+        // A refusal from an earlier term than the last forwarding refers only to an earlier copy of the
+        // request.
+        let is_refusal = matches!(response.outcome, ProposalOutcome::Refused(_));
+        self.state.volatile.passed_on.iter().position(|request| {
+            let refuses_earlier_copy = is_refusal && term < request.term;
+            request.id == response.id && request.to == from && !refuses_earlier_copy
+        })
     }
 
     /// True if this server waits for `leader` to answer a forwarded request.
@@ -413,7 +440,8 @@ impl Raft {
 
         let own_term = self.term();
         let leads_that_term = term == own_term && self.is_leader();
-        if term == self.state.volatile.led && !leads_that_term {
+        let is_for_ended_leadership = term == self.state.volatile.led && !leads_that_term;
+        if is_for_ended_leadership {
             return self.on_late_forward(remote, &request, observer);
         }
 
@@ -425,41 +453,47 @@ impl Raft {
             });
         }
 
+        let refusal = self.reason_to_refuse_forwarded(from);
+        let Role::Leader(leader) = &mut self.state.role else {
+            return self.on_forward_to_non_leader(remote, observer);
+        };
+        match leader.served.record_arrival(remote) {
+            RequestDedupStatus::New => match refusal {
+                Some(reason) => {
+                    let outcome = Self::refuse_request(id, &request, reason, observer);
+                    self.answer(Caller::At(remote), outcome);
+                }
+                None => self.handle_locally(Caller::At(remote), request, observer),
+            },
+            // The first response may have been lost.
+            RequestDedupStatus::Answered(outcome) => {
+                ignore(IgnoreReason::OutOfDate);
+                self.send_forward_response(remote, outcome);
+            }
+            RequestDedupStatus::Open | RequestDedupStatus::Forgotten => ignore(IgnoreReason::OutOfDate),
+        }
+    }
+
+    /// Refuses a forwarded request because this server is not the leader. Stays silent if it may have
+    /// accepted a copy.
+    fn on_forward_to_non_leader(&mut self, remote: RemoteCaller, observer: &mut impl Observer) {
         // A server that voted for itself may have led this term before a restart, and appended a copy of
         // the request. A refusal would wrongly claim that the request had no effect.
         let may_have_appended = self.state.persistent.metadata.vote == Some(self.id())
             && self.rules().keeps(Rule::RefuseOnlyWithoutEffect);
-        let role = self.state.role.name();
-        let refusal = self.reason_to_refuse_forwarded(from);
-        match &mut self.state.role {
-            Role::Leader(leader) => match leader.served.record_arrival(remote) {
-                RequestDedupStatus::New => match refusal {
-                    Some(reason) => {
-                        let outcome = Self::refuse_request(id, &request, reason, observer);
-                        self.answer(Caller::At(remote), outcome);
-                    }
-                    None => self.handle_locally(Caller::At(remote), request, observer),
-                },
-                // The first response may have been lost.
-                RequestDedupStatus::Answered(outcome) => {
-                    ignore(IgnoreReason::OutOfDate);
-                    self.send_forward_response(remote, outcome);
-                }
-                RequestDedupStatus::Open | RequestDedupStatus::Forgotten => ignore(IgnoreReason::OutOfDate),
-            },
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) if may_have_appended => {
-                ignore(IgnoreReason::WrongRole { role });
-            }
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
-                let leader = self.state.role.leader();
-                let refusal = ProposalRefusal::NotLeader { leader };
-                emit(observer, || Event::ProposalRefused {
-                    proposal: id,
-                    reason: refusal,
-                });
-                self.send_forward_response(remote, ProposalOutcome::Refused(refusal));
-            }
+        if may_have_appended {
+            let role = self.state.role.name();
+            let reason = IgnoreReason::WrongRole { role };
+            return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
         }
+
+        let leader = self.state.role.leader();
+        let reason = ProposalRefusal::NotLeader { leader };
+        emit(observer, || Event::ProposalRefused {
+            proposal: remote.id,
+            reason,
+        });
+        self.send_forward_response(remote, ProposalOutcome::Refused(reason));
     }
 
     /// Handles a request that was sent to this server's last leadership, which has ended. If no
@@ -471,7 +505,8 @@ impl Raft {
         observer: &mut impl Observer,
     ) {
         let status = self.state.volatile.served.record_arrival(remote);
-        if status != RequestDedupStatus::New && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
+        let may_have_arrived_before = status != RequestDedupStatus::New;
+        if may_have_arrived_before && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
         }
@@ -589,16 +624,16 @@ impl SeenRequests {
 
     /// Restores the remembered requests from the items that [`iter`](Self::iter) returned.
     pub fn of(requests: impl IntoIterator<Item = (RemoteCaller, Option<ProposalOutcome>)>) -> Self {
-        let mut served = Self::default();
+        let mut seen_requests = Self::default();
         for (caller, outcome) in requests {
-            let status = served.record_arrival(caller);
+            let status = seen_requests.record_arrival(caller);
             if status == RequestDedupStatus::New
                 && let Some(outcome) = outcome
             {
-                served.record_outcome(caller, outcome);
+                seen_requests.record_outcome(caller, outcome);
             }
         }
-        served
+        seen_requests
     }
 
     /// Remembers a request if it is new. Returns what was known about it before.

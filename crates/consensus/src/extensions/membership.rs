@@ -69,20 +69,21 @@ impl Raft {
         change: &MembershipChange,
         observer: &mut impl Observer,
     ) {
-        let outcome = match self.id_of_repeated_join(change) {
-            Some(joined) => ProposalOutcome::Joined(joined),
-            None => match self.plan_change(change) {
-                Ok(after) => {
-                    let position =
-                        self.append_configuration(after, ChangeCause::Proposal(caller.id()), observer);
-                    ProposalOutcome::Appended(position)
-                }
-                Err(reason) => {
-                    emit(observer, || Event::ChangeRefused { reason });
-                    self.append_late_noop(observer);
-                    ProposalOutcome::ChangeRefused(reason)
-                }
-            },
+        if let Some(assigned_id) = self.id_of_repeated_join(change) {
+            return self.answer(caller, ProposalOutcome::Joined(assigned_id));
+        }
+
+        let outcome = match self.plan_change(change) {
+            Ok(after) => {
+                let position = self.append_configuration(after, ChangeCause::Proposal(caller.id()), observer);
+                ProposalOutcome::Appended(position)
+            }
+            Err(reason) => {
+                emit(observer, || Event::ChangeRefused { reason });
+                // A later attempt needs a committed entry of this term.
+                self.append_late_noop(observer);
+                ProposalOutcome::ChangeRefused(reason)
+            }
         };
         self.answer(caller, outcome);
     }
@@ -143,9 +144,11 @@ impl Raft {
             return Err(ChangeRefusal::LagsBehind { server, entries });
         };
 
-        // `heard` starts at the time of the first catch-up round, so only a later value proves an answer.
+        // Only learners have a catch-up round. `heard` starts at the time of the first one, so only a later
+        // value, or a finished round, proves an answer.
         let catch_up = leader.catching_up.get(&server);
-        let has_answered = catch_up.is_none_or(|round| round.round > 1 || progress.heard > round.since);
+        let has_answered =
+            catch_up.is_none_or(|catch_up| catch_up.round > 1 || progress.heard > catch_up.since);
         let silence = now.since(progress.heard);
         if silence >= timeout || !has_answered {
             let silent_ms = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
@@ -153,8 +156,11 @@ impl Raft {
         }
 
         self.check_storing(server)?;
-        let has_caught_up = catch_up.is_none_or(|round| {
-            progress.matched >= round.goal || (round.keeps_up && now.since(round.since) < timeout)
+
+        // A learner must have finished its current round, or have kept up before and still have time.
+        let has_caught_up = catch_up.is_none_or(|catch_up| {
+            let has_finished_round = progress.matched >= catch_up.goal;
+            has_finished_round || (catch_up.keeps_up && now.since(catch_up.since) < timeout)
         });
         if has_caught_up {
             return Ok(());
@@ -181,7 +187,8 @@ impl Raft {
         }
 
         let (index, _) = *self.state.persistent.log.latest_configuration();
-        if index > self.state.volatile.commit {
+        let is_previous_change_uncommitted = index > self.state.volatile.commit;
+        if is_previous_change_uncommitted {
             return Err(ChangeRefusal::UnderWay { index });
         }
         if !self.may_change_membership() {
@@ -272,6 +279,8 @@ impl Raft {
         }
 
         self.drop_removed_peers(&latest);
+
+        // A leader that is no longer a voter hands over to one, or just steps down if none answers.
         if !latest.is_voter(self.id()) && !self.is_transferring() {
             match self.choose_successor() {
                 Some(target) => self.begin_transfer(target, observer),
@@ -305,8 +314,10 @@ impl Raft {
             .iter()
             .filter(|(id, peer)| voters.contains(id) && now.since(peer.heard) < timeout);
 
-        // The lowest ID wins a tie.
-        let (successor, _) = answering_voters.max_by_key(|(id, peer)| (peer.matched, Reverse(**id)))?;
+        let (successor, _) = answering_voters.max_by_key(|(id, peer)| {
+            let lowest_id_wins_tie = Reverse(**id);
+            (peer.matched, lowest_id_wins_tie)
+        })?;
         Some(*successor)
     }
 
@@ -362,28 +373,30 @@ impl Raft {
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
-        let Some(round) = leader.catching_up.get_mut(&learner) else {
+        let Some(catch_up) = leader.catching_up.get_mut(&learner) else {
             return;
         };
-        if matched < round.goal {
+        if matched < catch_up.goal {
             return;
         }
 
         // Judge the finished round, and start the next one.
-        let took = now.since(round.since);
+        let took = now.since(catch_up.since);
         let verdict = if took < timeout {
             CatchUpVerdict::Quick
         } else {
             CatchUpVerdict::Slow
         };
-        let finished_round = round.round;
-        *round = CatchUp {
+        let finished_round = catch_up.round;
+        let already_had_all_entries = matched_before >= catch_up.goal;
+        *catch_up = CatchUp {
             round: finished_round.saturating_add(1),
             goal: last,
             since: now,
-            keeps_up: verdict == CatchUpVerdict::Quick || matched_before >= round.goal,
+            keeps_up: verdict == CatchUpVerdict::Quick || already_had_all_entries,
         };
 
+        // Report only the first round and slow ones.
         let took_nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
         if finished_round == 1 || verdict == CatchUpVerdict::Slow {
             emit(observer, || Event::CaughtUp {
@@ -443,22 +456,18 @@ impl Raft {
 fn apply_change(before: &Configuration, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
     let mut voters = before.voters.clone();
     let mut learners = before.learners.clone();
-    let remove = |servers: &mut BTreeSet<NodeId>, id: NodeId| {
-        let was_present = servers.remove(&id);
-        was_present.then_some(()).ok_or(ChangeRefusal::NoSuchServer(id))
-    };
     match change {
         MembershipChange::Join(token) => return with_joiner(before, *token),
         MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => {
-            remove(&mut learners, *id)?;
+            remove_server(&mut learners, *id)?;
             voters.insert(*id);
         }
         MembershipChange::Demote(id) => {
-            remove(&mut voters, *id)?;
+            remove_server(&mut voters, *id)?;
             learners.insert(*id);
         }
         MembershipChange::Remove(id) => {
-            remove(&mut learners, *id).or_else(|_| remove(&mut voters, *id))?;
+            remove_server(&mut learners, *id).or_else(|_| remove_server(&mut voters, *id))?;
         }
         MembershipChange::Replace {
             voters: new_voters,
@@ -491,6 +500,16 @@ fn apply_change(before: &Configuration, change: &MembershipChange) -> Result<Con
     Ok(after)
 }
 
+/// Removes a server from a set. Fails if the set does not contain it.
+fn remove_server(servers: &mut BTreeSet<NodeId>, id: NodeId) -> Result<(), ChangeRefusal> {
+    let was_present = servers.remove(&id);
+    if was_present {
+        Ok(())
+    } else {
+        Err(ChangeRefusal::NoSuchServer(id))
+    }
+}
+
 /// Returns the final configuration after a joint one.
 fn without_outgoing(joint: &Configuration) -> Configuration {
     let mut after = Configuration {
@@ -510,7 +529,8 @@ fn drop_tokens_of_removed(configuration: &mut Configuration) {
 /// Returns the configuration with a new learner, which gets the next unused ID.
 fn with_joiner(before: &Configuration, token: JoinToken) -> Result<Configuration, ChangeRefusal> {
     let id = before.last_id.next();
-    if id == before.last_id {
+    let has_saturated = id == before.last_id;
+    if has_saturated {
         return Err(ChangeRefusal::NoMoreIds);
     }
 

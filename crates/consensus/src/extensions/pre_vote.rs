@@ -21,17 +21,24 @@ impl Raft {
     /// Asks all other voters whether they would vote for this server in the next term.
     pub(crate) fn become_pre_candidate(&mut self, observer: &mut impl Observer) {
         let id = self.id();
-        let asked = self.term().next();
+        let next_term = self.term().next();
         let last = self.state.persistent.log.last_position();
         let voters: BTreeSet<NodeId> = self.configuration().voters_beside(id).collect();
         for &voter in &voters {
             self.draft(
                 voter,
-                Message::RequestPreVote(RequestPreVote { asked, last }),
+                Message::RequestPreVote(RequestPreVote {
+                    asked: next_term,
+                    last,
+                }),
                 DurabilityRequirement::Metadata,
             );
         }
-        emit(observer, || Event::PreVoteStarted { asked, last, voters });
+        emit(observer, || Event::PreVoteStarted {
+            asked: next_term,
+            last,
+            voters,
+        });
 
         // The server's answer to itself does not bind it. So it counts immediately, without waiting
         // for the disk.
@@ -52,8 +59,11 @@ impl Raft {
         request: RequestPreVote,
         observer: &mut impl Observer,
     ) {
-        let RequestPreVote { asked, last: theirs } = request;
-        let own = self.state.persistent.log.last_position();
+        let RequestPreVote {
+            asked,
+            last: candidate_last,
+        } = request;
+        let own_last = self.state.persistent.log.last_position();
         let response = if let Some(reason) = self.reason_to_refuse_pre_vote(request) {
             emit(observer, || Event::PreVoteRefused {
                 candidate: from,
@@ -64,8 +74,8 @@ impl Raft {
             emit(observer, || Event::PreVoteGranted {
                 candidate: from,
                 asked,
-                theirs,
-                own,
+                theirs: candidate_last,
+                own: own_last,
             });
             RequestPreVoteResponse::Granted { asked }
         };
@@ -92,11 +102,11 @@ impl Raft {
             return Some(VoteRefusal::Quiet(quiet));
         }
 
-        let own = self.state.persistent.log.last_position();
-        self.is_behind(request.last, own)
+        let own_last = self.state.persistent.log.last_position();
+        self.is_behind(request.last, own_last)
             .then_some(VoteRefusal::LogBehind {
                 theirs: request.last,
-                own,
+                own: own_last,
             })
     }
 

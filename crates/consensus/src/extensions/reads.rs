@@ -144,7 +144,8 @@ impl Raft {
         committed_term == Some(self.term()) || !self.rules().keeps(Rule::NoopBeforeReads)
     }
 
-    /// Starts a round of heartbeats. All inputs until the next flush share it.
+    /// Starts a round of heartbeats and returns it. All inputs until the next flush share one round. Returns
+    /// round 0 if this server is not the leader.
     pub(crate) fn begin_round(&mut self) -> Round {
         let Role::Leader(leader) = &mut self.state.role else {
             return Round::default();
@@ -162,36 +163,40 @@ impl Raft {
 
     /// Marks the open rounds that a majority of each voter set has answered as confirmed.
     pub(crate) fn confirm_rounds(&mut self, observer: &mut impl Observer) {
-        let starts_at_sending = self.rules().keeps(Rule::LeaseStartsAtSending);
-        let now = self.batch.now;
-        let through = match &self.state.role {
-            Role::Leader(leader) if !leader.reading.open.is_empty() => {
-                quorum::agreed(&self.deciding_configuration(), |peer| {
-                    self.latest_round_answered_by(leader, peer)
-                })
-            }
-            Role::Leader(_) | Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => return,
+        let Role::Leader(leader) = &self.state.role else {
+            return;
         };
+        if leader.reading.open.is_empty() {
+            return;
+        }
+        let majority_round = quorum::agreed(&self.deciding_configuration(), |peer| {
+            self.latest_round_answered_by(leader, peer)
+        });
+
+        let lease_starts_at_sending = self.rules().keeps(Rule::LeaseStartsAtSending);
+        let now = self.batch.now;
         let Role::Leader(Leader { reading, .. }) = &mut self.state.role else {
             return;
         };
 
+        // Close all rounds up to the majority's. Only the newest one is remembered, for reads and the lease.
         let mut newest_confirmed = None;
         while let Some(&(round, sent)) = reading.open.front()
-            && round <= through
+            && round <= majority_round
         {
-            let sent = if starts_at_sending { sent } else { now };
+            let sent = if lease_starts_at_sending { sent } else { now };
             newest_confirmed = Some(Confirmed { round, sent });
             reading.open.pop_front();
         }
         let Some(confirmed) = newest_confirmed else { return };
         reading.confirmed = Some(confirmed);
 
+        // Report the round only if a read waits for it.
         let round = confirmed.round;
         if reading.waiting.iter().any(|read| read.round <= round) {
             emit(observer, || Event::RoundConfirmed {
                 round,
-                by: self.voters_that_answered(through),
+                by: self.voters_that_answered(majority_round),
             });
         }
     }
@@ -220,9 +225,10 @@ impl Raft {
 
     /// Answers the reads whose round is confirmed and whose read index is known.
     pub(crate) fn serve_reads(&mut self, observer: &mut impl Observer) {
-        match &self.state.role {
-            Role::Leader(leader) if !leader.reading.waiting.is_empty() => {}
-            Role::Leader(_) | Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => return,
+        let has_waiting_reads =
+            matches!(&self.state.role, Role::Leader(leader) if !leader.reading.waiting.is_empty());
+        if !has_waiting_reads {
+            return;
         }
 
         let needs_round = self.needs_round_for_reads();
@@ -232,11 +238,13 @@ impl Raft {
             return;
         };
         let confirmed_round = leader.reading.confirmed.map(|confirmed| confirmed.round);
-        let is_confirmed = |read: &WaitingRead| Some(read.round) <= confirmed_round || !needs_round;
+        let is_confirmed =
+            |read: &WaitingRead| confirmed_round.is_some_and(|round| read.round <= round) || !needs_round;
 
-        // Reads wait in order, so no read can advance unless the oldest one can. If each new read scanned all
-        // others, a burst of them would take longer than an election timeout. Only servers with safeguards
-        // skip the scan: in a lesson, switching a rule can upset the order.
+        // A read first gets its read index, and is served once its round is confirmed, too. Reads wait in
+        // order, so none can take a step unless the oldest one can. If each new read scanned all others, a
+        // burst of them would take longer than an election timeout. Only servers with safeguards skip the
+        // scan: in the playground, switching a rule can upset the order.
         let oldest = &leader.reading.waiting[0];
         let can_oldest_advance = if oldest.index.is_some() {
             is_confirmed(oldest)
@@ -288,6 +296,8 @@ impl Raft {
             return None;
         };
         let confirmed = reading.confirmed?;
+
+        // The confirmed round must have started while leases were valid.
         let is_round_eligible = match reading.lease {
             Lease::Off | Lease::Void => false,
             Lease::From(round) => confirmed.round >= round,

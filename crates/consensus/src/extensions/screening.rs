@@ -21,6 +21,7 @@ impl Raft {
         } else if matches!(message, Message::Gossip(_)) {
             Some(IgnoreReason::NotOfRaft)
         } else if term == Term::LAST {
+            // No election could follow this term.
             Some(IgnoreReason::Malformed)
         } else if term > self.term() && !self.adopts_higher_terms() {
             Some(IgnoreReason::RuleBroken)
@@ -79,8 +80,9 @@ impl Raft {
 
         // The terms of compacted entries are unknown and can't contradict the request.
         let own_term = self.state.persistent.log.term_at(index);
-        leader_term
-            .zip(own_term)
-            .is_some_and(|(leader_term, own_term)| leader_term != own_term)
+        match (leader_term, own_term) {
+            (Some(leader_term), Some(own_term)) => leader_term != own_term,
+            (None, _) | (_, None) => false,
+        }
     }
 }

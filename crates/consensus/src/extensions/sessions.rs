@@ -37,25 +37,34 @@ impl Raft {
     /// After a restart, the state machine is far behind the log. If the leader counted on from there, the
     /// cluster's time would stand still until it had caught up with the times in the log.
     fn catch_up_cluster_time(&mut self, applied: ClusterTime) -> ClusterTime {
-        let (Some(_), Role::Leader(leader)) = (&self.safeguards, &mut self.state.role) else {
+        if self.safeguards.is_none() {
+            return applied;
+        }
+        let Role::Leader(leader) = &mut self.state.role else {
             return applied;
         };
-        if let Some((time, _)) = &mut leader.stamped {
-            // The search below can't see the entries that have left memory.
-            *time = applied.max(*time);
+        if let Some((last_written, _)) = &mut leader.stamped {
+            // This leader has already written a time. It can be too early, because the search in the log
+            // can't see the entries that have left memory.
+            *last_written = applied.max(*last_written);
             return applied;
         }
 
+        applied.max(self.latest_unapplied_cluster_time().unwrap_or_default())
+    }
+
+    /// Returns the last cluster time among the entries that are not applied yet. The search ends at the first
+    /// entry that is not in memory.
+    fn latest_unapplied_cluster_time(&self) -> Option<ClusterTime> {
         let log = &self.state.persistent.log;
         let unapplied = self.state.volatile.applied.next().number()..=log.last_index().number();
         let mut newest_first = unapplied.rev().map_while(|index| log.entry(LogIndex::new(index)));
-        let latest_in_log = newest_first.find_map(|entry| {
+        newest_first.find_map(|entry| {
             let Payload::ClusterTime(time) = entry.payload else {
                 return None;
             };
             Some(time)
-        });
-        applied.max(latest_in_log.unwrap_or_default())
+        })
     }
 
     /// Stops the cluster time. While no session is open, the host calls this in place of passing
@@ -72,7 +81,8 @@ impl Raft {
     ///
     /// The timeout of a session begins at the last time in the log, so that time must be recent.
     pub(crate) fn refresh_cluster_time(&mut self, observer: &mut impl Observer) {
-        if let (Some(_), Role::Leader(leader)) = (&self.safeguards, &self.state.role)
+        if self.safeguards.is_some()
+            && let Role::Leader(leader) = &self.state.role
             && let Some((latest, _)) = leader.stamped
         {
             self.append_time_if_due(REFRESH_INTERVAL, latest, observer);
@@ -90,11 +100,12 @@ impl Raft {
         }
 
         let time = match leader.stamped {
+            // This leader has written no time yet, or the cluster time was paused.
             None => latest,
             Some((last_written, written_at)) => {
                 let elapsed = now.since(written_at);
-                let is_unapplied = latest < last_written;
-                if is_unapplied || elapsed < interval {
+                let is_previous_unapplied = latest < last_written;
+                if is_previous_unapplied || elapsed < interval {
                     return;
                 }
                 latest.after(elapsed)

@@ -49,6 +49,7 @@ impl Raft {
         let now = self.batch.now;
         let timeout = self.settings.election_timeout;
         let has_lost_data = received_bytes < before.received;
+        // `most` is the highest number of bytes that the follower ever had, and `grew` is when it got there.
         let is_stuck = received_bytes == before.most && now.since(before.grew) >= timeout * PROGRESS_LIMIT;
         if !has_lost_data && !is_stuck {
             return;
@@ -58,12 +59,15 @@ impl Raft {
             followers,
             unreported,
         } = &mut safeguards.snapshot_backoffs;
+
+        // Earlier failures count only if the match index has not changed since.
         let previous = followers
             .get(&follower)
             .filter(|backoff| backoff.matched == matched);
-        let pause = match previous.map(|backoff| backoff.pause) {
+        let pause_timeouts = match previous.map(|backoff| backoff.pause) {
             // One failure is usual after a restart of the follower.
             None => 0,
+            // The second failure begins the pauses, and is reported to the host.
             Some(0) => {
                 unreported.push(follower);
                 1
@@ -72,8 +76,8 @@ impl Raft {
         };
         let backoff = SnapshotSendBackoff {
             matched,
-            pause,
-            until: now.after(timeout * pause),
+            pause: pause_timeouts,
+            until: now.after(timeout * pause_timeouts),
         };
         followers.insert(follower, backoff);
     }

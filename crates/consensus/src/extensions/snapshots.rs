@@ -24,7 +24,7 @@ use bytes::Bytes;
 use crate::TimerChange;
 use crate::batch::{DurabilityRequirement, SnapshotOrigin};
 use crate::event::{Event, IgnoreReason, Observer, emit};
-use crate::progress::{ChunkOutcome, Piece, ReplicationState};
+use crate::progress::{ChunkOutcome, Piece, Progress, ReplicationState};
 use crate::raft::Raft;
 use crate::rule::Rule;
 use crate::state::{Incoming, Leader, Role};
@@ -90,15 +90,16 @@ impl Raft {
             return None;
         }
 
-        // The weight of the whole log is cheap to get, and is an upper bound for the weight of a part.
         let has_enough_entries = policy
             .entries
             .is_some_and(|limit| applied.since(snapshot_index) >= limit);
+        // The weight of the whole log is cheap to get, and is an upper bound for the weight of a part.
         let may_have_enough_weight = policy.weight.is_some_and(|limit| log.weight() >= limit);
         if !(has_enough_entries || may_have_enough_weight) || self.is_snapshot_progressing(now) {
             return None;
         }
 
+        // Only the entries that were applied since the last snapshot count towards the weight limit.
         let reaches_weight = |limit| log.weight_between(snapshot_index, applied) >= limit;
         let is_due = has_enough_entries || policy.weight.is_some_and(reaches_weight);
         is_due.then_some(applied)
@@ -109,24 +110,28 @@ impl Raft {
         let Role::Leader(leader) = &self.state.role else {
             return false;
         };
+        let mut peers = leader.peers.values();
+        peers.any(|peer| self.is_receiving_snapshot_in_time(peer, now))
+    }
+
+    /// True if this follower is receiving or restoring the snapshot, answers, and is within its time limit.
+    fn is_receiving_snapshot_in_time(&self, peer: &Progress, now: LocalTime) -> bool {
+        let ReplicationState::Snapshot(sending) = peer.flow else {
+            return false;
+        };
         let timeout = self.settings.election_timeout;
         let snapshot = self.state.persistent.snapshot.as_ref();
-        let total = snapshot.map(|snapshot| snapshot.data.len());
-        leader.peers.values().any(|peer| match peer.flow {
-            ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => false,
-            ReplicationState::Snapshot(sending) => {
-                let has_all_chunks = Some(sending.received) == total;
-                let limit = if has_all_chunks {
-                    RESTORE_LIMIT
-                } else {
-                    PROGRESS_LIMIT
-                };
-                // If the host keeps entries for followers, their weight limits a restore, not the time.
-                let has_time =
-                    now.since(sending.grew) < timeout * limit || (has_all_chunks && self.kept_weight() > 0);
-                now.since(peer.heard) < timeout && has_time
-            }
-        })
+        let has_all_chunks = snapshot.is_some_and(|snapshot| sending.received == snapshot.data.len());
+
+        let time_without_progress = now.since(sending.grew);
+        let is_within_limit = if has_all_chunks {
+            // If the host keeps entries for followers, their weight limits a restore, not the time.
+            time_without_progress < timeout * RESTORE_LIMIT || self.kept_weight() > 0
+        } else {
+            time_without_progress < timeout * PROGRESS_LIMIT
+        };
+        let is_answering = now.since(peer.heard) < timeout;
+        is_answering && is_within_limit
     }
 
     /// Returns the last index that the current snapshot covers, or 0 if there is no snapshot.
@@ -148,7 +153,8 @@ impl Raft {
         }
     }
 
-    /// Puts a finished snapshot in force and compacts the log.
+    /// Puts a finished snapshot through `index` in force and compacts the log. Ignores the snapshot if the
+    /// current one covers at least as much.
     pub(crate) fn on_snapshot_taken(
         &mut self,
         index: LogIndex,
@@ -173,8 +179,8 @@ impl Raft {
             .position_at(self.base_after_snapshot(index))
             .expect("the log contains all entries between its base and the last applied one");
 
-        // The log stores the snapshot's configuration for its new base, as after a restart. The
-        // configuration entries between the two are still in the log.
+        // The new base can be before the snapshot's last entry. It gets the snapshot's configuration anyway,
+        // as after a restart. The configuration entries between the two are still in the log.
         let base_configuration = Arc::clone(&configuration);
         let snapshot = Snapshot {
             last,
@@ -206,19 +212,19 @@ impl Raft {
         let bytes = snapshot.data.len();
 
         for (&follower, progress) in leader.peers.iter_mut() {
-            let next = match progress.flow {
-                ReplicationState::Probe(_) | ReplicationState::Replicate { .. } if progress.next <= base => {
-                    progress.next
-                }
-                ReplicationState::Snapshot(sending) if sending.last != last => progress.matched.next(),
-                ReplicationState::Probe(_)
-                | ReplicationState::Replicate { .. }
-                | ReplicationState::Snapshot(_) => continue,
+            if !needs_new_transfer(progress, base, last) {
+                continue;
+            }
+
+            let first_missing = match progress.flow {
+                ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => progress.next,
+                // During a transfer, the next index is already past the snapshot.
+                ReplicationState::Snapshot(_) => progress.matched.next(),
             };
             progress.begin_snapshot(last, now);
             emit(observer, || Event::SnapshotNeeded {
                 follower,
-                next,
+                next: first_missing,
                 base,
                 last,
                 bytes,
@@ -226,7 +232,8 @@ impl Raft {
         }
     }
 
-    /// Returns the next chunk for a follower, or `None` if none may be sent now.
+    /// Returns the next chunk for a follower and marks it as in flight. Returns `None` if none may be sent
+    /// now.
     pub(crate) fn next_chunk(&mut self, peer: NodeId) -> Option<InstallSnapshot> {
         if self.is_snapshot_paused(peer) {
             return None;
@@ -247,8 +254,10 @@ impl Raft {
             return None;
         }
         sending.piece = Piece::Out(round);
-        if sending.received > 0 && sending.received == snapshot.data.len() {
-            // The follower has all chunks and installs the snapshot.
+
+        // A follower with all chunks is installing the snapshot. An empty snapshot still needs one chunk.
+        let has_all_chunks = sending.received > 0 && sending.received == snapshot.data.len();
+        if has_all_chunks {
             return None;
         }
 
@@ -303,6 +312,7 @@ impl Raft {
 
         progress.heard = now;
         if round > leader.reading.round {
+            // This leader has not begun that round.
             return ignore(IgnoreReason::Malformed);
         }
         progress.round = progress.round.max(round);
@@ -310,32 +320,36 @@ impl Raft {
         let snapshot = self.state.persistent.snapshot.as_ref();
         let total = snapshot.map_or(0, |snapshot| snapshot.data.len());
         match &mut progress.flow {
-            // The follower has all chunks, and is still installing the snapshot. No chunk was lost.
-            ReplicationState::Snapshot(sending)
-                if sending.last == last && total > 0 && bytes == total && sending.received == total => {}
-            ReplicationState::Snapshot(sending) if sending.last == last && bytes <= total => {
-                let before = *sending;
-                let matched = progress.matched;
-                match sending.note(bytes, round, now) {
-                    ChunkOutcome::Nothing => {}
-                    ChunkOutcome::More => emit(observer, || Event::SnapshotProgressed {
-                        follower: from,
-                        last,
-                        bytes,
-                        total,
-                    }),
-                    ChunkOutcome::Lost => {
-                        self.back_off_after_lost_chunk(from, matched, before, bytes);
-                        emit(observer, || Event::SnapshotResumed {
+            ReplicationState::Snapshot(sending) if sending.last == last => {
+                // A follower with all chunks repeats that number while it installs the snapshot. That does
+                // not mean that a chunk was lost.
+                let is_installing = total > 0 && bytes == total && sending.received == total;
+                if bytes > total {
+                    ignore(IgnoreReason::Malformed);
+                } else if !is_installing {
+                    let sending_before = *sending;
+                    let matched = progress.matched;
+                    match sending.note(bytes, round, now) {
+                        ChunkOutcome::Nothing => {}
+                        ChunkOutcome::More => emit(observer, || Event::SnapshotProgressed {
                             follower: from,
                             last,
                             bytes,
                             total,
-                        });
+                        }),
+                        ChunkOutcome::Lost => {
+                            self.back_off_after_lost_chunk(from, matched, sending_before, bytes);
+                            emit(observer, || Event::SnapshotResumed {
+                                follower: from,
+                                last,
+                                bytes,
+                                total,
+                            });
+                        }
                     }
                 }
             }
-            ReplicationState::Snapshot(sending) if sending.last == last => ignore(IgnoreReason::Malformed),
+            // The transfer that the response belongs to has ended.
             ReplicationState::Probe(_)
             | ReplicationState::Replicate { .. }
             | ReplicationState::Snapshot(_) => ignore(IgnoreReason::OutOfDate),
@@ -343,6 +357,15 @@ impl Raft {
 
         self.confirm_rounds(observer);
         self.serve_reads(observer);
+    }
+}
+
+/// True if a follower must start to receive the snapshot that ends at `snapshot_last`: its next entry is
+/// compacted, or it is receiving another snapshot. `log_base` is the last compacted entry.
+fn needs_new_transfer(progress: &Progress, log_base: LogIndex, snapshot_last: LogPosition) -> bool {
+    match progress.flow {
+        ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => progress.next <= log_base,
+        ReplicationState::Snapshot(sending) => sending.last != snapshot_last,
     }
 }
 
@@ -401,7 +424,8 @@ impl Raft {
             return self.receive_chunk(from, request, observer);
         }
 
-        // The leader has all committed entries of this server, so they can be acknowledged.
+        // The snapshot covers only entries that are committed here, so it is not needed. The leader has all
+        // committed entries of this server, so they can be acknowledged.
         emit(observer, || Event::SnapshotNotNeeded {
             leader: from,
             last: request.last,
@@ -452,21 +476,23 @@ impl Raft {
         }
 
         // Store the chunk only if it is the next one. An empty chunk is a heartbeat.
-        if incoming.received() == request.offset {
-            if !self.host_stores_chunks {
-                incoming.data.extend_from_slice(&request.data);
-            } else if !request.data.is_empty() {
+        let is_next_chunk = incoming.received() == request.offset;
+        let has_data = !request.data.is_empty();
+        if has_data {
+            if !is_next_chunk {
+                ignore(IgnoreReason::OutOfPlace);
+            } else if self.host_stores_chunks {
                 incoming.kept += request.data.len() as u64;
                 self.batch.received.push(request.clone());
+            } else {
+                incoming.data.extend_from_slice(&request.data);
             }
-        } else if !request.data.is_empty() {
-            ignore(IgnoreReason::OutOfPlace);
         }
 
         let last = incoming.last;
         let bytes = incoming.received();
         let total = incoming.total;
-        if !request.data.is_empty() && request.end() == Some(bytes) {
+        if has_data && request.end() == Some(bytes) {
             emit(observer, || Event::PieceReceived {
                 leader: from,
                 last,
@@ -560,15 +586,15 @@ impl Raft {
         let old_last = log.last_index();
         let has_last_entry = log.term_at(last.index) == Some(last.term);
         let first_uncommitted = self.state.volatile.commit.next().max(log.first_index());
-        let kept = (has_last_entry && old_last > last.index).then(|| (last.index.next(), old_last));
-        let discarded =
+        let kept_range = (has_last_entry && old_last > last.index).then(|| (last.index.next(), old_last));
+        let discarded_range =
             (!has_last_entry && old_last >= first_uncommitted).then_some((first_uncommitted, old_last));
         emit(observer, || Event::SnapshotInstalled {
             leader,
             last,
             bytes: snapshot.data.len(),
-            kept,
-            discarded,
+            kept: kept_range,
+            discarded: discarded_range,
         });
 
         self.replace_snapshot(snapshot, SnapshotOrigin::Leader);
@@ -628,8 +654,6 @@ fn is_well_formed(request: &InstallSnapshot, term: Term) -> bool {
     } = request.last;
     let is_out_of_range = index == LogIndex::GENESIS || index > MAX_SNAPSHOT_INDEX;
     let has_possible_term = last_term > Term::default() && last_term <= term;
-    !is_out_of_range
-        && has_possible_term
-        && request.end().is_some()
-        && !request.configuration.voters.is_empty()
+    let is_within_snapshot = request.end().is_some();
+    !is_out_of_range && has_possible_term && is_within_snapshot && !request.configuration.voters.is_empty()
 }

@@ -86,6 +86,8 @@ impl Raft {
             return through;
         };
 
+        // Entries of the current term may use the reserve if they have no command. Earlier entries may use it
+        // until the leader has committed, because its no-op comes after them.
         let log = &self.state.persistent.log;
         let may_use_reserve = |index| {
             if log.term_at(index) == Some(term) {
@@ -95,8 +97,10 @@ impl Raft {
                 !throttle.has_leader_committed
             }
         };
-        while throttle.room == LogRoom::Reserve && *limit < through && may_use_reserve(limit.next()) {
-            *limit = limit.next();
+        if throttle.room == LogRoom::Reserve {
+            while *limit < through && may_use_reserve(limit.next()) {
+                *limit = limit.next();
+            }
         }
         through.min(*limit)
     }

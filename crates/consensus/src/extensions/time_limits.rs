@@ -43,17 +43,8 @@ impl Raft {
     /// if the core has no waiting requests.
     pub fn waits_due(&self, now: LocalTime) -> Option<LocalTime> {
         let oldest_forwarded = self.state.volatile.passed_on.front();
-        let forwarding_deadline = oldest_forwarded.map(|request| {
-            let mut deadline = self.wait_deadline(request.since);
-            if deadline <= now {
-                // Large requests get more time to reach the leader.
-                deadline = self.extended_wait_deadline(request.since, self.forwarding_transit_time());
-            }
-
-            // Forwarded requests have several time limits. All of them are at least this long.
-            let next_check = now.after(self.settings.election_timeout / 4);
-            deadline.min(next_check)
-        });
+        let forwarding_deadline =
+            oldest_forwarded.map(|request| self.next_forwarding_check(request.since, now));
 
         let oldest_read = match &self.state.role {
             Role::Leader(leader) => leader.reading.waiting.first(),
@@ -61,7 +52,21 @@ impl Raft {
         };
         let read_deadline = oldest_read.map(|read| self.wait_deadline(read.since));
 
-        forwarding_deadline.into_iter().chain(read_deadline).min()
+        [forwarding_deadline, read_deadline].into_iter().flatten().min()
+    }
+
+    /// Returns when the forwarded requests must be checked next. The oldest one has waited from `since` on.
+    fn next_forwarding_check(&self, since: LocalTime, now: LocalTime) -> LocalTime {
+        let mut deadline = self.wait_deadline(since);
+        if deadline <= now {
+            // Large requests get more time to reach the leader.
+            deadline = self.extended_wait_deadline(since, self.forwarding_transit_time());
+        }
+
+        // Forwarded requests have further time limits, for example for sending them again. None is shorter
+        // than a quarter of an election timeout, so check at least that often.
+        let periodic_check = now.after(self.settings.election_timeout / 4);
+        deadline.min(periodic_check)
     }
 
     /// Answers all clients whose time limit has passed, and repeats forwarded requests that were

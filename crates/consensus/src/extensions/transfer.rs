@@ -26,24 +26,25 @@ impl Raft {
     }
 
     fn reason_to_refuse_transfer(&self, target: NodeId) -> Option<TransferRefusal> {
-        match &self.state.role {
-            Role::Follower(follower) => Some(TransferRefusal::NotLeader {
-                leader: follower.leader,
-            }),
-            Role::PreCandidate(_) | Role::Candidate(_) => Some(TransferRefusal::NotLeader { leader: None }),
-            Role::Leader(leader) => match leader.transfer {
-                Some(Transfer { target, .. }) => Some(TransferRefusal::UnderWay { target }),
-                None if target == self.id() || !self.configuration().is_member(target) => {
-                    Some(TransferRefusal::NoSuchTarget)
-                }
-                // An outgoing voter could win the election. But it would have to step down when the
-                // joint configuration ends.
-                None if !self.configuration().voters.contains(&target) => {
-                    Some(TransferRefusal::NoVote { target })
-                }
-                None => None,
-            },
+        let Role::Leader(leader) = &self.state.role else {
+            let leader = self.state.role.leader();
+            return Some(TransferRefusal::NotLeader { leader });
+        };
+        if let Some(transfer) = leader.transfer {
+            return Some(TransferRefusal::UnderWay {
+                target: transfer.target,
+            });
         }
+        if target == self.id() || !self.configuration().is_member(target) {
+            return Some(TransferRefusal::NoSuchTarget);
+        }
+
+        // An outgoing voter could win the election. But it would have to step down when the joint
+        // configuration ends.
+        if !self.configuration().voters.contains(&target) {
+            return Some(TransferRefusal::NoVote { target });
+        }
+        None
     }
 
     /// True while this leader transfers its leadership. It must not append entries then: voters
@@ -98,7 +99,9 @@ impl Raft {
             .peers
             .get(&target)
             .map_or(LogIndex::GENESIS, |peer| peer.matched);
-        if transfer.stage == TransferStage::Asked || matched < last.index {
+        let is_already_sent = transfer.stage == TransferStage::Asked;
+        let target_lacks_entries = matched < last.index;
+        if is_already_sent || target_lacks_entries {
             return;
         }
 
@@ -127,6 +130,7 @@ impl Raft {
             return;
         };
 
+        // A removed leader must step down even without a successor.
         if let Some(index) = self.own_removal_index() {
             return self.step_down_removed(index, observer);
         }

@@ -71,6 +71,8 @@ impl EvictedEntryMetadata {
         for (index, entry) in entries.iter() {
             let last = LogPosition::new(index, entry.term);
             let weight_before = self.cumulative_weight();
+
+            // Extend the last range, or begin a new one if the term changes or the range is full.
             match self.ranges.last_mut() {
                 Some(range) if range.last.term == entry.term && range.weight < FULL_RANGE_WEIGHT => {
                     range.last = last;
@@ -96,11 +98,13 @@ impl EvictedEntryMetadata {
     /// Removes all entries from `index` on. `base` is the base of the log.
     pub(super) fn truncate_from(&mut self, index: LogIndex, base: LogIndex) {
         let last = index.previous();
-        if last == base {
+        let removes_all_entries = last == base;
+        if removes_all_entries {
             *self = Self::default();
             return;
         }
 
+        // Drop the ranges after the one that contains `last`, and shorten that one.
         self.ranges.truncate(self.position_of(last) + 1);
         if let Some(range) = self.ranges.last_mut()
             && range.last.index > last

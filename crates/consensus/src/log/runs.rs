@@ -58,7 +58,8 @@ impl SealedLogChunks {
         cumulative_weight - self.compacted_weight
     }
 
-    /// Appends a run. It must start after the last entry.
+    /// Appends a run. It must start after the last entry. The short runs at the end are merged when a long
+    /// run follows them, or when there are [`LONG_RUN_LEN`] of them.
     pub(super) fn add(&mut self, entries: Entries) {
         let is_long = entries.len() >= LONG_RUN_LEN;
         if is_long {
@@ -80,9 +81,11 @@ impl SealedLogChunks {
             return;
         };
         self.sealed.truncate(position);
-        let kept = cut_run.ending_before(index);
-        if !kept.is_empty() {
-            self.push(kept);
+
+        // The first removed run can begin before `index`. Put that part back.
+        let prefix = cut_run.ending_before(index);
+        if !prefix.is_empty() {
+            self.push(prefix);
         }
         self.recount_short_runs();
     }
@@ -118,6 +121,7 @@ impl SealedLogChunks {
             return first_part;
         }
 
+        // Otherwise count how many entries fit, and copy them only if they reach into a later run.
         let later_entries = later_runs.iter().flat_map(|run| run.entries.as_slice());
         let entries = || first_part.as_slice().iter().chain(later_entries.clone());
         let count = count_within_limits(entries(), max_entries, max_weight);
@@ -167,22 +171,22 @@ impl SealedLogChunks {
 
     /// Returns the position of the first run that ends at `index` or later, or the number of runs
     /// if there is none.
-    ///
-    /// The first guess is right if the last entries have a run each. This is common while entries
-    /// are appended one by one.
     fn position_not_before(&self, index: LogIndex) -> usize {
-        let distance_from_end = self
-            .last_index()
-            .and_then(|last| last.number().checked_sub(index.number()));
-        let distance_from_end = distance_from_end.and_then(|distance| usize::try_from(distance).ok());
-        let guess =
-            distance_from_end.and_then(|distance| self.sealed.len().checked_sub(distance.saturating_add(1)));
-        match guess {
-            Some(position) if self.sealed[position].entries.entry(index).is_some() => position,
-            Some(_) | None => self
-                .sealed
-                .partition_point(|run| run.entries.last_index() < index),
+        if let Some(guess) = self.guess_position(index)
+            && self.sealed[guess].entries.entry(index).is_some()
+        {
+            return guess;
         }
+        self.sealed
+            .partition_point(|run| run.entries.last_index() < index)
+    }
+
+    /// Returns the position that the run with `index` has if the entries from there on have a run each. This
+    /// is common while entries are appended one by one, and saves a search.
+    fn guess_position(&self, index: LogIndex) -> Option<usize> {
+        let later_entries = self.last_index()?.number().checked_sub(index.number())?;
+        let later_entries = usize::try_from(later_entries).ok()?;
+        self.sealed.len().checked_sub(later_entries.saturating_add(1))
     }
 
     /// Merges the short runs at the end into one run.
@@ -215,11 +219,12 @@ pub(super) fn count_within_limits<'a>(
     max_weight: u64,
 ) -> usize {
     let mut weight = 0_u64;
-    let fits = |entry: &&Entry| {
+    let add_and_check_weight = |entry: &&Entry| {
         weight = weight.saturating_add(entry.weight());
         weight <= max_weight
     };
     let mut entries = entries.take(max_entries.max(1)).peekable();
     let has_entries = entries.peek().is_some();
-    entries.take_while(fits).count().max(usize::from(has_entries))
+    let min_count = usize::from(has_entries);
+    entries.take_while(add_and_check_weight).count().max(min_count)
 }

@@ -85,25 +85,15 @@ impl State {
             "a leader's next index or one of its sent requests is out of range",
         )?;
 
-        let snapshot = self.persistent.snapshot.as_ref();
-        let has_data_to_send = |peer: &Progress| match peer.flow {
-            ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => {
-                peer.next > self.persistent.log.base().index
-            }
-            ReplicationState::Snapshot(sending) => snapshot.is_some_and(|snapshot| {
-                snapshot.last == sending.last
-                    && sending.received <= sending.most
-                    && sending.most <= snapshot.data.len()
-            }),
-        };
         ensure(
-            leader.peers.values().all(has_data_to_send),
+            leader.peers.values().all(|peer| self.has_data_to_send(peer)),
             "a leader must send entries that it no longer has, or a snapshot that it does not have",
         )?;
 
-        let current_round = Some(leader.reading.round);
+        let current_round = leader.reading.round;
         let has_only_started_rounds = |peer: &Progress| {
-            peer.doubted <= current_round && peer.lost.map(|lost| lost.since) <= current_round
+            peer.doubted.is_none_or(|round| round <= current_round)
+                && peer.lost.is_none_or(|lost| lost.since <= current_round)
         };
         ensure(
             leader.peers.values().all(has_only_started_rounds),
@@ -121,6 +111,22 @@ impl State {
             leader.uncommitted == self.weight_past(self.volatile.commit),
             "a leader's size of the uncommitted entries is wrong",
         )
+    }
+
+    /// True if this leader has what it must send to a follower next: the log entry, or the snapshot.
+    fn has_data_to_send(&self, peer: &Progress) -> bool {
+        match peer.flow {
+            ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => {
+                peer.next > self.persistent.log.base().index
+            }
+            ReplicationState::Snapshot(sending) => {
+                self.persistent.snapshot.as_ref().is_some_and(|snapshot| {
+                    snapshot.last == sending.last
+                        && sending.received <= sending.most
+                        && sending.most <= snapshot.data.len()
+                })
+            }
+        }
     }
 
     /// Checks that no stored time is later than `now` on the server's own clock. A time limit that

@@ -88,12 +88,9 @@ impl<T: Clone> ChunkedVec<T> {
         let index = index.min(self.end());
 
         // Release the chunks that have no remaining element. Empty ones keep their places, so indices stay.
-        for chunk in self
-            .chunks
-            .iter_mut()
-            .take(index / CHUNK_LEN)
-            .skip(self.first / CHUNK_LEN)
-        {
+        let already_released = self.first / CHUNK_LEN;
+        let chunks_before_index = self.chunks.iter_mut().take(index / CHUNK_LEN);
+        for chunk in chunks_before_index.skip(already_released) {
             *chunk = Arc::default();
         }
         self.first = self.first.max(index);

@@ -80,7 +80,9 @@ impl Payload {
             }
             Self::ClusterTime(time) => {
                 let millis = time.nanos() / 1_000_000;
-                format!("@{}.{}s", millis / 1_000, millis % 1_000 / 100)
+                let seconds = millis / 1_000;
+                let tenths = millis % 1_000 / 100;
+                format!("@{seconds}.{tenths}s")
             }
         }
     }

@@ -48,6 +48,7 @@ impl<T: Clone> LogIndexMap<T> {
             return;
         }
 
+        // An empty sequence can begin again at any index.
         if self.dense.is_empty() {
             self.first = index;
             self.dense = ChunkedVec::new();

@@ -5,6 +5,9 @@ use std::time::Duration;
 use crate::raft::Raft;
 use crate::types::{NodeId, ProposalRefusal};
 
+/// Assumed speed of the link to the leader.
+const LINK_BYTES_PER_SECOND: u64 = 1 << 20;
+
 impl Raft {
     /// Refuses new forwarded requests, until it is called with `None`. This is no API.
     ///
@@ -30,9 +33,9 @@ impl Raft {
             return Duration::ZERO;
         }
 
-        // A large request that is still on its way is not lost. Allow for a link of 1 MiB per second.
+        // A large request that is still on its way is not lost.
         let requests = self.state.volatile.passed_on.iter();
         let bytes: u64 = requests.map(|forwarded| forwarded.request.command_bytes()).sum();
-        Duration::from_secs(bytes >> 20)
+        Duration::from_secs(bytes / LINK_BYTES_PER_SECOND)
     }
 }

@@ -46,22 +46,35 @@ impl Raft {
             .map_or(0, |safeguards| safeguards.kept_weight)
     }
 
-    /// Returns the last entry that a snapshot through `last` removes from the log.
+    /// Returns the log's new base after a snapshot through `last`: the last entry that is removed.
+    ///
+    /// An entry stays if the compaction policy retains it, or if a follower still needs it.
     pub(crate) fn base_after_snapshot(&self, last: LogIndex) -> LogIndex {
+        let policy_base = self.base_by_policy(last);
+        match self.base_needed_by_followers(last) {
+            Some(followers_base) => policy_base.min(followers_base),
+            None => policy_base,
+        }
+    }
+
+    /// Returns the base that leaves as many entries up to `last` in the log as the compaction policy asks
+    /// for. With safeguards, their weight is limited, too.
+    fn base_by_policy(&self, last: LogIndex) -> LogIndex {
         let log = &self.state.persistent.log;
         let policy = self.settings.limits.compaction;
-        let retain = if self.is_disk_short() { 0 } else { policy.retain };
-        let mut base = LogIndex::new(last.number().saturating_sub(retain)).max(log.base().index);
+        let retained_count = if self.is_disk_short() { 0 } else { policy.retain };
+        let mut base = LogIndex::new(last.number().saturating_sub(retained_count)).max(log.base().index);
+        if self.safeguards.is_none() {
+            return base;
+        }
 
         // The policy counts entries, which can be of any size. Drop the oldest eighth until the rest fits.
         let weight_limit = policy.weight.unwrap_or(u64::MAX).min(RETAINED_WEIGHT_MAX);
-        while self.safeguards.is_some() && log.weight_between(base, last) > weight_limit {
-            base = LogIndex::new(base.number() + last.since(base).div_ceil(8));
+        while log.weight_between(base, last) > weight_limit {
+            let eighth_of_retained = last.since(base).div_ceil(8);
+            base = LogIndex::new(base.number() + eighth_of_retained);
         }
-
-        // Entries that a follower still needs have their own limit.
-        self.base_needed_by_followers(last)
-            .map_or(base, |needed| base.min(needed))
+        base
     }
 
     /// Returns the highest base that still lets the followers continue from the log. Returns `None` if the

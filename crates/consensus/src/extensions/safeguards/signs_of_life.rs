@@ -21,7 +21,9 @@ impl Raft {
         // The response claims only what is on the disk already, so it is safe to send now. One for each round
         // is enough.
         let durable = self.state.volatile.durability.through;
-        if round != last_round && durable < through {
+        let is_new_round = round != last_round;
+        let must_wait_for_disk = durable < through;
+        if is_new_round && must_wait_for_disk {
             let response = AppendEntriesResponse::Matched {
                 through: durable,
                 round,

@@ -64,15 +64,14 @@ impl Raft {
             return Err(ChangeRefusal::LagsBehind { server, entries: 0 });
         }
 
-        match safeguards.stalls.get(&server) {
-            Some(&Stall { stored, since })
-                if self.batch.now.since(since) >= self.settings.election_timeout =>
-            {
-                let entries = self.state.persistent.log.last_index().since(stored);
-                Err(ChangeRefusal::LagsBehind { server, entries })
-            }
-            Some(_) | None => Ok(()),
+        let Some(&Stall { stored, since }) = safeguards.stalls.get(&server) else {
+            return Ok(());
+        };
+        if self.batch.now.since(since) < self.settings.election_timeout {
+            return Ok(());
         }
+        let entries = self.state.persistent.log.last_index().since(stored);
+        Err(ChangeRefusal::LagsBehind { server, entries })
     }
 
     /// True if this leader's disk has stored nothing for `time`, and another voter is ahead of it. This is
@@ -109,6 +108,7 @@ impl Raft {
         let stalled_voters = safeguards.stalls.iter().filter(|(server, stall)| {
             now.since(stall.since) >= self.settings.election_timeout && configuration.voters.contains(server)
         });
-        configuration.voters.len() - stalled_voters.count() < configuration.majority()
+        let storing_count = configuration.voters.len() - stalled_voters.count();
+        storing_count < configuration.majority()
     }
 }
