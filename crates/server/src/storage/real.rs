@@ -97,7 +97,7 @@ struct WritableFile {
     /// Number of changes made through this handle.
     change_count: u64,
     /// Number of those changes that are synced.
-    synced: u64,
+    synced_change_count: u64,
     /// See [`forbid_deletion`].
     deletion_guard: Option<File>,
 }
@@ -188,7 +188,7 @@ impl RealDisk {
         }
     }
 
-    /// Returns the handle of a file, and opens the file for writing if needed.
+    /// Returns the handle of an existing file, and opens the file for writing if needed.
     fn writable_file(&mut self, name: &str) -> io::Result<&mut WritableFile> {
         if !self.files.contains_key(name) {
             self.lock.directory.check_unchanged(None)?;
@@ -211,7 +211,7 @@ impl WritableFile {
             file: Arc::new(file),
             identity: FileIdentity::from_path(path)?,
             change_count: 0,
-            synced: 0,
+            synced_change_count: 0,
             deletion_guard: forbid_deletion(path)?,
         })
     }
@@ -285,7 +285,7 @@ impl Disk for RealDisk {
 
         let mut options = OpenOptions::new();
         #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600); // Only the owner may read and write.
         let file = options.read(true).write(true).create_new(true).open(path)?;
         self.files.insert(
             name.to_owned(),
@@ -312,6 +312,7 @@ impl Disk for RealDisk {
         self.allow_deletion(to);
         fs::rename(self.existing_path(from)?, self.directory.join(to))?;
 
+        // A file that had the name `to` is gone. An open handle of the renamed file moves to the new name.
         self.files.remove(to);
         if let Some(mut file) = self.files.remove(from) {
             file.identity = FileIdentity::from_path(&self.directory.join(to))?;
@@ -331,7 +332,8 @@ impl Disk for RealDisk {
 
     fn sync_directory(&mut self) -> io::Result<()> {
         // Close the files whose changes are all synced. The others must stay open: see the module's comment.
-        self.files.retain(|_, file| file.synced < file.change_count);
+        self.files
+            .retain(|_, file| file.synced_change_count < file.change_count);
         self.syncing.folder(&self.directory).map(drop)
     }
 
@@ -357,7 +359,7 @@ impl Disk for RealDisk {
         if let Some(file) = self.files.get_mut(&synced.name)
             && Arc::ptr_eq(&file.file, &synced.file)
         {
-            file.synced = file.synced.max(synced.through);
+            file.synced_change_count = file.synced_change_count.max(synced.through);
         }
     }
 }

@@ -289,7 +289,7 @@ impl SimulatedDisk {
     /// length and its sectors in ascending order. Items without unsynced changes are skipped. What
     /// survives is durable.
     pub fn power_cut(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
-        let old_contents = self.journal.0.is_some().then(|| self.contents());
+        let old_contents = self.journal.is_enabled().then(|| self.contents());
 
         self.power_cut_directory(choose_survivors);
         self.power_cut_last_write(choose_survivors);
@@ -299,6 +299,7 @@ impl SimulatedDisk {
             }
         }
 
+        // The journal gets the losses as ordinary changes, so that a copy of the disk loses the same.
         if let Some(old_contents) = old_contents {
             let changes = difference(&old_contents, &self.contents());
             self.journal.record(|| changes);
@@ -314,8 +315,8 @@ impl SimulatedDisk {
     fn power_cut_directory(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
         if !self.unsynced_directory_ops.is_empty() {
             let op_count = self.unsynced_directory_ops.len();
-            let kept = min_usize(choose_survivors(Unsynced::Directory, op_count as u64), op_count);
-            for op in self.unsynced_directory_ops.drain(..).take(kept) {
+            let surviving_ops = min_usize(choose_survivors(Unsynced::Directory, op_count as u64), op_count);
+            for op in self.unsynced_directory_ops.drain(..).take(surviving_ops) {
                 op.apply(&mut self.durable_names);
             }
             self.visible_names.clone_from(&self.durable_names);
@@ -329,9 +330,10 @@ impl SimulatedDisk {
             let Some(file) = self.files.get_mut(number) else {
                 continue;
             };
-            if let Some(bytes) = file.last_write_len(self.last_op) {
-                let kept = choose_survivors(Unsynced::LastWrite { file: name }, bytes);
-                file.shorten_last_write(kept);
+            // At most one file holds the disk's last change.
+            if let Some(written_bytes) = file.last_write_len(self.last_op) {
+                let surviving_bytes = choose_survivors(Unsynced::LastWrite { file: name }, written_bytes);
+                file.shorten_last_write(surviving_bytes);
             }
         }
     }
@@ -359,6 +361,10 @@ impl SimulatedDisk {
         // Report an invalid name as invalid, not as missing.
         name::check(name)?;
         Err(not_found(name))
+    }
+
+    fn check_exists(&self, name: &str) -> io::Result<()> {
+        self.file_number(name).map(drop)
     }
 
     fn file_mut(&mut self, name: &str) -> io::Result<&mut SimulatedFile> {
@@ -434,11 +440,11 @@ impl Disk for SimulatedDisk {
         }
 
         // A full disk writes the bytes that fit, and then fails.
-        let fitting_bytes = file.len().saturating_add(free_bytes).saturating_sub(offset);
-        let kept = &bytes[..min_usize(fitting_bytes, bytes.len())];
-        if !kept.is_empty() {
-            let bytes = Bytes::copy_from_slice(kept);
-            let journal_bytes = self.journal.0.is_some().then(|| bytes.clone());
+        let max_file_len = file.len().saturating_add(free_bytes);
+        let fitting_len = min_usize(max_file_len.saturating_sub(offset), bytes.len());
+        if fitting_len > 0 {
+            let bytes = Bytes::copy_from_slice(&bytes[..fitting_len]);
+            let journal_bytes = self.journal.is_enabled().then(|| bytes.clone());
             self.last_op.0 += 1;
             file.push(self.last_op, FileOp::Write { offset, bytes });
             self.journal.record(|| {
@@ -450,7 +456,7 @@ impl Disk for SimulatedDisk {
             });
         }
 
-        if kept.len() < bytes.len() {
+        if fitting_len < bytes.len() {
             Err(ErrorKind::StorageFull.into())
         } else {
             Ok(())
@@ -479,7 +485,7 @@ impl Disk for SimulatedDisk {
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
-        self.file_number(from)?;
+        self.check_exists(from)?;
         name::check(to)?;
         self.change_directory(DirectoryOp::Rename {
             from: from.to_owned(),
@@ -495,7 +501,7 @@ impl Disk for SimulatedDisk {
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.file_number(name)?;
+        self.check_exists(name)?;
         self.change_directory(DirectoryOp::Remove {
             name: name.to_owned(),
         });
@@ -569,6 +575,10 @@ impl DirectoryOp {
 struct RecordedDiskOps(Option<Vec<DiskOp>>);
 
 impl RecordedDiskOps {
+    fn is_enabled(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// Records changes. Calls `changes` only if the journal is enabled.
     fn record<I: IntoIterator<Item = DiskOp>>(&mut self, changes: impl FnOnce() -> I) {
         if let Some(journal) = &mut self.0 {

@@ -237,7 +237,9 @@ struct AwaitedSnapshot {
 ///
 /// The minimum limits the number of snapshot files per segment.
 fn snapshot_weight(snapshot: &SnapshotFileRef) -> u64 {
-    snapshot.bytes.clamp(1 << 20, 1 << 40)
+    const LEAST_WEIGHT: u64 = 1 << 20;
+    const GREATEST_WEIGHT: u64 = 1 << 40;
+    snapshot.bytes.clamp(LEAST_WEIGHT, GREATEST_WEIGHT)
 }
 
 /// Properties of the current segment that every batch needs.
@@ -426,33 +428,16 @@ impl<D: Disk> Wal<D> {
         let snapshot_ref = snapshot.as_ref().map(SnapshotToRecord::file_ref);
         self.apply_to_state(write, snapshot_ref)?;
 
-        let TargetSegment { file, seed } = &self.target;
-        let position = self.position;
-        let locations = &mut self.state.locations;
-        let record_location = |bytes, entries: &Entries| {
-            locations.add(
-                position.segment,
-                bytes,
-                entries.first_index(),
-                entries.last_index(),
-            );
-        };
-        let mut batch = record::encode_batch(
-            *seed,
-            position.end,
-            position.synced,
-            write,
-            snapshot_ref.as_ref(),
-            record_location,
-        )?;
+        let mut batch = self.encode_and_index_batch(write, snapshot_ref.as_ref())?;
         let end = self.position.end + batch.len() as u64;
-        let padding = self.padding_after(end);
+        let padding = self.bytes_to_preallocate(end);
         batch.resize(batch.len() + padding, 0);
 
         // The snapshot file must be durable before a record names it.
         if let Some(snapshot) = snapshot {
             snapshot.write_file(&mut self.disk)?;
         }
+        let file = &self.target.file;
         let sync = self
             .disk
             .write_at(file, self.position.end, &batch)
@@ -466,6 +451,31 @@ impl<D: Disk> Wal<D> {
         self.position.end = end;
         self.position.snapshot_bytes += snapshot_ref.as_ref().map_or(0, snapshot_weight);
         Ok(WalSync::new(self.position.segment, self.position.end, sync))
+    }
+
+    /// Encodes a write as the next batch of the segment, and records where its entries will be stored.
+    fn encode_and_index_batch(
+        &mut self,
+        write: &Write,
+        snapshot_ref: Option<&SnapshotFileRef>,
+    ) -> Result<Vec<u8>, WalError> {
+        let position = self.position;
+        let locations = &mut self.state.locations;
+        record::encode_batch(
+            self.target.seed,
+            position.end,
+            position.synced,
+            write,
+            snapshot_ref,
+            |byte_range, entries| {
+                locations.add(
+                    position.segment,
+                    byte_range,
+                    entries.first_index(),
+                    entries.last_index(),
+                );
+            },
+        )
     }
 
     /// True if the log preallocates space, and so prefers speed to a small size on the disk.
@@ -501,24 +511,33 @@ impl<D: Disk> Wal<D> {
             ..
         } = self.position;
         let has_batches = end > start;
+        // The limit applies separately to the segment's file and to the snapshots that it names.
         let has_reached_limit = end.max(snapshot_bytes) >= self.options.segment_bytes;
+        // Old files are removed only when a segment ends. A log that favors a small size on the disk
+        // therefore ends its segment after every snapshot.
         let ends_at_snapshot = snapshot_bytes > 0 && !self.favors_speed();
         has_batches && (has_reached_limit || ends_at_snapshot)
     }
 
-    /// Returns how many zeros to add to a batch that ends at `end`.
-    fn padding_after(&self, end: u64) -> usize {
-        let WalOptions {
-            segment_bytes,
-            room_bytes,
-        } = self.options;
-        if end <= self.position.file_bytes || room_bytes == 0 {
+    /// Returns how many zeros to write after a batch that ends at offset `batch_end`.
+    ///
+    /// The zeros preallocate the file for later batches, whose syncs then need not write a new file length.
+    fn bytes_to_preallocate(&self, batch_end: u64) -> usize {
+        let preallocation_step = self.options.room_bytes;
+        let batch_fits_in_file = batch_end <= self.position.file_bytes;
+        if batch_fits_in_file || preallocation_step == 0 {
             return 0;
         }
 
-        let rounded_end = end.checked_next_multiple_of(room_bytes).unwrap_or(end);
-        let padding = rounded_end.min(segment_bytes).saturating_sub(end);
-        usize::try_from(padding).unwrap_or_default()
+        // Grow the file to the next multiple of the step, but not past the size limit of a segment.
+        let next_multiple = batch_end
+            .checked_next_multiple_of(preallocation_step)
+            .unwrap_or(batch_end);
+        let target_file_bytes = next_multiple.min(self.options.segment_bytes);
+
+        // The batch itself can end past that limit. Then it gets no zeros.
+        let zero_count = target_file_bytes.saturating_sub(batch_end);
+        usize::try_from(zero_count).unwrap_or(0)
     }
 
     fn next_snapshot_number(&self) -> Result<SnapshotNumber, WalError> {
@@ -538,6 +557,7 @@ impl<D: Disk> Wal<D> {
         }
         if let Some(snapshot_ref) = snapshot_ref {
             state.replace_snapshot(snapshot_ref)?;
+            // Only snapshots that include more entries than this one can still be named by a later write.
             self.awaited_snapshots
                 .retain(|awaited| awaited.last_index > snapshot_ref.last.index);
         }
@@ -575,6 +595,8 @@ impl<D: Disk> Wal<D> {
             source,
         })?;
         self.position = SegmentWritePosition::new(header.number, header_bytes);
+
+        // Name the new segment in the file `newest-segment`, so that recovery notices if it gets lost.
         self.sync_mark()
             .write(&mut self.disk)
             .map_err(|source| WalError::Disk { file, source })?;
@@ -623,17 +645,25 @@ impl<D: Disk> Wal<D> {
         }
 
         if synced < end {
-            let [from, to] = [synced, end].map(|offset| usize::try_from(offset).unwrap_or(usize::MAX));
-            let mut unsynced = vec![0; to - from];
-            if let Some(opened) = self.disk.open(file)? {
-                opened.read_exact_at(synced, &mut unsynced)?;
-            } else {
-                let bytes = self.disk.read(file)?;
-                unsynced.copy_from_slice(bytes.get(from..to).ok_or(ErrorKind::UnexpectedEof)?);
-            }
+            let unsynced = self.read_file_range(file, synced, end)?;
             self.disk.write_at(file, synced, &unsynced)?;
         }
         self.disk.sync_now(file)
+    }
+
+    /// Reads the bytes `start..end` of a file.
+    fn read_file_range(&self, file: &str, start: u64, end: u64) -> io::Result<Vec<u8>> {
+        let from = usize::try_from(start).unwrap_or(usize::MAX);
+        let to = usize::try_from(end).unwrap_or(usize::MAX);
+        let mut bytes = vec![0; to - from];
+        if let Some(opened) = self.disk.open(file)? {
+            opened.read_exact_at(start, &mut bytes)?;
+        } else {
+            // This disk can read only whole files.
+            let whole_file = self.disk.read(file)?;
+            bytes.copy_from_slice(whole_file.get(from..to).ok_or(ErrorKind::UnexpectedEof)?);
+        }
+        Ok(bytes)
     }
 }
 

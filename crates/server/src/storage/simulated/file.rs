@@ -64,6 +64,7 @@ impl FileOp {
     fn apply_to_part(&self, start: u64, part: &mut [u8]) {
         match self {
             Self::Write { offset, bytes } => {
+                // Copy the overlap of the write and `part`. Either of them can begin first.
                 let source_start = min_usize(start.saturating_sub(*offset), bytes.len());
                 let target_start = min_usize(offset.saturating_sub(start), part.len());
                 let count = (bytes.len() - source_start).min(part.len() - target_start);
@@ -71,8 +72,9 @@ impl FileOp {
                     .copy_from_slice(&bytes[source_start..source_start + count]);
             }
             Self::SetLen(len) => {
-                let kept = min_usize(len.saturating_sub(start), part.len());
-                part[kept..].fill(0);
+                // Bytes past the new end of the file become zeros.
+                let end_in_part = min_usize(len.saturating_sub(start), part.len());
+                part[end_in_part..].fill(0);
             }
         }
     }
@@ -176,8 +178,10 @@ impl SimulatedFile {
         }
     }
 
-    /// Shortens the last write to its first `kept` bytes.
-    pub(super) fn shorten_last_write(&mut self, kept: u64) {
+    /// Shortens the last write to its first `surviving_bytes` bytes, and drops it if none are left.
+    ///
+    /// Does nothing if the last change is not a write.
+    pub(super) fn shorten_last_write(&mut self, surviving_bytes: u64) {
         let Some(mut last) = self.unsynced.pop() else {
             return;
         };
@@ -185,7 +189,7 @@ impl SimulatedFile {
             self.unsynced.push(last);
             return;
         };
-        bytes.truncate(min_usize(kept, bytes.len()));
+        bytes.truncate(min_usize(surviving_bytes, bytes.len()));
         if !bytes.is_empty() {
             self.unsynced.push(last);
         }
@@ -216,6 +220,7 @@ impl SimulatedFile {
         name: &str,
         choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
     ) -> LengthVersion {
+        // List every length that the file has had, beginning with the durable one.
         let mut versions = vec![LengthVersion {
             len: self.durable.len() as u64,
             op_count: 0,
@@ -235,43 +240,61 @@ impl SimulatedFile {
         if length_changes == 0 {
             return versions[0];
         }
-        let kept = choose_survivors(Unsynced::Length { file: name }, length_changes as u64);
-        versions[min_usize(kept, length_changes)]
+        let surviving_changes = choose_survivors(Unsynced::Length { file: name }, length_changes as u64);
+        versions[min_usize(surviving_changes, length_changes)]
     }
 
-    /// Returns the surviving content of each sector with unsynced changes.
+    /// Returns the surviving content of each sector with unsynced changes, by sector number.
     ///
-    /// `ops_in_len` is the number of changes that the surviving length includes. Truncations among them clear
-    /// their bytes even in sectors that lost all other changes.
+    /// `ops_in_len` is the number of changes that the surviving length includes.
     fn surviving_sectors(
         &self,
         name: &str,
         ops_in_len: usize,
         choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
     ) -> BTreeMap<u64, Bytes> {
-        let surviving_sector = |sector| {
-            let op_indices = self.ops_touching(sector);
-            let kept = choose_survivors(Unsynced::Sector { file: name, sector }, op_indices.len() as u64);
-            let kept = min_usize(kept, op_indices.len());
-
-            let mut bytes = self.durable_sector(sector);
-            for (nth, op_index) in op_indices.into_iter().enumerate() {
-                let op = &self.unsynced[op_index].op;
-                let is_surviving_truncation = matches!(op, FileOp::SetLen(_)) && op_index < ops_in_len;
-                if nth < kept || is_surviving_truncation {
-                    op.apply_to_part(sector * SECTOR_BYTES, &mut bytes);
-                }
-            }
-            (sector, Bytes::from(bytes))
-        };
-
         let max_len = self.max_len();
-        let touched: BTreeSet<_> = self
+        let touched_sectors: BTreeSet<_> = self
             .unsynced
             .iter()
             .flat_map(|unsynced| unsynced.op.sectors(max_len))
             .collect();
-        touched.into_iter().map(surviving_sector).collect()
+        touched_sectors
+            .into_iter()
+            .map(|sector| {
+                (
+                    sector,
+                    self.surviving_sector(name, sector, ops_in_len, choose_survivors),
+                )
+            })
+            .collect()
+    }
+
+    /// Returns the content of a sector after a power failure: its durable bytes, with the first N of its
+    /// changes applied. `choose_survivors` picks N.
+    ///
+    /// `ops_in_len` is the number of changes that the file's surviving length includes. Truncations among
+    /// them clear their bytes even if the sector lost all other changes.
+    fn surviving_sector(
+        &self,
+        name: &str,
+        sector: u64,
+        ops_in_len: usize,
+        choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
+    ) -> Bytes {
+        let op_indices = self.ops_touching(sector);
+        let chosen_count = choose_survivors(Unsynced::Sector { file: name, sector }, op_indices.len() as u64);
+        let surviving_count = min_usize(chosen_count, op_indices.len());
+
+        let mut bytes = self.durable_sector(sector);
+        for (nth_in_sector, op_index) in op_indices.into_iter().enumerate() {
+            let op = &self.unsynced[op_index].op;
+            let is_surviving_truncation = matches!(op, FileOp::SetLen(_)) && op_index < ops_in_len;
+            if nth_in_sector < surviving_count || is_surviving_truncation {
+                op.apply_to_part(sector * SECTOR_BYTES, &mut bytes);
+            }
+        }
+        Bytes::from(bytes)
     }
 
     /// Returns the positions, among the unsynced changes, of those that touch a sector.
@@ -288,12 +311,13 @@ impl SimulatedFile {
 
     /// Returns the greatest length that the file had since it was last durable.
     fn max_len(&self) -> u64 {
-        let durable = self.durable.len() as u64;
-        let lens = self.unsynced.iter().scan(durable, |len, unsynced| {
-            *len = unsynced.op.len_after(*len);
-            Some(*len)
-        });
-        lens.max().map_or(durable, |max_len| max_len.max(durable))
+        let mut len = self.durable.len() as u64;
+        let mut max_len = len;
+        for unsynced in &self.unsynced {
+            len = unsynced.op.len_after(len);
+            max_len = max_len.max(len);
+        }
+        max_len
     }
 
     /// Returns the durable bytes of a sector, padded with zeros to its full size.

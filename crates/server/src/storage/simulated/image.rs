@@ -132,6 +132,7 @@ impl SimulatedDisk {
         Ok(disk)
     }
 
+    /// Checks one file of an image, and adds it to the disk under its durable name, if it has one.
     fn restore_file(&mut self, image: FileImage) -> Result<(), ImageError> {
         let number = image.number;
         if number > self.last_file || self.files.contains_key(&number) {
@@ -150,6 +151,7 @@ impl SimulatedDisk {
         Ok(())
     }
 
+    /// Checks and replays the unsynced changes to the directory. All files must be restored first.
     fn restore_directory(&mut self, directory: Vec<DirectoryOp>) -> Result<(), ImageError> {
         self.visible_names.clone_from(&self.durable_names);
         let mut ever_named: BTreeSet<_> = self.durable_names.values().copied().collect();
@@ -179,6 +181,7 @@ impl SimulatedDisk {
         let is_possible = match op {
             DirectoryOp::Create { name, file } => {
                 check_name(name)?;
+                // The name must be free. The file must be in the image, and can be created only once.
                 !self.visible_names.contains_key(name)
                     && self.files.contains_key(file)
                     && !ever_named.contains(file)
@@ -220,14 +223,15 @@ fn check_changes(image: &FileImage, last_op: OpNumber) -> Result<(), ImageError>
         previous = unsynced.number;
     }
 
-    let end = |op: &FileOp| match op {
+    // Neither the durable content nor any change may reach past the limit.
+    let end_offset = |op: &FileOp| match op {
         FileOp::Write { offset, bytes } => offset.saturating_add(bytes.len() as u64),
         FileOp::SetLen(len) => *len,
     };
     let ends = image
         .unsynced
         .iter()
-        .map(|unsynced| end(&unsynced.op))
+        .map(|unsynced| end_offset(&unsynced.op))
         .chain([image.durable.len() as u64]);
     if ends.max() > Some(LONGEST_FILE) {
         return Err(ImageError::TooLong { file });

@@ -28,6 +28,7 @@ const MAGIC: [u8; 8] = *b"raftwal\n";
 pub(super) const VERSION: u32 = 2;
 
 const FIXED_BYTES: usize = 112;
+const VERSION_OFFSET: usize = 8;
 const FIELDS_OFFSET: usize = 16;
 const FIELD_COUNT: usize = 11;
 const CHECKSUM_OFFSET: usize = 104;
@@ -55,6 +56,7 @@ pub(super) enum SegmentHeaderError {
 }
 
 impl SegmentHeader {
+    /// Encodes the header: a part of fixed length, and then the tail with the snapshot and the entries' terms.
     pub(super) fn encode(&self) -> Vec<u8> {
         let WalStateSummary { metadata, .. } = self.summary;
         let mut tail = Vec::new();
@@ -62,8 +64,8 @@ impl SegmentHeader {
         tail.resize(tail.len().next_multiple_of(ALIGNMENT), 0);
 
         let mut bytes = vec![0; FIXED_BYTES];
-        bytes[..8].copy_from_slice(&MAGIC);
-        bytes[8..12].copy_from_slice(&VERSION.to_le_bytes());
+        bytes[..MAGIC.len()].copy_from_slice(&MAGIC);
+        bytes[VERSION_OFFSET..][..size_of::<u32>()].copy_from_slice(&VERSION.to_le_bytes());
         let base = self.summary.base();
         let last = self.summary.last();
         let fields = [
@@ -80,16 +82,16 @@ impl SegmentHeader {
             tail.len() as u64,
         ];
         for (slot, number) in bytes[FIELDS_OFFSET..CHECKSUM_OFFSET]
-            .chunks_exact_mut(8)
+            .chunks_exact_mut(size_of::<u64>())
             .zip(fields)
         {
             slot.copy_from_slice(&number.to_le_bytes());
         }
 
-        let checksums = [crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]), crc32c::crc32c(&tail)];
-        for (slot, checksum) in bytes[CHECKSUM_OFFSET..].chunks_exact_mut(4).zip(checksums) {
-            slot.copy_from_slice(&checksum.to_le_bytes());
-        }
+        let fixed_checksum = crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]);
+        let tail_checksum = crc32c::crc32c(&tail);
+        bytes[CHECKSUM_OFFSET..TAIL_CHECKSUM_OFFSET].copy_from_slice(&fixed_checksum.to_le_bytes());
+        bytes[TAIL_CHECKSUM_OFFSET..].copy_from_slice(&tail_checksum.to_le_bytes());
         bytes.extend(tail);
         bytes
     }
@@ -104,17 +106,18 @@ impl SegmentHeader {
             return Err(damaged(Damage::Blank));
         }
         if u32_at(fixed_part, CHECKSUM_OFFSET) != crc32c::crc32c(&fixed_part[..CHECKSUM_OFFSET])
-            || fixed_part[..8] != MAGIC
+            || fixed_part[..MAGIC.len()] != MAGIC
         {
             return Err(damaged(Damage::Checksum));
         }
-        let version = u32_at(fixed_part, 8);
+        let version = u32_at(fixed_part, VERSION_OFFSET);
         if version != VERSION {
             return Err(SegmentHeaderError::Version(version));
         }
 
+        // The last field is the length of the tail, which has its own checksum.
         let fields: [u64; FIELD_COUNT] =
-            std::array::from_fn(|slot| u64_at(fixed_part, FIELDS_OFFSET + 8 * slot));
+            std::array::from_fn(|slot| u64_at(fixed_part, FIELDS_OFFSET + size_of::<u64>() * slot));
         let [.., tail_bytes] = fields;
         let tail_bytes = usize::try_from(tail_bytes).unwrap_or(usize::MAX);
         let tail = file[FIXED_BYTES..].get(..tail_bytes);
@@ -266,7 +269,7 @@ mod tests {
         let mut bytes = headers()[0].encode();
         bytes.truncate(FIXED_BYTES);
         for version in [1, 3, u32::MAX] {
-            bytes[8..12].copy_from_slice(&version.to_le_bytes());
+            bytes[VERSION_OFFSET..][..size_of::<u32>()].copy_from_slice(&version.to_le_bytes());
             let checksum = crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]);
             bytes[CHECKSUM_OFFSET..TAIL_CHECKSUM_OFFSET].copy_from_slice(&checksum.to_le_bytes());
             assert_eq!(

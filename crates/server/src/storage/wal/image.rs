@@ -39,6 +39,7 @@ impl<D: Disk> Wal<D> {
             marked,
         };
 
+        // The save must fit the disk. A running log always has a segment with a complete header.
         let position = match &scan.last {
             LastSegment::None => return Err(mismatch(SegmentNumber::FIRST, 0, 0)),
             LastSegment::Incomplete { number, .. } => return Err(mismatch(*number, 0, 0)),
@@ -46,9 +47,10 @@ impl<D: Disk> Wal<D> {
                 // A running log has no torn tail. It has synced at least its header and everything before
                 // its highest mark.
                 let end = last.end as u64;
-                let marked = last.marked.max(last.start) as u64;
-                if last.cut.is_some() || !(marked..=end).contains(&synced) {
-                    return Err(mismatch(last.number, end, marked));
+                let least_synced = last.marked.max(last.start) as u64;
+                let has_torn_tail = last.cut.is_some();
+                if has_torn_tail || !(least_synced..=end).contains(&synced) {
+                    return Err(mismatch(last.number, end, least_synced));
                 }
                 SegmentWritePosition {
                     synced,

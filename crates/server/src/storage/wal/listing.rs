@@ -126,6 +126,7 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, max_bat
         };
     };
 
+    // Find all batches by their headers, but decode only the newest ones.
     let (offsets, mut end) = batch_offsets(seed, bytes, start);
     let skipped_count = offsets.len().saturating_sub(max_batches);
     let mut listing = Listing {
@@ -141,6 +142,7 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, max_bat
         listing.batches.push(batch);
     }
 
+    // What follows the last readable batch is a torn tail, unless it is only preallocated zeros.
     let is_preallocated = bytes[end..].iter().all(|byte| *byte == 0);
     let damage = record::read(seed, bytes, end).err().unwrap_or(Damage::Incomplete);
     listing.torn = (!is_preallocated).then(|| torn_tail(end, damage));
@@ -172,6 +174,8 @@ fn list_batch(
     segment: SegmentNumber,
 ) -> Option<ListedBatch> {
     let batch = read_batch(seed, bytes, offset).ok()?;
+
+    // Each record ends where the next one starts, and the last one ends with the batch.
     let starts: Vec<usize> = batch.changes.iter().map(|(start, _)| *start).collect();
     let ends = starts.iter().skip(1).copied().chain([batch.end]);
     let lengths: Vec<u64> = starts
@@ -198,10 +202,10 @@ impl Says {
     fn from_change(change: WalChange) -> Self {
         match change {
             WalChange::Metadata(metadata) => Self::Ballot(metadata),
-            WalChange::Snapshot(named) => Self::Snapshot {
-                file: named.number.file_name(),
-                last: named.last,
-                bytes: named.bytes,
+            WalChange::Snapshot(snapshot_ref) => Self::Snapshot {
+                file: snapshot_ref.number.file_name(),
+                last: snapshot_ref.last,
+                bytes: snapshot_ref.bytes,
             },
             WalChange::Compact(through) => Self::Compact(through),
             WalChange::Truncate(from) => Self::Truncate(from),

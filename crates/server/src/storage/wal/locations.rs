@@ -30,16 +30,20 @@ struct EntryRangeLocation {
     is_extendable: bool,
 }
 
+impl EntryRangeLocation {
+    /// True if the next record of `segment` may join this location.
+    fn can_take_record_of(&self, segment: SegmentNumber) -> bool {
+        self.is_extendable && self.segment == segment && self.bytes.end - self.bytes.start < LOCATION_BYTES
+    }
+}
+
 impl EntryRangeLocations {
-    /// Adds a record with the entries from `first` to `last`.
+    /// Adds a record with the entries from `first` to `last`. `bytes` is its range in `segment`.
+    ///
+    /// The record joins the newest location if possible, and otherwise starts a new one.
     pub(super) fn add(&mut self, segment: SegmentNumber, bytes: Range<u64>, first: LogIndex, last: LogIndex) {
-        let can_extend = |location: &EntryRangeLocation| {
-            location.is_extendable
-                && location.segment == segment
-                && location.bytes.end - location.bytes.start < LOCATION_BYTES
-        };
         match self.0.last_mut() {
-            Some(location) if can_extend(location) => {
+            Some(location) if location.can_take_record_of(segment) => {
                 location.bytes.end = bytes.end;
                 location.last = last;
             }

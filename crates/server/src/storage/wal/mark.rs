@@ -57,6 +57,7 @@ impl SyncMark {
             disk.create(FILE_NAME)?;
         }
 
+        // Consecutive segments use different slots, so an interrupted write leaves the previous mark intact.
         let slot_offset = self.segment.number() % 2 * SLOT_BYTES as u64;
         disk.write_at(FILE_NAME, slot_offset, &self.encode())?;
         disk.sync_now(FILE_NAME)?;

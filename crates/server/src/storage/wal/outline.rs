@@ -87,7 +87,8 @@ impl WalStateSummary {
             return Err(OutOfPlace::Compact { through, snapshot });
         }
 
-        if self.term_at(through.index) != Some(through.term) {
+        let log_contains_position = self.term_at(through.index) == Some(through.term);
+        if !log_contains_position {
             self.runs.clear();
             self.base = through;
             self.last = through.index;
@@ -98,8 +99,9 @@ impl WalStateSummary {
         let first_remaining = through.index.next();
         let started_runs = self.runs.partition_point(|run| run.first <= first_remaining);
         self.runs.drain(..started_runs.saturating_sub(1));
+        let has_remaining_entries = self.last > through.index;
         match self.runs.first_mut() {
-            Some(run) if self.last > through.index => run.first = first_remaining,
+            Some(run) if has_remaining_entries => run.first = first_remaining,
             Some(_) | None => self.runs.clear(),
         }
         self.base = through;
@@ -137,6 +139,7 @@ impl WalStateSummary {
             });
         }
 
+        // Only terms are recorded: a new run begins wherever the term changes.
         let mut index = first;
         for entry in entries {
             if self.runs.last().is_none_or(|run| run.term != entry.term) {
@@ -175,16 +178,18 @@ impl WalStateSummary {
         last: LogIndex,
         tail: &mut &[u8],
     ) -> Option<Self> {
+        // A flag says whether a snapshot follows.
         let snapshot = match read_varint(tail)? {
             0 => None,
             1 => Some(SnapshotFileRef::read(tail)?),
             _ => return None,
         };
 
-        let count = read_varint(tail)?;
+        // Each run stores its first index as the distance from the previous run's, or from the base.
+        let run_count = read_varint(tail)?;
         let mut runs = Vec::new();
         let mut first = base.index;
-        for _ in 0..count {
+        for _ in 0..run_count {
             first = first.checked_add(read_varint(tail)?)?;
             let term = Term::new(read_varint(tail)?);
             runs.push(TermRun { first, term });
@@ -211,12 +216,13 @@ impl WalStateSummary {
             Some(snapshot) => snapshot.includes(self.base),
             None => self.base == LogPosition::GENESIS,
         };
-        let is_valid_pair = |pair: &[TermRun]| pair[0].first < pair[1].first && pair[0].term != pair[1].term;
+        let ascends_to_other_term =
+            |pair: &[TermRun]| pair[0].first < pair[1].first && pair[0].term != pair[1].term;
         let runs_end_within_log = self.runs.last().is_none_or(|run| run.first <= self.last);
         runs_begin_after_base
             && runs_end_within_log
             && snapshot_covers_base
-            && self.runs.windows(2).all(is_valid_pair)
+            && self.runs.windows(2).all(ascends_to_other_term)
     }
 }
 

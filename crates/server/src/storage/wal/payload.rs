@@ -16,6 +16,7 @@ use raft_consensus::types::{
 };
 
 const KIND_BITS: u32 = 3;
+const KIND_MASK: u64 = (1 << KIND_BITS) - 1;
 const KIND_NOOP: u64 = 0;
 const KIND_COMMAND: u64 = 1;
 const KIND_CONFIGURATION: u64 = 2;
@@ -24,7 +25,7 @@ const KIND_SESSION_COMMAND: u64 = 4;
 const KIND_CLUSTER_TIME: u64 = 5;
 const KIND_CLOSE_SESSION: u64 = 6;
 
-/// Appends a payload.
+/// Appends an entry's payload: one integer with its kind and length, and then its body.
 pub(super) fn write(bytes: &mut Vec<u8>, payload: &Payload) {
     match payload {
         Payload::Noop => write_body(bytes, KIND_NOOP, &[]),
@@ -64,10 +65,12 @@ fn write_body(bytes: &mut Vec<u8>, kind: u64, body: &[u8]) {
 /// Reads a payload from the front. Returns `None` if it is invalid.
 pub(super) fn read(bytes: &mut &[u8]) -> Option<Payload> {
     let kind_and_length = read_varint(bytes)?;
-    let (body, rest) = bytes.split_at_checked(usize::try_from(kind_and_length >> KIND_BITS).ok()?)?;
+    let kind = kind_and_length & KIND_MASK;
+    let body_length = usize::try_from(kind_and_length >> KIND_BITS).ok()?;
+    let (body, rest) = bytes.split_at_checked(body_length)?;
     *bytes = rest;
 
-    match kind_and_length & ((1 << KIND_BITS) - 1) {
+    match kind {
         KIND_NOOP if body.is_empty() => Some(Payload::Noop),
         KIND_COMMAND => Some(Payload::Command(Bytes::copy_from_slice(body))),
         KIND_CONFIGURATION => {
@@ -115,7 +118,7 @@ pub(super) fn decode_exact<T>(mut bytes: &[u8], read: impl FnOnce(&mut &[u8]) ->
     bytes.is_empty().then_some(value)
 }
 
-/// Appends a configuration.
+/// Appends a configuration. It begins with a flag that is 1 for a joint one, which has outgoing voters.
 pub(super) fn write_configuration(bytes: &mut Vec<u8>, configuration: &Configuration) {
     let Configuration {
         voters,
@@ -185,12 +188,15 @@ pub(super) fn write_varint(bytes: &mut Vec<u8>, mut number: u64) {
 }
 
 /// Reads an integer from the front. Returns `None` if it is incomplete or exceeds 64 bits.
+///
+/// Each byte holds seven bits of it, low bits first. The top bit is set if another byte follows.
 pub(super) fn read_varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut number = 0;
     for shift in (0..64).step_by(7) {
         let (byte, rest) = bytes.split_first()?;
         *bytes = rest;
         let bits = u64::from(byte & 0x7f);
+        // Shifting there and back loses the bits that don't fit into 64.
         let overflows = bits << shift >> shift != bits;
         if overflows {
             return None;

@@ -40,6 +40,10 @@ const KIND_COMPACT: u8 = 6;
 
 /// Length of the part before the payload: checksum, length, kind and three zeros.
 const RECORD_HEADER_BYTES: usize = 12;
+/// Offsets of the fields within a record. The checksum comes first, and covers everything from the length on.
+const CHECKSUM_OFFSET: usize = 0;
+const LENGTH_OFFSET: usize = 4;
+const KIND_OFFSET: usize = 8;
 pub(super) const ALIGNMENT: usize = 8;
 
 /// Length of a batch header in bytes.
@@ -118,7 +122,7 @@ fn read_first(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecor
         return Err(Damage::Incomplete);
     }
 
-    let length = usize::try_from(u32_at(rest, 4)).unwrap_or(usize::MAX);
+    let length = usize::try_from(u32_at(rest, LENGTH_OFFSET)).unwrap_or(usize::MAX);
     let padded_length = RECORD_HEADER_BYTES
         .checked_add(length)
         .and_then(|bytes| bytes.checked_next_multiple_of(ALIGNMENT));
@@ -126,11 +130,11 @@ fn read_first(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecor
         .and_then(|padded_length| rest.get(..padded_length))
         .ok_or(Damage::Incomplete)?;
 
-    if u32_at(record, 0) != seed.checksum(offset, &record[4..]) {
+    if u32_at(record, CHECKSUM_OFFSET) != seed.checksum(offset, &record[LENGTH_OFFSET..]) {
         return Err(Damage::Checksum);
     }
     Ok(WalRecord {
-        kind: record[8],
+        kind: record[KIND_OFFSET],
         payload: &record[RECORD_HEADER_BYTES..RECORD_HEADER_BYTES + length],
         end: offset + record.len(),
     })
@@ -156,7 +160,7 @@ pub(super) fn read_all_entries(seed: ChecksumSeed, start: usize, records: &[u8])
 pub(super) fn batch_header_at(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Option<BatchHeader> {
     // Length and kind are checked first, because a checksum for every offset would be slow.
     let candidate = segment.get(offset..offset + BATCH_HEADER_BYTES)?;
-    if candidate[8] != KIND_BATCH || u32_at(candidate, 4) != BATCH_PAYLOAD_BYTES {
+    if candidate[KIND_OFFSET] != KIND_BATCH || u32_at(candidate, LENGTH_OFFSET) != BATCH_PAYLOAD_BYTES {
         return None;
     }
     read(seed, segment, offset).ok()?.batch_header(offset).ok()
@@ -165,24 +169,26 @@ pub(super) fn batch_header_at(seed: ChecksumSeed, segment: &[u8], offset: usize)
 impl WalRecord<'_> {
     /// Decodes the record as a batch header. `offset` is its position.
     pub(super) fn batch_header(&self, offset: usize) -> Result<BatchHeader, Inconsistency> {
-        match (self.kind, self.payload.len()) {
-            (KIND_BATCH, 16) => {
-                let header = BatchHeader {
-                    synced: u64_at(self.payload, 0),
-                    bytes: u64_at(self.payload, 8),
-                };
-                if header.synced > offset as u64 {
-                    Err(Inconsistency::Mark)
-                } else {
-                    Ok(header)
-                }
+        match self.kind {
+            KIND_BATCH => {}
+            KIND_METADATA | KIND_TRUNCATE | KIND_ENTRIES | KIND_SNAPSHOT | KIND_COMPACT => {
+                return Err(Inconsistency::OutsideBatch);
             }
-            (KIND_METADATA | KIND_TRUNCATE | KIND_ENTRIES | KIND_SNAPSHOT | KIND_COMPACT, _) => {
-                Err(Inconsistency::OutsideBatch)
-            }
-            (KIND_BATCH, _) => Err(Inconsistency::Payload),
-            (kind, _) => Err(Inconsistency::Kind(kind)),
+            kind => return Err(Inconsistency::Kind(kind)),
         }
+        if self.payload.len() != BATCH_PAYLOAD_BYTES as usize {
+            return Err(Inconsistency::Payload);
+        }
+
+        let header = BatchHeader {
+            synced: u64_at(self.payload, 0),
+            bytes: u64_at(self.payload, 8),
+        };
+        // When a batch is written, only the bytes before it can be synced.
+        if header.synced > offset as u64 {
+            return Err(Inconsistency::Mark);
+        }
+        Ok(header)
     }
 
     /// Decodes the record as a change.
@@ -241,6 +247,7 @@ pub(super) fn encode_batch(
         })?;
     }
 
+    // Many entries are split into several records.
     let mut rest = write.append.clone();
     while !rest.is_empty() {
         let entries = rest.take(count_entries_for_record(&rest)?);
@@ -250,12 +257,7 @@ pub(super) fn encode_batch(
         rest = rest.starting_at(entries.last_index().next());
     }
 
-    // The length of the records is known, so fill in the batch header.
-    let records_bytes = (batch.bytes.len() - BATCH_HEADER_BYTES) as u64;
-    batch.bytes[RECORD_HEADER_BYTES..RECORD_HEADER_BYTES + 8].copy_from_slice(&synced.to_le_bytes());
-    batch.bytes[RECORD_HEADER_BYTES + 8..RECORD_HEADER_BYTES + 16]
-        .copy_from_slice(&records_bytes.to_le_bytes());
-    batch.fill_record_header(0..BATCH_HEADER_BYTES, BATCH_PAYLOAD_BYTES, KIND_BATCH);
+    batch.fill_batch_header(synced);
     Ok(batch.bytes)
 }
 
@@ -280,27 +282,40 @@ impl RecordWriter {
         Ok(())
     }
 
+    /// Fills in the batch header at the beginning, once all records are written. `synced` is its mark.
+    fn fill_batch_header(&mut self, synced: u64) {
+        let records_bytes = (self.bytes.len() - BATCH_HEADER_BYTES) as u64;
+        let payload = &mut self.bytes[RECORD_HEADER_BYTES..][..BATCH_PAYLOAD_BYTES as usize];
+        let (mark_field, length_field) = payload.split_at_mut(size_of::<u64>());
+        mark_field.copy_from_slice(&synced.to_le_bytes());
+        length_field.copy_from_slice(&records_bytes.to_le_bytes());
+        self.fill_record_header(0..BATCH_HEADER_BYTES, BATCH_PAYLOAD_BYTES, KIND_BATCH);
+    }
+
     /// Fills in length, kind and checksum of a record whose payload is written.
     fn fill_record_header(&mut self, range: Range<usize>, length: u32, kind: u8) {
         let offset = self.start_offset + range.start;
         let record = &mut self.bytes[range];
-        record[4..8].copy_from_slice(&length.to_le_bytes());
-        record[8] = kind;
-        let checksum = self.seed.checksum(offset, &record[4..]);
-        record[..4].copy_from_slice(&checksum.to_le_bytes());
+        record[LENGTH_OFFSET..KIND_OFFSET].copy_from_slice(&length.to_le_bytes());
+        record[KIND_OFFSET] = kind;
+        let checksum = self.seed.checksum(offset, &record[LENGTH_OFFSET..]);
+        record[CHECKSUM_OFFSET..LENGTH_OFFSET].copy_from_slice(&checksum.to_le_bytes());
     }
 }
 
 /// Returns how many of the entries fit into the next record.
+///
+/// The first entry may exceed the limit of a record. It is an error only if it exceeds [`LONGEST_COMMAND`].
 fn count_entries_for_record(entries: &Entries) -> Result<usize, WalError> {
     let mut weight = 0;
     let mut count = 0;
     for entry in entries.as_slice() {
         weight += usize::try_from(entry.weight()).unwrap_or(usize::MAX);
-        if weight > LONGEST_COMMAND && count == 0 {
+        let is_first = count == 0;
+        if is_first && weight > LONGEST_COMMAND {
             return Err(WalError::TooLarge);
         }
-        if count > 0 && weight > ENTRIES_RECORD_BYTES {
+        if !is_first && weight > ENTRIES_RECORD_BYTES {
             break;
         }
         count += 1;
@@ -315,6 +330,7 @@ fn write_metadata(payload: &mut Vec<u8>, metadata: Metadata) {
     }
 }
 
+/// Decodes a term of 8 bytes, and a vote of 8 bytes if one follows.
 fn read_metadata(payload: &[u8]) -> Option<Metadata> {
     let vote = match payload.len() {
         8 => None,

@@ -21,26 +21,14 @@ pub(super) fn repair<D: Disk>(
 ) -> Result<SegmentWritePosition, OpenError> {
     let disk_error = |file, source| OpenError::Disk { file, source };
 
-    // Give the last segment a durable header, and make its batches durable.
-    let position = match &scan.last {
-        LastSegment::None => {
-            let number = SegmentNumber::FIRST;
-            let created = disk.create(&number.file_name());
-            let header_bytes = created.and_then(|()| write_next_header(disk, scan, number, identity));
-            header_bytes.map(|bytes| SegmentWritePosition::new(number, bytes))
-        }
-        LastSegment::Incomplete { number, .. } => {
-            let emptied = disk.set_len(&number.file_name(), 0);
-            let header_bytes = emptied.and_then(|()| write_next_header(disk, scan, *number, identity));
-            header_bytes.map(|bytes| SegmentWritePosition::new(*number, bytes))
-        }
-        LastSegment::Valid(last) => rewrite_tail(disk, last, options).map(|()| last.write_position()),
-    };
-    let position = position.map_err(|source| disk_error(scan.last_number().file_name(), source))?;
+    let position = make_last_segment_durable(disk, scan, identity, options)
+        .map_err(|source| disk_error(scan.last_number().file_name(), source))?;
+    // The scan has recorded only the segments that already had a valid header.
     if !matches!(scan.last, LastSegment::Valid(_)) {
         scan.state.begin_segment(position.segment);
     }
 
+    // Name the segment in the file `newest-segment`, so that the next recovery notices if it gets lost.
     let mark = SyncMark {
         segment: position.segment,
         synced: position.synced,
@@ -54,6 +42,32 @@ pub(super) fn repair<D: Disk>(
         .and_then(|unneeded| retention::remove_files(disk, unneeded))
         .map_err(|(file, source)| disk_error(file, source))?;
     Ok(position)
+}
+
+/// Gives the last segment a durable header, and makes its batches durable. Returns the write position.
+fn make_last_segment_durable<D: Disk>(
+    disk: &mut D,
+    scan: &WalScan,
+    identity: Identity,
+    options: WalOptions,
+) -> io::Result<SegmentWritePosition> {
+    match &scan.last {
+        LastSegment::None => {
+            let number = SegmentNumber::FIRST;
+            disk.create(&number.file_name())?;
+            let header_bytes = write_next_header(disk, scan, number, identity)?;
+            Ok(SegmentWritePosition::new(number, header_bytes))
+        }
+        LastSegment::Incomplete { number, .. } => {
+            disk.set_len(&number.file_name(), 0)?;
+            let header_bytes = write_next_header(disk, scan, *number, identity)?;
+            Ok(SegmentWritePosition::new(*number, header_bytes))
+        }
+        LastSegment::Valid(last) => {
+            rewrite_tail(disk, last, options)?;
+            Ok(last.write_position())
+        }
+    }
 }
 
 /// Writes the header that continues the scanned state into an empty segment. Returns its length in bytes.
@@ -77,10 +91,15 @@ pub(super) fn write_header<D: Disk>(disk: &mut D, header: &SegmentHeader) -> io:
 }
 
 /// Cuts off the torn tail. Writes all data after the last mark again, and syncs it.
+///
+/// A sync alone is not enough: after a failed sync, the operating system can treat pages as clean that never
+/// reached the disk.
 fn rewrite_tail<D: Disk>(disk: &mut D, last: &ValidSegment, options: WalOptions) -> io::Result<()> {
     let file = last.number.file_name();
+    let has_torn_tail = last.cut.is_some();
+    let preallocates = options.room_bytes > 0;
     // After a failed sync, preallocated zeros can look cut off although they are still on the disk.
-    if last.cut.is_some() || options.room_bytes > 0 {
+    if has_torn_tail || preallocates {
         disk.set_len(&file, last.file_bytes() as u64)?;
     }
 

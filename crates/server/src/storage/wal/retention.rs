@@ -70,17 +70,18 @@ pub(super) fn list_unneeded_files(
     awaited: &[SnapshotNumber],
 ) -> Result<Vec<String>, (String, std::io::Error)> {
     let names = disk.list().map_err(|source| (".".into(), source))?;
-    let is_awaited = |number| awaited.contains(&number);
-    let is_unneeded = |name: &String| match (
-        SegmentNumber::from_file_name(name),
-        SnapshotFileKind::from_file_name(name),
-    ) {
-        (Some(number), _) => first.is_some_and(|first| number < first),
-        (None, Some(SnapshotFileKind::Whole(number))) => {
-            Some(number) != current_snapshot && !is_awaited(number)
+    let is_unneeded = |name: &String| {
+        if let Some(number) = SegmentNumber::from_file_name(name) {
+            return first.is_some_and(|first| number < first);
         }
-        (None, Some(SnapshotFileKind::Temporary(number))) => !is_awaited(number),
-        (None, None) => false,
+        match SnapshotFileKind::from_file_name(name) {
+            Some(SnapshotFileKind::Whole(number)) => {
+                Some(number) != current_snapshot && !awaited.contains(&number)
+            }
+            Some(SnapshotFileKind::Temporary(number)) => !awaited.contains(&number),
+            // Neither a segment nor a snapshot.
+            None => false,
+        }
     };
     Ok(names.into_iter().filter(is_unneeded).collect())
 }

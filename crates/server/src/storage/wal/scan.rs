@@ -251,20 +251,14 @@ impl WalScan {
             reason,
         };
 
-        // A damaged header is an interrupted write only if nothing proves that it was synced.
-        let follows_removed_segments = self.follows_removed_segments(number);
         let start = match self.read_header(number, &bytes, identity)? {
             Ok(start) => start,
-            Err(damage) if follows_removed_segments => {
-                return Err(self.damage_error(number, 0, damage, Evidence::First));
-            }
-            Err(damage) if bytes.len() > self.next_header(number, identity).encode().len() => {
-                return Err(self.damage_error(number, 0, damage, Evidence::Header));
-            }
-            Err(damage) if synced > 0 => {
-                return Err(self.damage_error(number, 0, damage, Evidence::Synced(synced as u64)));
-            }
             Err(damage) => {
+                // A damaged header is an interrupted write only if nothing proves that it was synced.
+                if let Some(evidence) = self.evidence_of_synced_header(number, bytes.len(), synced, identity)
+                {
+                    return Err(self.damage_error(number, 0, damage, evidence));
+                }
                 let cut = (!bytes.is_empty()).then(|| torn_tail(0, damage));
                 return Ok(LastSegment::Incomplete { number, cut });
             }
@@ -277,21 +271,7 @@ impl WalScan {
             damage,
         } = self.read_batches(number, start, &bytes)?;
         marked = marked.max(synced);
-
-        // Zeros up to the end of the file are not damage, unless the batches end before the synced length.
-        let rest = &bytes[end..];
-        let damage = if damage.is_some() && !is_preallocated(rest) {
-            damage
-        } else if end < synced {
-            let damage = if rest.is_empty() {
-                Damage::Incomplete
-            } else {
-                Damage::Blank
-            };
-            Some(DamageAt { offset: end, damage })
-        } else {
-            None
-        };
+        let damage = damage_after_batches(&bytes, end, synced, damage);
 
         // Damage before the highest mark is corruption. That mark can be in a batch after the damage.
         if let Some(DamageAt { offset, damage }) = damage {
@@ -311,6 +291,30 @@ impl WalScan {
             end,
             cut,
         }))
+    }
+
+    /// Returns proof that the damaged header of the last segment had been synced, or `None` if there is none.
+    ///
+    /// `synced` is the segment's synced length according to the file `newest-segment`.
+    fn evidence_of_synced_header(
+        &self,
+        number: SegmentNumber,
+        file_bytes: usize,
+        synced: usize,
+        identity: Identity,
+    ) -> Option<Evidence> {
+        // Older segments are removed only after this header is synced.
+        if self.follows_removed_segments(number) {
+            return Some(Evidence::First);
+        }
+
+        // A header is synced before anything is written after it.
+        let header_bytes = self.next_header(number, identity).encode().len();
+        if file_bytes > header_bytes {
+            return Some(Evidence::Header);
+        }
+
+        (synced > 0).then_some(Evidence::Synced(synced as u64))
     }
 
     /// Reads the header of a segment, which must match the earlier segments, and adds the segment
@@ -386,6 +390,7 @@ impl WalScan {
 
             let mut changes = batch.changes.into_iter().peekable();
             while let Some((offset, change)) = changes.next() {
+                // A record ends where the next one starts, and the last one ends with the batch.
                 let end = changes.peek().map_or(batch.end, |(next_offset, _)| *next_offset);
                 if let WalChange::Snapshot(snapshot_ref) = &change {
                     batches.snapshot_bytes = batches
@@ -414,10 +419,10 @@ impl WalScan {
             WalChange::Snapshot(snapshot_ref) => self.state.replace_snapshot(snapshot_ref)?,
             WalChange::Compact(through) => match self.state.compact(through)? {
                 CompactionRemainder::Rest => {
-                    let dropped =
-                        count_entries(index_before_entries, self.state.index_before_stored_entries())
-                            .min(self.entries.len());
-                    self.entries.drain(..dropped);
+                    let new_index_before_entries = self.state.index_before_stored_entries();
+                    let compacted_count = count_entries(index_before_entries, new_index_before_entries);
+                    // The list is empty if the scan does not keep entries.
+                    self.entries.drain(..compacted_count.min(self.entries.len()));
                 }
                 CompactionRemainder::Nothing => self.entries.clear(),
             },
@@ -516,6 +521,33 @@ fn highest_mark(seed: ChecksumSeed, bytes: &[u8], from: usize) -> usize {
         .unwrap_or(0)
 }
 
+/// Returns the damage after the complete batches of the last segment, which end at offset `end`.
+///
+/// `read_failure` is what stopped the reading of batches, if anything did. `synced` is the length that the
+/// segment is known to have synced.
+fn damage_after_batches(
+    segment: &[u8],
+    end: usize,
+    synced: usize,
+    read_failure: Option<DamageAt>,
+) -> Option<DamageAt> {
+    let rest = &segment[end..];
+    if read_failure.is_some() && !is_preallocated(rest) {
+        return read_failure;
+    }
+
+    // Nothing but zeros follows. That is damage only if synced batches are missing.
+    if end >= synced {
+        return None;
+    }
+    let damage = if rest.is_empty() {
+        Damage::Incomplete
+    } else {
+        Damage::Blank
+    };
+    Some(DamageAt { offset: end, damage })
+}
+
 /// True if the bytes are preallocated space: zeros up to the end.
 fn is_preallocated(rest: &[u8]) -> bool {
     rest.iter().all(|byte| *byte == 0)
@@ -558,7 +590,7 @@ pub(super) fn list_segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, Open
 }
 
 /// Returns how many bytes of the last segment are known to be synced, according to the [mark](SyncMark)
-/// file.
+/// file. Returns an error if that file names a segment that is newer than `last`.
 fn synced_bytes_of_last_segment(disk: &impl Disk, last: Option<&SegmentNumber>) -> Result<usize, OpenError> {
     let mark = SyncMark::read(disk).map_err(|source| OpenError::Disk {
         file: ".".into(),
@@ -569,6 +601,7 @@ fn synced_bytes_of_last_segment(disk: &impl Disk, last: Option<&SegmentNumber>) 
             file: mark.segment.file_name(),
         }),
         Some(mark) if last == Some(&mark.segment) => Ok(usize::try_from(mark.synced).unwrap_or(usize::MAX)),
+        // There is no mark, or it is about an older segment.
         Some(_) | None => Ok(0),
     }
 }

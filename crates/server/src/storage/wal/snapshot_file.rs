@@ -189,7 +189,7 @@ impl SnapshotHeader {
     fn encode(&self, data_bytes: u64) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
         bytes.extend(VERSION.to_le_bytes());
-        bytes.extend([0; 4]);
+        bytes.extend([0; FIELDS_OFFSET - CHECKSUM_OFFSET]);
         let numbers = [
             self.identity.cluster.number(),
             self.identity.node.number(),
@@ -246,6 +246,8 @@ impl SnapshotFileWriter {
     }
 
     /// Adds data to the snapshot. Each part except the first goes to the disk as soon as it is full.
+    ///
+    /// The first part waits for [`finish`](Self::finish), which writes it together with the header.
     pub(super) fn write(&mut self, disk: &mut impl Disk, mut data: &[u8]) -> io::Result<()> {
         self.data_checksum = crc32c::crc32c_append(self.data_checksum, data);
         self.data_bytes += data.len() as u64;
@@ -261,7 +263,9 @@ impl SnapshotFileWriter {
             data = rest;
 
             if self.pending_part.len() == PART_BYTES {
-                self.write_pending(disk, self.data_bytes - data.len() as u64)?;
+                // `data_bytes` already counts the rest of `data`, which comes after this part.
+                let part_end = self.data_bytes - data.len() as u64;
+                self.write_pending(disk, part_end)?;
             }
         }
         Ok(())
@@ -290,6 +294,7 @@ impl SnapshotFileWriter {
     pub(super) fn finish(mut self, disk: &mut impl Disk) -> io::Result<(SnapshotFileRef, Range<u64>)> {
         self.write_pending(disk, self.data_bytes)?;
 
+        // The header needs the length and the checksum of all data, so the file's beginning is written last.
         let snapshot_ref = self.header.file_ref(self.data_bytes, self.data_checksum);
         let mut bytes = self.header.encode(self.data_bytes);
         bytes[CHECKSUM_OFFSET..FIELDS_OFFSET].copy_from_slice(&snapshot_ref.checksum.to_le_bytes());
@@ -331,6 +336,7 @@ impl<D: Disk> durable::SnapshotWriter for BackgroundSnapshotWriter<D> {
         let writer = self.writer.take().ok_or(ErrorKind::BrokenPipe)?;
         let (snapshot_ref, range) = writer.finish(&mut self.disk)?;
 
+        // Read the file back, and verify what the disk has stored.
         let file = snapshot_ref.number.file_name();
         let (opened, checksum) = OpenedSnapshot::open(&self.disk, &file)?;
         if checksum != snapshot_ref.checksum {
@@ -437,27 +443,9 @@ pub(super) fn read(
     let fixed_header = opened.read(0..FIXED_HEADER_BYTES as u64).map_err(io_error)?;
     verify_checksum(&fixed_header, checksum, snapshot_ref).map_err(damaged)?;
 
-    let version = u32_at(&fixed_header, VERSION_OFFSET);
-    if version != VERSION {
-        return Err(OpenError::Version {
-            file,
-            found: version,
-            supported: VERSION,
-        });
-    }
+    check_version_and_owner(&fixed_header, &file, identity)?;
 
-    let owner = Identity {
-        cluster: ClusterId::new(u64_at(&fixed_header, CLUSTER_OFFSET)),
-        node: NodeId::new(u64_at(&fixed_header, NODE_OFFSET)),
-    };
-    if owner != identity {
-        return Err(OpenError::Foreign {
-            file,
-            found: owner,
-            expected: identity,
-        });
-    }
-
+    // The configuration lies between the fixed header and the data.
     let data_range = find_data_range(&fixed_header, snapshot_ref).map_err(damaged)?;
     let configuration = opened
         .read(FIXED_HEADER_BYTES as u64..data_range.start)
@@ -471,6 +459,31 @@ pub(super) fn read(
     })
 }
 
+/// Checks that a snapshot file has this program's format, and belongs to the server `identity`.
+fn check_version_and_owner(fixed_header: &[u8], file: &str, identity: Identity) -> Result<(), OpenError> {
+    let version = u32_at(fixed_header, VERSION_OFFSET);
+    if version != VERSION {
+        return Err(OpenError::Version {
+            file: file.to_owned(),
+            found: version,
+            supported: VERSION,
+        });
+    }
+
+    let owner = Identity {
+        cluster: ClusterId::new(u64_at(fixed_header, CLUSTER_OFFSET)),
+        node: NodeId::new(u64_at(fixed_header, NODE_OFFSET)),
+    };
+    if owner != identity {
+        return Err(OpenError::Foreign {
+            file: file.to_owned(),
+            found: owner,
+            expected: identity,
+        });
+    }
+    Ok(())
+}
+
 /// A snapshot file that is open for reading: in parts, or completely if the disk can't read parts.
 enum OpenedSnapshot {
     Parts(Arc<dyn ReadAt>),
@@ -482,6 +495,7 @@ impl OpenedSnapshot {
     fn open(disk: &impl Disk, name: &str) -> io::Result<(Self, u32)> {
         let mut checksum = 0;
         let mut update_checksum = |offset, bytes: &[u8]| {
+            // The first block holds the stored checksum, which the computation must skip.
             let contains_checksum_field = offset == 0 && bytes.len() >= FIELDS_OFFSET;
             checksum = if contains_checksum_field {
                 file_checksum(bytes)
@@ -541,7 +555,7 @@ fn verify_checksum(
     checksum: u32,
     snapshot_ref: &SnapshotFileRef,
 ) -> Result<(), (u64, SnapshotDamage)> {
-    if fixed_header[..8] != MAGIC {
+    if fixed_header[..MAGIC.len()] != MAGIC {
         return Err((0, SnapshotDamage::Magic));
     }
     let stated = u32_at(fixed_header, CHECKSUM_OFFSET);
