@@ -95,15 +95,11 @@ pub(super) fn write(writer: &mut FrameWriter, request: &ClientRequest) -> Result
     Ok(())
 }
 
+/// Writes the [`RequestCode`] of a membership change, and then its fields.
 fn write_membership_change(writer: &mut FrameWriter, change: &MembershipChange) -> Result<(), EncodeError> {
     let mut write_code_and_number = |code: RequestCode, number| {
         writer.byte(code.byte());
         writer.number(number);
-    };
-    let replace_code = if change.is_forced() {
-        RequestCode::ForceReplace
-    } else {
-        RequestCode::Replace
     };
 
     match change {
@@ -114,9 +110,13 @@ fn write_membership_change(writer: &mut FrameWriter, change: &MembershipChange) 
         }
         MembershipChange::Demote(node) => write_code_and_number(RequestCode::Demote, node.number()),
         MembershipChange::Remove(node) => write_code_and_number(RequestCode::Remove, node.number()),
-        MembershipChange::Replace { voters, learners }
-        | MembershipChange::ForceReplace { voters, learners } => {
-            writer.byte(replace_code.byte());
+        MembershipChange::Replace { voters, learners } => {
+            writer.byte(RequestCode::Replace.byte());
+            write_ids(writer, voters)?;
+            write_ids(writer, learners)?;
+        }
+        MembershipChange::ForceReplace { voters, learners } => {
+            writer.byte(RequestCode::ForceReplace.byte());
             write_ids(writer, voters)?;
             write_ids(writer, learners)?;
         }
@@ -124,6 +124,7 @@ fn write_membership_change(writer: &mut FrameWriter, change: &MembershipChange) 
     Ok(())
 }
 
+/// Reads what [`write()`] wrote.
 pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<ClientRequest, WireError> {
     use MembershipChange::{Demote, ForcePromote, ForceReplace, Join, Promote, Remove, Replace};
     Ok(match reader.code()? {
@@ -260,6 +261,7 @@ fn write_transfer_refusal(writer: &mut FrameWriter, refusal: &TransferRefusal) {
     }
 }
 
+/// Reads what [`write_outcome`] wrote. Terms are relative to `sender_term`.
 pub(super) fn read_outcome(
     reader: &mut FrameReader<'_>,
     sender_term: Term,

@@ -224,7 +224,9 @@ impl Decoder {
             cluster: hello.cluster,
             ..current
         };
-        if hello == current || hello != expected {
+        let changes_nothing = hello == current;
+        let changes_other_fields = hello != expected;
+        if changes_nothing || changes_other_fields {
             return Err(frame.fault_at(0, Fault::SecondHello));
         }
         Ok(hello)
@@ -259,15 +261,17 @@ impl Decoder {
     /// several chunks.
     fn next_frame(&mut self) -> Result<Option<WireFrame>, WireError> {
         while let Some(chunk) = self.chunks.front() {
+            // The frame begins in `partial` if earlier chunks held a part of it, and otherwise in this chunk.
             let is_partial = !self.partial.is_empty();
-            let start = if is_partial { &self.partial } else { &chunk[..] };
-            let Some(extent) = self.read_extent(start)? else {
+            let frame_prefix = if is_partial { &self.partial } else { &chunk[..] };
+            let Some(extent) = self.read_extent(frame_prefix)? else {
                 // The length itself is incomplete, so one more byte is needed.
                 self.collect_partial(self.partial.len() + 1);
                 continue;
             };
 
-            let bytes = if !is_partial && extent.total <= chunk.len() {
+            let is_within_chunk = !is_partial && extent.total <= chunk.len();
+            let bytes = if is_within_chunk {
                 self.take_from_first_chunk(extent.total)
             } else {
                 let is_complete = self.collect_partial(extent.total);
@@ -290,6 +294,7 @@ impl Decoder {
 
     /// Reads the length field of the frame that begins with `start`. Returns `None` if it is incomplete.
     fn read_extent(&self, start: &[u8]) -> Result<Option<FrameExtent>, WireError> {
+        // The first frame must be a hello, which has a length limit of its own.
         let extent = match self.state {
             LinkDecoderState::Opening if !Hello::is_possible_prefix(start) => Err(HelloFault::Missing.into()),
             LinkDecoderState::Opening => frame::read_extent(start, hello::MAX_HELLO_BYTES),

@@ -36,7 +36,7 @@ codes! {
         Configurations = 3,
         OpenSessions = 4,
         // Commands within sessions.
-        Guarded = 5,
+        SessionCommands = 5,
         ClusterTimes = 6,
         CloseSessions = 7,
     }
@@ -52,7 +52,7 @@ impl Form {
             Payload::Configuration(_) => Self::Configurations,
             Payload::OpenSession { .. } => Self::OpenSessions,
             Payload::CloseSession(_) => Self::CloseSessions,
-            Payload::SessionCommand(_) => Self::Guarded,
+            Payload::SessionCommand(_) => Self::SessionCommands,
             Payload::ClusterTime(_) => Self::ClusterTimes,
         }
     }
@@ -105,6 +105,7 @@ pub(super) fn write(
     Ok(())
 }
 
+/// Writes a run of entries with the same term and kind: count and form, term, and then the payloads.
 fn write_run(writer: &mut FrameWriter, run: &[Entry], sender_term: Term) -> Result<(), EncodeError> {
     let Some(first) = run.first() else {
         return Ok(());
@@ -113,10 +114,12 @@ fn write_run(writer: &mut FrameWriter, run: &[Entry], sender_term: Term) -> Resu
     let form = Form::for_run(&first.payload, lengths);
 
     writer.reserve(lengths.total + OVERHEAD_BYTES * (run.len() + 1));
-    writer.number((run.len() as u64) << FORM_BITS | u64::from(form.byte()));
+    let count_and_form = (run.len() as u64) << FORM_BITS | u64::from(form.byte());
+    writer.number(count_and_form);
     writer.term(first.term, sender_term);
 
     if form == Form::SameLength {
+        // The common length comes once, so the commands need none of their own.
         writer.number(first.payload_bytes());
         for command in run.iter().filter_map(|entry| entry.payload.command()) {
             writer.bytes(command);
@@ -127,8 +130,10 @@ fn write_run(writer: &mut FrameWriter, run: &[Entry], sender_term: Term) -> Resu
         .try_for_each(|entry| write_payload(writer, &entry.payload))
 }
 
+/// Writes the content of one entry, without its kind: the header of its run holds that.
 fn write_payload(writer: &mut FrameWriter, payload: &Payload) -> Result<(), EncodeError> {
     match payload {
+        // A no-op has no content.
         Payload::Noop => {}
         Payload::Command(command) => writer.blob(command),
         Payload::Configuration(configuration) => configuration::write(writer, configuration)?,
@@ -167,7 +172,7 @@ fn read_run(
     let term = reader.term(sender_term)?;
     match form {
         Form::Noop => {
-            // A run holds only one no-op. See `Form::Noop`.
+            // A run holds only one no-op: no-ops take no bytes, so the frame's length would not limit them.
             let most = reader.remaining_items(entries.len()).min(1);
             if count > most {
                 return Err(reader.fault_at(start, Fault::Count { found: count, most }));
@@ -180,7 +185,7 @@ fn read_run(
         | Form::Configurations
         | Form::OpenSessions
         | Form::CloseSessions
-        | Form::Guarded
+        | Form::SessionCommands
         | Form::ClusterTimes => {
             let count = reader.check_count(count, entries.len())?;
             entries.reserve(count);
@@ -236,12 +241,14 @@ fn read_same_length_commands(
 
     let count = reader.check_count(count, entries.len())?;
     let commands = reader.bytes(length.saturating_mul(count as u64))?;
+    // The same length, as a `usize`. The header of a run never has a count of 0.
     let length = commands.len() / count;
     let command = |nth: usize| commands.slice(nth * length..(nth + 1) * length);
     entries.extend((0..count).map(|nth| Entry::command(term, command(nth))));
     Ok(())
 }
 
+/// Reads the content of one entry. `form` comes from the header of its run, and gives its kind.
 fn read_payload(reader: &mut FrameReader<'_>, form: Form) -> Result<Payload, WireError> {
     Ok(match form {
         Form::Noop => Payload::Noop,
@@ -251,7 +258,7 @@ fn read_payload(reader: &mut FrameReader<'_>, form: Form) -> Result<Payload, Wir
             timeout: reader.duration()?,
         },
         Form::CloseSessions => Payload::CloseSession(SessionId::new(reader.number()?)),
-        Form::Guarded => Payload::SessionCommand(read_session_command(reader)?),
+        Form::SessionCommands => Payload::SessionCommand(read_session_command(reader)?),
         Form::ClusterTimes => Payload::ClusterTime(ClusterTime::from_nanos(reader.number()?)),
     })
 }

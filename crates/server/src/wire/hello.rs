@@ -121,7 +121,7 @@ impl Hello {
         }
 
         let mut read_version = || {
-            let bytes = body.bytes(2)?;
+            let bytes = body.bytes(size_of::<u16>() as u64)?;
             Ok::<u16, WireError>(u16::from_le_bytes([bytes[0], bytes[1]]))
         };
         let version = read_version()?;
@@ -171,8 +171,10 @@ impl Hello {
     pub(super) fn is_possible_prefix(bytes: &[u8]) -> bool {
         match frame::read_extent(bytes, MAX_HELLO_BYTES) {
             Err(_) => false,
+            // Even the length is incomplete.
             Ok(None) => true,
             Ok(Some(extent)) => {
+                // After the length come the kind and the magic number. Compare as much of them as has arrived.
                 let received = bytes[extent.kind_offset..].iter();
                 let expected = std::iter::once(&HELLO).chain(MAGIC);
                 received.zip(expected).all(|(found, expected)| found == expected)

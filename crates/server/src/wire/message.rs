@@ -15,6 +15,9 @@ use super::reader::FrameReader;
 use super::writer::FrameWriter;
 use super::{client_request, configuration, entries, gossip};
 
+/// Estimated length of an `InstallSnapshot` without its data, in bytes.
+const SNAPSHOT_OVERHEAD_BYTES: usize = 128;
+
 codes! {
     /// Kind of a frame that carries a message.
     Kind, "a kind of frame" {
@@ -51,6 +54,7 @@ impl Kind {
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { .. }) => Self::Matched,
             Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { .. }) => Self::Diverged,
             Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) => Self::StaleAppend,
+            // A snapshot is sent in pieces, one per request.
             Message::InstallSnapshot(_) => Self::Piece,
             Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { .. }) => Self::Received,
             Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm) => Self::StalePiece,
@@ -83,6 +87,7 @@ pub(super) fn write(writer: &mut FrameWriter, term: Term, message: &Message) -> 
         Message::RequestPreVoteResponse(RequestPreVoteResponse::Granted { asked }) => {
             writer.later_term(*asked, term);
         }
+        // The frame's kind already says whether the vote was granted.
         Message::RequestPreVoteResponse(RequestPreVoteResponse::Refused)
         | Message::RequestVoteResponse(_) => {}
         Message::RequestVote(RequestVote { last, origin: _ }) | Message::TimeoutNow(TimeoutNow { last }) => {
@@ -153,7 +158,7 @@ fn write_install_snapshot(
         data,
         round,
     } = request;
-    writer.reserve(128 + data.len());
+    writer.reserve(SNAPSHOT_OVERHEAD_BYTES + data.len());
     writer.position(*last, term);
     configuration::write(writer, configuration)?;
     writer.number(*offset);
@@ -253,6 +258,7 @@ fn read_append(
         round: read_round(reader)?,
         entries: read_entries(reader, previous, term)?,
     };
+    // The entries follow `previous` by construction, so this fails only if they exceed the largest index.
     if request.is_contiguous() {
         Ok(request)
     } else {

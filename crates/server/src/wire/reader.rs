@@ -200,17 +200,22 @@ impl<'a> FrameReader<'a> {
 
 /// Decodes the number at the front of `bytes`. Returns it with its length, or `None` if it is
 /// incomplete.
+///
+/// Each byte holds seven bits of the number, low bits first. The top bit is set if another byte follows.
 pub(super) fn decode_varint(bytes: &[u8]) -> Result<Option<(u64, usize)>, Fault> {
     let mut number = 0;
     for (byte_index, byte) in bytes.iter().enumerate().take(MAX_VARINT_BYTES) {
         let bits = u64::from(byte & 0x7f);
         let shift = 7 * byte_index;
+        // Shifting there and back loses the bits that don't fit into 64.
         let overflows = bits << shift >> shift != bits;
         if overflows {
             return Err(Fault::Number);
         }
         number |= bits << shift;
-        if byte & 0x80 == 0 {
+
+        let is_last_byte = byte & 0x80 == 0;
+        if is_last_byte {
             // The shortest encoding is mandatory, so only the number 0 may end in a zero byte.
             let is_padded = bits == 0 && byte_index > 0;
             return if is_padded {
@@ -220,6 +225,8 @@ pub(super) fn decode_varint(bytes: &[u8]) -> Result<Option<(u64, usize)>, Fault>
             };
         }
     }
+
+    // No byte ended the number: either more must arrive, or it is too long.
     if bytes.len() < MAX_VARINT_BYTES {
         Ok(None)
     } else {

@@ -142,6 +142,8 @@ impl FrameWriter {
 }
 
 /// Encodes a number. Returns the bytes, and how many of them are used.
+///
+/// Each byte holds seven bits of the number, low bits first. The top bit is set if another byte follows.
 pub(super) fn encode_varint(mut number: u64) -> ([u8; MAX_VARINT_BYTES], usize) {
     let mut encoded = [0; MAX_VARINT_BYTES];
     let mut length = 0;

@@ -178,7 +178,7 @@ fn payload(form: Form) -> BoxedStrategy<Payload> {
         Form::CloseSessions => numbers()
             .prop_map(|number| Payload::CloseSession(SessionId::new(number)))
             .boxed(),
-        Form::Guarded => guarded().prop_map(Payload::SessionCommand).boxed(),
+        Form::SessionCommands => guarded().prop_map(Payload::SessionCommand).boxed(),
         Form::ClusterTimes => numbers()
             .prop_map(|nanos| Payload::ClusterTime(ClusterTime::from_nanos(nanos)))
             .boxed(),
