@@ -54,6 +54,8 @@ pub fn check_store<S: GroupSync, E: Display>(
             log: Log::after(LogPosition::GENESIS, founders.clone().into()),
             ..Persistent::default()
         };
+        // Unsynced writes may be lost, so a reopened store can have any of several states. Each round opens
+        // the store, finds out which state it has, and continues from there.
         let mut allowed_states = vec![initial_state];
         let mut writes = Vec::new();
         for _ in 0..OPENINGS_PER_STORE {
@@ -81,6 +83,7 @@ fn load_evicted_entries(mut content: Persistent, store: &impl GroupSync) -> Resu
         .log_reader()
         .ok_or("evicted entries without a `log_reader`")?;
 
+    // Rebuild the log: first the evicted entries from the disk, then those that are in memory.
     let mut log = Log::after(base, Arc::clone(content.log.configuration_at(base.index)));
     while log.last_index() < evicted {
         let entries = read_entries(&mut *reader, log.last_index().next())?;
@@ -145,25 +148,6 @@ fn find_matching_state(
 
 /// Describes the first part in which two states differ. Returns `None` if they are equal.
 fn describe_difference(expected: &Persistent, found: &Persistent) -> Option<String> {
-    let labelled_parts = |state: &Persistent| {
-        let snapshot = state.snapshot.as_ref();
-        let data = snapshot.map(|snapshot| snapshot.data.read_all().ok());
-        [
-            ("term and vote", format!("{:?}", state.metadata)),
-            (
-                "snapshot",
-                format!(
-                    "{:?}",
-                    snapshot.map(|snapshot| (snapshot.last, &snapshot.configuration))
-                ),
-            ),
-            ("data of the snapshot", format!("{data:?}")),
-            ("base of the log", format!("{:?}", state.log.base())),
-            ("entries", format!("{:?}", state.log.iter().collect::<Vec<_>>())),
-            ("latest configuration", format!("{:?}", state.log.configuration())),
-        ]
-    };
-
     let mut pairs = labelled_parts(expected).into_iter().zip(labelled_parts(found));
     let ((name, expected), (_, found)) = pairs.find(|(expected, found)| expected != found)?;
     Some(format!(
@@ -171,6 +155,21 @@ fn describe_difference(expected: &Persistent, found: &Persistent) -> Option<Stri
         excerpt_at_difference(&found, &expected),
         excerpt_at_difference(&expected, &found)
     ))
+}
+
+/// Returns the parts of a state that are compared, each as a label and a text.
+fn labelled_parts(state: &Persistent) -> [(&'static str, String); 6] {
+    let snapshot = state.snapshot.as_ref();
+    let data = snapshot.map(|snapshot| snapshot.data.read_all().ok());
+    let snapshot_metadata = snapshot.map(|snapshot| (snapshot.last, &snapshot.configuration));
+    [
+        ("term and vote", format!("{:?}", state.metadata)),
+        ("snapshot", format!("{snapshot_metadata:?}")),
+        ("data of the snapshot", format!("{data:?}")),
+        ("base of the log", format!("{:?}", state.log.base())),
+        ("entries", format!("{:?}", state.log.iter().collect::<Vec<_>>())),
+        ("latest configuration", format!("{:?}", state.log.configuration())),
+    ]
 }
 
 /// Returns the part of a text around its first difference from another.
@@ -284,11 +283,6 @@ fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -
         append: Entries::empty(log.last_index().next()),
     };
     let mut first = log.last_index().next();
-    let random_snapshot = |last, configuration: &Arc<Configuration>, random: &mut Rng| Snapshot {
-        last,
-        configuration: Arc::clone(configuration),
-        data: random_bytes(random).into(),
-    };
     match random.u8(..5) {
         // The server takes its own snapshot. Some of the covered entries stay in the log.
         0 if snapshot_index < last => {
@@ -315,15 +309,34 @@ fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -
         _ => {}
     }
 
-    let needs_entries = !has_metadata && write.snapshot.is_none() && write.truncate.is_none();
-    let count = if random.u8(..40) == 0 {
-        300
+    write.append = random_entries(&write, log, first, term, random);
+    write
+}
+
+fn random_snapshot(last: LogPosition, configuration: &Arc<Configuration>, random: &mut Rng) -> Snapshot {
+    Snapshot {
+        last,
+        configuration: Arc::clone(configuration),
+        data: random_bytes(random).into(),
+    }
+}
+
+/// Returns entries from index `first` on, to complete `write`. `log` is the log before that write, and `term`
+/// is the server's term after it.
+fn random_entries(write: &Write, log: &Log, first: LogIndex, term: Term, random: &mut Rng) -> Entries {
+    const LARGE_BATCH_ENTRIES: usize = 300;
+
+    // A write that changes nothing else needs at least one entry.
+    let is_appending = write.snapshot.is_none() && write.truncate.is_none();
+    let min_count = usize::from(is_appending && write.metadata.is_none());
+    let is_large_batch = random.u8(..40) == 0;
+    let count = if is_large_batch {
+        LARGE_BATCH_ENTRIES
     } else {
-        random.usize(usize::from(needs_entries)..5)
+        random.usize(min_count..5)
     };
 
     // A follower that catches up gets entries of several terms in one write.
-    let is_appending = write.snapshot.is_none() && write.truncate.is_none();
     let older_term = if is_appending {
         log.last_position().term.max(Term::new(1))
     } else {
@@ -334,8 +347,7 @@ fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -
         term: if nth < older_count { older_term } else { term },
         payload: random_payload(random),
     });
-    write.append = Entries::new(first, entries.collect::<Vec<_>>());
-    write
+    Entries::new(first, entries.collect::<Vec<_>>())
 }
 
 /// Returns a small positive number, and sometimes one that needs more than 8 or 32 bits.
@@ -358,6 +370,7 @@ fn random_payload(random: &mut Rng) -> Payload {
         3 => Payload::CloseSession(session),
         4 => Payload::SessionCommand(SessionCommand {
             session,
+            // The serial number is above every possible acknowledged one.
             serial: SerialNumber::new(4 + random_number(random)),
             acknowledged: SerialNumber::new(random.u64(1..5)),
             command: random_bytes(random),
@@ -367,6 +380,7 @@ fn random_payload(random: &mut Rng) -> Payload {
     }
 }
 
+/// Returns a configuration with up to five voters and two learners. It may be joint or have a join token.
 fn random_configuration(random: &mut Rng) -> Arc<Configuration> {
     let voters = random.u64(1..6);
     let members = voters + random.u64(..3);
