@@ -43,8 +43,8 @@ use bytes::Bytes;
 use raft_consensus::__private::take_contradicting_leader;
 use raft_consensus::durable::{Driver, PendingSend, Store};
 use raft_consensus::types::{
-    ClientRequest, ClusterId, Configuration, Entry, Envelope, LocalTime, LogIndex, LogPosition, Message,
-    NodeId, ProposalId, Snapshot, Term,
+    ClientRequest, ClusterId, Configuration, Entries, Entry, Envelope, LocalTime, LogIndex, LogPosition,
+    Message, NodeId, ProposalId, Snapshot, Term,
 };
 use raft_consensus::{Input, Observer, Output, Raft, Settings, State};
 
@@ -180,7 +180,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) -> Result<(), NodeError<S::Error>> {
-        let input = match input {
+        // The node handles some inputs itself, and returns. It translates the others for the algorithm.
+        let raft_input = match input {
             NodeInput::Receive { cluster, message } if cluster != self.settings.cluster => {
                 effects.routes.push(foreign_message_event(cluster, message.get()));
                 return Ok(());
@@ -190,6 +191,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 return Ok(());
             }
             NodeInput::Receive { message, .. } if self.is_too_large_to_store(&message.get().message) => {
+                // The message counts as lost.
                 return Ok(());
             }
             NodeInput::Receive { mut message, .. } => {
@@ -207,6 +209,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 Input::HeartbeatTimeout
             }
             NodeInput::Request { id, request } => {
+                // Every open read has a query. This one brings none, so it gets the empty query.
                 if matches!(request, ClientRequest::Read(_)) {
                     self.read_queries.insert(id, Bytes::new());
                 }
@@ -247,7 +250,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 Input::Durable(proof)
             }
         };
-        self.raft.absorb(now, input, observer);
+        self.raft.absorb(now, raft_input, observer);
         Ok(())
     }
 
@@ -367,7 +370,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.raft.flush(&mut self.output);
         self.repeated_requests.extend(self.output.repeated.drain(..));
 
-        // Answers come first, so that they are not lost if the disk fails.
+        // Answers come first, so that they are not lost if the disk fails. The emptied buffer goes back
+        // for reuse.
         let mut answers = std::mem::take(&mut self.output.answers);
         for answer in answers.drain(..) {
             self.on_raft_answer(&answer, effects);
@@ -404,6 +408,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                     let address = self.routes.address_of(message.get().to).cloned();
                     effects.sent.push(Sent { message, address });
                 }
+                // Too many messages wait already. This one is lost, which Raft tolerates.
                 Err(_) if self.is_hosted && self.held_messages.len() >= HELD_MAX => {}
                 Err(pending) => self.held_messages.push(pending),
             }
@@ -443,17 +448,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let is_observed = observer.is_enabled();
         let mut next = applied.next();
         while next <= commit {
-            let run = self.raft.state().persistent.log.run_from(next);
-            if run.is_empty() {
-                // The entry was evicted. The host must read it from the disk first.
-                assert!(self.cache.is_some(), "committed entries are in the log");
+            let Some(run) = self.committed_run_from(next, commit) else {
                 break;
-            }
-
-            let run = run.ending_before(commit.next());
+            };
             next = run.last_index().next();
 
-            // A follower usually has no clients that wait for these entries.
+            // Fast path if nobody needs the results. A follower usually has no clients that wait for them.
             if !is_observed && self.proposals.is_empty() {
                 self.machine.expect_here_mut().apply_all(&run, check);
                 self.machine.expect_here().check_not_failed()?;
@@ -480,6 +480,18 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             self.raft.absorb(now, Input::Applied(last_applied), observer);
         }
         Ok(())
+    }
+
+    /// Returns the entries from `first` on that are stored together in memory, at most up to `commit`.
+    /// Returns `None` if `first` was evicted, so that the host must first read it from the disk.
+    #[inline]
+    fn committed_run_from(&self, first: LogIndex, commit: LogIndex) -> Option<Entries> {
+        let run = self.raft.state().persistent.log.run_from(first);
+        if run.is_empty() {
+            assert!(self.cache.is_some(), "committed entries are in the log");
+            return None;
+        }
+        Some(run.ending_before(commit.next()))
     }
 
     /// Completes the requests that waited for an applied entry, and records the entry if `is_observed`.

@@ -19,6 +19,9 @@ pub(crate) const OVERHEAD: u64 = 64;
 /// The weight of the entries that trigger a snapshot, if the options set only a memory limit.
 const SNAPSHOT_WEIGHT: u64 = 64 << 20;
 
+/// The denominator of a [`MemoryBudgetShare`].
+const PARTS_PER_LIMIT: u64 = 32;
+
 /// A part of the memory limit, in 32nds.
 ///
 /// A follower's log, two windows and the waiting requests leave 4 for messages.
@@ -45,12 +48,12 @@ impl MemoryBudgetShare {
 
     /// Returns the size of this share, for a memory limit of `limit` bytes.
     fn bytes_within(self, limit: u64) -> u64 {
-        limit / 32 * self.0
+        limit / PARTS_PER_LIMIT * self.0
     }
 
     /// Returns the memory limit at which this share is `bytes` large.
     fn limit_for(self, bytes: u64) -> u64 {
-        (bytes / self.0).saturating_mul(32)
+        (bytes / self.0).saturating_mul(PARTS_PER_LIMIT)
     }
 }
 
@@ -68,24 +71,26 @@ pub(crate) enum MemoryBudget {
 }
 
 impl MemoryBudget {
-    /// Lowers the limits of the algorithm to their shares.
+    /// Lowers the limits of the algorithm to their shares of a fixed budget. Other budgets change nothing.
     fn cap_limits(self, mut limits: Limits, has_cache: bool) -> Limits {
-        if let Self::Fixed(limit) = self {
-            let log_share = MemoryBudgetShare::PART_OF_LOG.bytes_within(limit);
-            // With a cache, applied entries leave memory without a snapshot. Without one, a snapshot must
-            // come before they fill their share.
-            let weight = limits.compaction.weight;
-            limits.compaction.weight = Some(if has_cache {
-                weight.unwrap_or(SNAPSHOT_WEIGHT)
-            } else {
-                weight.map_or(log_share, |weight| weight.min(log_share))
-            });
-            limits.uncommitted_weight = limits.uncommitted_weight.min(log_share);
+        let Self::Fixed(limit) = self else {
+            return limits;
+        };
 
-            let window_share = MemoryBudgetShare::WINDOW.bytes_within(limit);
-            limits.in_flight.weight = limits.in_flight.weight.min(window_share);
-            limits.weight_per_request = limits.weight_per_request.min(window_share);
-        }
+        // With a cache, applied entries leave memory without a snapshot. Without one, a snapshot must
+        // come before they fill their share.
+        let log_share = MemoryBudgetShare::PART_OF_LOG.bytes_within(limit);
+        let configured_weight = limits.compaction.weight;
+        limits.compaction.weight = Some(if has_cache {
+            configured_weight.unwrap_or(SNAPSHOT_WEIGHT)
+        } else {
+            configured_weight.map_or(log_share, |weight| weight.min(log_share))
+        });
+        limits.uncommitted_weight = limits.uncommitted_weight.min(log_share);
+
+        let window_share = MemoryBudgetShare::WINDOW.bytes_within(limit);
+        limits.in_flight.weight = limits.in_flight.weight.min(window_share);
+        limits.weight_per_request = limits.weight_per_request.min(window_share);
         limits
     }
 

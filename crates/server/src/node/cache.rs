@@ -62,13 +62,15 @@ pub(crate) fn bytes_in_memory(log: &Log) -> u64 {
 pub(crate) fn last_to_evict(log: &Log, max_bytes: u64, last_evictable: LogIndex) -> Option<LogIndex> {
     let mut excess_bytes = bytes_in_memory(log).saturating_sub(max_bytes);
     let mut through = None;
+    // Evict whole runs of entries, oldest first.
     while excess_bytes > 0 {
         let next_index = through.unwrap_or(log.__private_last_evicted()).next();
         let run = log.run_from(next_index);
         if run.is_empty() || run.last_index() > last_evictable {
             break;
         }
-        excess_bytes = excess_bytes.saturating_sub(run.weight() + OVERHEAD * run.len() as u64);
+        let run_bytes = run.weight() + OVERHEAD * run.len() as u64;
+        excess_bytes = excess_bytes.saturating_sub(run_bytes);
         through = Some(run.last_index());
     }
     through
@@ -122,7 +124,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         missing
     }
 
-    /// Puts the entries back into memory that the host has read from `index` on.
+    /// Puts the entries back into memory that the host has read from `index` on. Ignores an outdated read.
+    /// Fails if the read has failed, or has returned the wrong entries.
     pub(crate) fn on_entries_read(
         &mut self,
         index: LogIndex,

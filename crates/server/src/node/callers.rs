@@ -28,7 +28,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.read_queries.len()
     }
 
-    /// Refuses a request of a client, or one that another server has forwarded.
+    /// Refuses a request of a client, or one that another server has forwarded. Panics for other inputs.
     pub(crate) fn refuse(
         &mut self,
         now: LocalTime,
@@ -45,6 +45,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 effects.answers.extend(ids.map(refused));
             }
             NodeInput::Receive { message, .. } => {
+                // The algorithm responds to the other server, so it must refuse this one message.
                 self.raft.__private_refuse_forwarded(Some(reason));
                 self.raft.absorb(now, Input::Receive(message), observer);
                 self.raft.__private_refuse_forwarded(None);
@@ -76,12 +77,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the outcome if it fits the request, and `Unknown` otherwise. Another server answers
     /// a forwarded request, and its answer can be wrong.
     fn checked_outcome(&self, answer: &Answer) -> ProposalOutcome {
+        let is_read = || self.read_queries.contains_key(&answer.id);
         let is_mismatch = match answer.outcome {
-            ProposalOutcome::ReadAt(_) => !self.read_queries.contains_key(&answer.id),
+            ProposalOutcome::ReadAt(_) => !is_read(),
             ProposalOutcome::ChangeRefused(_)
             | ProposalOutcome::Joined(_)
             | ProposalOutcome::TransferStarted
-            | ProposalOutcome::TransferRefused(_) => self.read_queries.contains_key(&answer.id),
+            | ProposalOutcome::TransferRefused(_) => is_read(),
             ProposalOutcome::Appended(_) | ProposalOutcome::Refused(_) | ProposalOutcome::Unknown => false,
         };
         if is_mismatch {
@@ -94,20 +96,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Lets a request wait until its entry is applied, or answers it now if waiting is useless.
     fn await_entry(&mut self, id: ProposalId, position: LogPosition, effects: &mut Effects<S>) {
         let LogPosition { index, term } = position;
-        let state = self.raft.state();
-        let applied = state.volatile.applied;
-        // The term of an entry never exceeds the term of the server.
-        let is_from_earlier_term = term < state.persistent.metadata.term;
-        let applied_term = if is_from_earlier_term {
-            state.persistent.log.term_at(applied)
-        } else {
-            None
-        };
-
-        let client_answer = if index <= applied {
+        let client_answer = if index <= self.raft.state().volatile.applied {
             // The entry was applied before the leader's response arrived, so its result is gone.
             ClientAnswer::Unknown
-        } else if applied_term.is_some_and(|applied_term| applied_term > term) {
+        } else if self.has_applied_term_after(term) {
             // Terms never decrease in a log, so the entry can't be committed any more.
             ClientAnswer::Overwritten { index }
         } else {
@@ -120,6 +112,17 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         };
         self.read_queries.remove(&id);
         effects.answers.push((id, client_answer));
+    }
+
+    /// True if the last applied entry is of a later term than `term`.
+    #[inline]
+    fn has_applied_term_after(&self, term: Term) -> bool {
+        // No entry has a later term than the server, so the usual case needs no look at the log.
+        let current_term = self.raft.state().persistent.metadata.term;
+        term < current_term
+            && self
+                .applied_term()
+                .is_some_and(|applied_term| applied_term > term)
     }
 
     /// Completes the requests that waited for the index of an applied entry. Requests whose entry was
@@ -135,21 +138,21 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ) {
         let LogPosition { index, term } = position;
         while let Some((awaited, id)) = self.proposals.pop_first_through(index) {
-            let query = if self.read_queries.is_empty() {
+            // A request is a read if it has a query. Usually no read is open, which saves the search.
+            let read_query = if self.read_queries.is_empty() {
                 None
             } else {
                 self.read_queries.remove(&id)
             };
-            let is_same_entry = awaited.term == term;
-            let client_answer = match (is_same_entry, query) {
-                (true, None) => to_client_answer(position, payload, execution),
-                (true, Some(query)) => {
-                    self.answer_read(id, query, applied_through, effects);
-                    continue;
-                }
-                (false, _) => ClientAnswer::Overwritten { index },
-            };
-            effects.answers.push((id, client_answer));
+
+            if awaited.term != term {
+                effects.answers.push((id, ClientAnswer::Overwritten { index }));
+            } else if let Some(query) = read_query {
+                self.answer_read(id, query, applied_through, effects);
+            } else {
+                let client_answer = to_client_answer(position, payload, execution);
+                effects.answers.push((id, client_answer));
+            }
         }
     }
 
@@ -172,18 +175,16 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut impl Observer,
     ) {
         let commit = self.raft.state().volatile.commit;
-        let is_read_waiting = self
-            .reads_awaiting_apply
-            .last()
-            .is_some_and(|(index, _)| *index > commit);
-        if !is_read_waiting && !self.proposals.has_any_after(commit) {
+        let has_commit_advanced = effects.commit.is_some();
+        if !self.has_requests_waiting_after(commit) {
             self.waiting_since = None;
-        } else if self.waiting_since.is_none() || effects.commit.is_some() {
+        } else if self.waiting_since.is_none() || has_commit_advanced {
             self.waiting_since = Some(now);
         }
 
         let mut entry_deadline = self.waiting_since.map(|since| self.raft.entry_wait_end(since));
-        // After a pause, a server must first process the messages that arrived in the meantime.
+        // After a pause, a server must first process the messages that arrived in the meantime. So requests
+        // time out only in the step for `EndWaits`, or on a removed server, which gets no further entries.
         let is_timeout_step = std::mem::take(&mut self.is_ending_waits);
         let may_time_out = is_timeout_step || self.raft.is_removed();
         if may_time_out && entry_deadline.is_some_and(|deadline| deadline <= now) {
@@ -193,6 +194,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
 
         effects.waits_due = entry_deadline.into_iter().chain(self.raft.waits_due(now)).min();
+    }
+
+    /// True if a read or a proposal waits for an entry after `index`.
+    fn has_requests_waiting_after(&self, index: LogIndex) -> bool {
+        let last_read = self.reads_awaiting_apply.last();
+        last_read.is_some_and(|(awaited, _)| *awaited > index) || self.proposals.has_any_after(index)
     }
 
     /// Completes the requests that wait for an entry after the commit index. Reads have no effect,
@@ -205,20 +212,22 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ) {
         let refusal = self.raft.reason_not_to_serve();
         let proposals = self.proposals.take_after(commit).into_iter().map(|(_, id)| id);
-        let reads = self
-            .reads_awaiting_apply
-            .split_off(&(commit.next(), ProposalId::new(0)));
+        let lowest_key_after_commit = (commit.next(), ProposalId::new(0));
+        let reads = self.reads_awaiting_apply.split_off(&lowest_key_after_commit);
 
-        let earlier_answers = effects.answers.len();
+        let answer_count_before = effects.answers.len();
         for id in proposals.chain(reads.into_iter().map(|(_, id)| id)) {
-            let client_answer = match self.read_queries.remove(&id) {
-                Some(_) => ClientAnswer::Refused(refusal),
-                None => ClientAnswer::Unknown,
+            let is_read = self.read_queries.remove(&id).is_some();
+            let client_answer = if is_read {
+                ClientAnswer::Refused(refusal)
+            } else {
+                ClientAnswer::Unknown
             };
             effects.answers.push((id, client_answer));
         }
-        self.raft
-            .note_ended_waits(effects.answers.len() - earlier_answers, observer);
+
+        let timed_out_count = effects.answers.len() - answer_count_before;
+        self.raft.note_ended_waits(timed_out_count, observer);
     }
 
     /// Replaces "no effect" by "unknown" for requests that two leaders may have accepted. The other
@@ -235,11 +244,14 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    /// Answers the reads whose index is applied.
+    /// Answers the reads whose index is applied. They wait while another thread has the state machine.
     pub(super) fn answer_applied_reads(&mut self, effects: &mut Effects<S>) {
+        if self.is_machine_away() {
+            return;
+        }
+
         let applied = self.raft.state().volatile.applied;
         while let Some(&(index, id)) = self.reads_awaiting_apply.first()
-            && !self.is_machine_away()
             && index <= applied
         {
             self.reads_awaiting_apply.pop_first();
@@ -278,12 +290,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ///
     /// The follower reports that with a `StaleTerm` response in the leader's own term.
     pub(super) fn extend_waits_on_progress(&mut self, now: LocalTime, envelope: &Envelope) {
-        let is_refusal = matches!(
+        let is_stale_term_response = matches!(
             envelope.message,
             Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm)
         );
         if self.is_hosted
-            && is_refusal
+            && is_stale_term_response
             && envelope.term == self.raft.state().persistent.metadata.term
             && self.waiting_since.is_some()
         {

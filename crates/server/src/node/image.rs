@@ -102,16 +102,16 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
     }
 
     fn export_reads(&self) -> Vec<(ProposalId, Bytes, Option<LogIndex>)> {
-        let index_of = |id: ProposalId| {
-            let ready = self
+        let awaited_index_of = |id: ProposalId| {
+            let waiting_read = self
                 .reads_awaiting_apply
                 .iter()
                 .find(|(_, waiting)| *waiting == id);
-            ready.map(|(index, _)| *index)
+            waiting_read.map(|(index, _)| *index)
         };
         let queries = self.read_queries.iter();
         queries
-            .map(|(id, query)| (*id, query.clone(), index_of(*id)))
+            .map(|(id, query)| (*id, query.clone(), awaited_index_of(*id)))
             .collect()
     }
 
@@ -146,6 +146,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         let routes = settings.routes.clone();
         let raft = Raft::resume(settings.raft.clone(), state)?;
 
+        // A held message must be from this node, and wait for a write that is begun but not durable.
         let held = held.into_iter().map(|(waits_for, envelope)| {
             let is_outgoing = envelope.from == id && envelope.to != id;
             let pending = restore_held_value(id, incarnation, waits_for, begun, envelope)?;
@@ -162,7 +163,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
         check_reads(&reads, &proposals, raft.state())?;
         let reads_awaiting_apply = reads
             .iter()
-            .filter_map(|(id, _, index)| Some(((*index)?, *id)))
+            .filter_map(|(id, _, awaited_index)| awaited_index.map(|index| (index, *id)))
             .collect();
         let read_queries = reads.into_iter().map(|(id, query, _)| (id, query)).collect();
 
@@ -232,17 +233,7 @@ fn check_reads(
     proposals: &OpenProposals,
     state: &State,
 ) -> Result<(), StartError> {
-    let reads_in_rounds: Vec<ProposalId> = match &state.role {
-        Role::Leader(leader) => {
-            let callers = leader.reading.waiting.iter().map(|read| read.caller);
-            let local_ids = callers.filter_map(|caller| match caller {
-                Caller::Here(id) => Some(id),
-                Caller::At(_) => None,
-            });
-            local_ids.collect()
-        }
-        Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Vec::new(),
-    };
+    let reads_in_rounds = local_reads_in_rounds(state);
 
     let waits_for_one_event = |(id, _, index): &(ProposalId, Bytes, Option<LogIndex>)| {
         let rounds = reads_in_rounds.iter().filter(|waiting| *waiting == id).count();
@@ -251,14 +242,13 @@ fn check_reads(
         let forwarded = forwarded.filter(|forwarded| forwarded.id == *id).count();
         // The leader may have named an index that the log does not have yet.
         let is_open = index.is_none_or(|index| index > state.volatile.applied);
-        is_open && rounds + entries + forwarded + usize::from(index.is_some()) == 1
+        let awaited_events = rounds + entries + forwarded + usize::from(index.is_some());
+        is_open && awaited_events == 1
     };
     let is_read = |id: &ProposalId| reads.iter().any(|(read, _, _)| read == id);
+    let has_ascending_ids = reads.is_sorted_by(|(earlier, ..), (later, ..)| earlier < later);
 
-    if reads.iter().all(waits_for_one_event)
-        && reads_in_rounds.iter().all(is_read)
-        && reads.is_sorted_by(|(earlier, ..), (later, ..)| earlier < later)
-    {
+    if reads.iter().all(waits_for_one_event) && reads_in_rounds.iter().all(is_read) && has_ascending_ids {
         Ok(())
     } else {
         Err(StartError::Image(
@@ -267,8 +257,21 @@ fn check_reads(
     }
 }
 
+/// Returns the reads of this server's own clients that wait for a round of heartbeats. Only a leader has any.
+fn local_reads_in_rounds(state: &State) -> Vec<ProposalId> {
+    let Role::Leader(leader) = &state.role else {
+        return Vec::new();
+    };
+    let callers = leader.reading.waiting.iter().map(|read| read.caller);
+    let local_ids = callers.filter_map(|caller| match caller {
+        Caller::Here(id) => Some(id),
+        Caller::At(_) => None,
+    });
+    local_ids.collect()
+}
+
 /// Rebuilds the state machine from the snapshot and the applied part of the log. Also restarts the
-/// snapshot that was being taken at its index.
+/// snapshot that was being taken at `in_progress_at`, if any.
 fn rebuild_machine<M: StateMachine + Default>(
     state: &State,
     in_progress_at: Option<LogIndex>,
@@ -280,7 +283,7 @@ fn rebuild_machine<M: StateMachine + Default>(
         .map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
         .next();
     let is_replayed = |index: LogIndex| index >= first_index && index <= state.volatile.applied;
-    if !in_progress_at.is_none_or(is_replayed) {
+    if in_progress_at.is_some_and(|index| !is_replayed(index)) {
         return Err(StartError::Image(
             "the snapshot that is being taken must end at an applied entry",
         ));
@@ -298,6 +301,7 @@ fn rebuild_machine<M: StateMachine + Default>(
         .skip_while(|(index, _)| *index < first_index)
         .take_while(|(index, _)| *index <= state.volatile.applied);
     for (index, entry) in applied_entries {
+        // Repeat what the saved node did: it executed these entries without checking their serial numbers.
         let check = if executed_again.contains(&index) {
             SerialCheck::Broken
         } else {

@@ -54,15 +54,21 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let is_memory_full = volatile.commit > freed_through && self.room_in_memory() == 0;
 
         // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
-        let room =
-            if is_memory_full && self.log_bytes() >= self.share_bytes(MemoryBudgetShare::LOG_WITH_RESERVE) {
-                LogRoom::Exhausted
-            } else if is_memory_full || !self.has_disk_room(1) {
-                LogRoom::Reserve
-            } else {
-                LogRoom::Enough
-            };
+        let is_reserve_used_up =
+            is_memory_full && self.log_bytes() >= self.share_bytes(MemoryBudgetShare::LOG_WITH_RESERVE);
+        let room = if is_reserve_used_up {
+            LogRoom::Exhausted
+        } else if is_memory_full || self.is_disk_full() {
+            LogRoom::Reserve
+        } else {
+            LogRoom::Enough
+        };
         self.raft.__private_throttle(room);
+    }
+
+    /// True if not even a command of one byte fits on the disk.
+    fn is_disk_full(&self) -> bool {
+        !self.has_disk_room(1)
     }
 
     /// Returns the log's share of the memory limit in the current role, in bytes.
@@ -89,7 +95,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         // Nothing can free the applied entries. If they counted, the server would stop taking writes forever.
         let applied = self.state().volatile.applied;
-        log.weight() - log.weight_between(log.base().index, applied)
-            + OVERHEAD * log.last_index().since(applied)
+        let unapplied_weight = log.weight() - log.weight_between(log.base().index, applied);
+        unapplied_weight + OVERHEAD * log.last_index().since(applied)
     }
 }

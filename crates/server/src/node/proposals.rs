@@ -18,6 +18,7 @@ impl OpenProposals {
     /// Adds a request. Returns false and changes nothing if another one waits for the same entry.
     #[inline]
     pub(super) fn insert(&mut self, entry: LogPosition, id: ProposalId) -> bool {
+        // Usually the new entry comes after all others.
         let key = sort_key(entry);
         if self.queue.back().is_none_or(|(last, _)| sort_key(*last) < key) {
             self.queue.push_back((entry, id));
@@ -28,6 +29,7 @@ impl OpenProposals {
             .queue
             .binary_search_by_key(&key, |(awaited, _)| sort_key(*awaited))
         {
+            // Another request waits for this entry.
             Ok(_) => false,
             Err(offset) => {
                 self.queue.insert(offset, (entry, id));

@@ -167,11 +167,11 @@ impl Routes {
     /// Increases the version of this server's route at a start, so that it wins over what other servers
     /// know.
     pub(super) fn raise_version_at_start(&mut self, incarnation: Incarnation) {
-        let fresh = RouteVersion {
+        let first_of_incarnation = RouteVersion {
             incarnation,
             change: 0,
         };
-        self.own.version = fresh.max(self.own.version.next());
+        self.own.version = first_of_incarnation.max(self.own.version.next());
     }
 
     /// Changes the server's own address.
@@ -204,6 +204,7 @@ impl Routes {
     /// server's own route, to refresh its age.
     pub(super) fn reply_message(&self, peer_news: &[RouteNews], now: LocalTime) -> Gossip {
         let is_newer_than_peers = |node: &NodeId, known: &KnownRoute| {
+            // Also true if the peer has no route to that node.
             let mut news_of_node = peer_news.iter().filter(|news| news.node == *node);
             let known_rank = (known.route.version, &known.route.address);
             news_of_node.all(|news| (news.route.version, &news.route.address) < known_rank)
@@ -253,9 +254,12 @@ impl Routes {
         Ok(events)
     }
 
+    /// Refuses news that would overflow the table, or that has an impossible version.
     fn validate_news(&self, news: &[RouteNews]) -> Result<(), RouteRefusal> {
+        // One more than a table holds, because the news can include a route to this server.
+        let max_routes = ROUTES_MOST + 1;
         let unknown = news.iter().filter(|news| !self.known.contains_key(&news.node));
-        if news.len() > ROUTES_MOST + 1 || self.known.len() + unknown.count() > ROUTES_MOST + 1 {
+        if news.len() > max_routes || self.known.len() + unknown.count() > max_routes {
             return Err(RouteRefusal::TooMany);
         }
 
@@ -274,16 +278,16 @@ impl Routes {
             return None;
         }
 
-        let before = known.map(|known| known.route.address.clone());
+        let old_address = known.map(|known| known.route.address.clone());
         self.note(now, news.clone());
 
-        if before.as_ref() == Some(&news.route.address) {
+        if old_address.as_ref() == Some(&news.route.address) {
             return None;
         }
         Some(RouteEvent::Learned {
             news: news.clone(),
             from,
-            before,
+            before: old_address,
         })
     }
 

@@ -129,6 +129,8 @@ pub fn decode(data: &Bytes) -> Result<(SessionTable, Bytes), RestoreError> {
 /// Reads everything before the bytes of the state machine. `length` is the length of the data.
 fn read_sessions(data: &mut impl BufRead, length: u64) -> Result<SessionTable, RestoreError> {
     let malformed = || RestoreError::Malformed("the sections of the snapshot are invalid");
+
+    // The section of the sessions is optional.
     let first = read_header(data, length)?;
     if first.name != SESSIONS_SECTION {
         if !first.is_final_machine_section() {
@@ -139,6 +141,7 @@ fn read_sessions(data: &mut impl BufRead, length: u64) -> Result<SessionTable, R
 
     let mut encoded_table = Vec::new();
     data.take(first.length).read_to_end(&mut encoded_table)?;
+    // The table must fill its section, with no bytes left over.
     let Some((table, [])) = SessionTable::decode(&encoded_table) else {
         return Err(malformed());
     };
@@ -256,6 +259,7 @@ impl SnapshotJob {
         SnapshotWritten { index, result }
     }
 
+    /// Writes the sessions, and then copies the state machine's bytes part by part.
     fn write(mut self, mut is_cancelled: impl FnMut(usize) -> bool) -> io::Result<SnapshotData> {
         let mut prefix = BytesMut::new();
         write_sessions(&mut prefix, &self.sessions);
@@ -328,6 +332,8 @@ impl PieceKeeper {
     /// more pieces must follow.
     pub fn keep(&mut self, mut job: PieceJob) -> Option<SnapshotReceived> {
         let last = job.piece.last;
+
+        // Only a first piece brings a writer. It replaces any unfinished snapshot.
         match job.writer.take() {
             Some(Ok(writer)) => self.current = Some(IncomingSnapshot { last, writer }),
             Some(Err(error)) => {
@@ -349,7 +355,8 @@ impl PieceKeeper {
             });
         }
 
-        if job.piece.end() != Some(job.piece.total) {
+        let is_last_piece = job.piece.end() == Some(job.piece.total);
+        if !is_last_piece {
             return None;
         }
 
@@ -373,6 +380,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return;
         }
 
+        // After a restart, a state on disk can be ahead of `index`. It then gets no snapshot yet.
         let index = self.raft.state().volatile.applied;
         if self.snapshot_in_progress.is_none()
             && index > self.snapshot_index()
@@ -454,6 +462,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
+    /// Takes the state machine's finished snapshot at `index`, and opens a writer for it in the log store.
     fn begin_writing(
         &mut self,
         index: LogIndex,
@@ -498,10 +507,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return;
         }
 
-        let is_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
         let is_disk_short = self.volume.is_short() || self.is_disk_tight();
         self.raft.__private_note_short_disk(is_disk_short);
-        self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_full);
+        let is_storage_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
+        self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_storage_full);
+
         match result {
             Ok(data) => {
                 self.snapshot_in_progress = None;
@@ -548,7 +558,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     pub(super) fn queue_received_pieces(&mut self, effects: &mut Effects<S>) {
         for piece in self.output.received.drain(..) {
             let store = self.driver.store_mut();
-            let writer = (piece.offset == 0).then(|| store.begin_snapshot(piece.last, &piece.configuration));
+            let is_first_piece = piece.offset == 0;
+            let writer = is_first_piece.then(|| store.begin_snapshot(piece.last, &piece.configuration));
+
+            // The job subtracts these bytes again when it is dropped.
             let backlog = self.piece_backlog.clone();
             backlog.0.fetch_add(piece.data.len() as u64, Ordering::Relaxed);
             effects.pieces.push(PieceJob {
@@ -572,6 +585,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                         message.fill_chunk(follower, &data);
                     }
                 }
+                // A new snapshot is already scheduled. A further failure would only delay it.
                 Err(_) if self.snapshot_retry.has_failed() => {}
                 Err(error) => {
                     self.snapshot_retry.record_failure();
@@ -652,6 +666,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let task_result = match stage {
             SnapshotStage::Taking(task) => task.wait(),
             SnapshotStage::Taken(result) => result,
+            // The host has the snapshot's job, so there is nothing to finish here.
             SnapshotStage::Writing => return,
         };
         let serialized =
@@ -659,6 +674,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         match serialized {
             Ok(machine_bytes) => {
+                // A lesson can switch this rule off.
                 let sessions = if self.raft.puts_sessions_into_snapshots() {
                     sessions
                 } else {

@@ -24,15 +24,19 @@ pub(super) enum SnapshotUrgency {
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
+    /// Returns whether a snapshot must wait, must begin now, or is left to the compaction policy.
     pub(super) fn snapshot_urgency(&self) -> SnapshotUrgency {
         if !self.can_compact() {
             return SnapshotUrgency::Usual;
         }
 
-        // The followers can commit without the leader's disk. Its waiting writes must not escape the limit.
+        // A leader's disk can fall behind, because the followers can commit without it. A further snapshot
+        // would drop entries from the log that still wait for that disk, and hide them from the memory limit.
         let volatile = &self.state().volatile;
         let snapshot_index = self.snapshot_index();
-        if volatile.applied == snapshot_index || volatile.durability.through < snapshot_index {
+        let has_nothing_new = volatile.applied == snapshot_index;
+        let is_disk_behind = volatile.durability.through < snapshot_index;
+        if has_nothing_new || is_disk_behind {
             return SnapshotUrgency::Early;
         }
 
@@ -55,29 +59,43 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// True if the log takes so much memory or disk space that a snapshot must not wait any longer.
     fn is_snapshot_overdue(&self) -> bool {
-        let State {
-            persistent, volatile, ..
-        } = self.state();
-        if self.cache.is_none() {
-            // A slow state machine must not take a snapshot after each entry.
-            let is_worthwhile = || {
-                if volatile.applied == volatile.commit {
-                    return true;
-                }
-                let entry_count = volatile.applied.since(self.snapshot_index());
-                let freed_bytes = self.weight_of_applied_entries() + OVERHEAD * entry_count;
-                freed_bytes >= self.share_bytes(MemoryBudgetShare::PART_OF_LOG)
-            };
-            return self.log_bytes() >= self.share_bytes(MemoryBudgetShare::OVERDUE_LOG) && is_worthwhile();
+        // With a cache, the log costs disk space instead of memory.
+        if self.cache.is_some() {
+            self.is_snapshot_overdue_for_disk()
+        } else {
+            self.is_snapshot_overdue_for_memory()
+        }
+    }
+
+    /// True if the log nearly fills its share of memory, and a snapshot would free enough of it.
+    fn is_snapshot_overdue_for_memory(&self) -> bool {
+        if self.log_bytes() < self.share_bytes(MemoryBudgetShare::OVERDUE_LOG) {
+            return false;
         }
 
-        // With a cache, the log costs disk space instead of memory.
+        let volatile = &self.state().volatile;
+        let has_applied_all = volatile.applied == volatile.commit;
+        if has_applied_all {
+            return true;
+        }
+
+        // The state machine is behind. A slow one must not take a snapshot after each entry.
+        let entry_count = volatile.applied.since(self.snapshot_index());
+        let freed_bytes = self.weight_of_applied_entries() + OVERHEAD * entry_count;
+        freed_bytes >= self.share_bytes(MemoryBudgetShare::PART_OF_LOG)
+    }
+
+    /// True if the applied entries take more of the disk than the log may keep.
+    fn is_snapshot_overdue_for_disk(&self) -> bool {
         let max_weight = if self.is_disk_tight() {
             self.volume.space.reserve() / 2
         } else {
             self.max_bytes_kept_for_followers()
         };
-        persistent.log.weight() >= max_weight && self.weight_of_applied_entries() >= max_weight
+
+        // Try the weight of the whole log first. It is an upper bound that needs no search.
+        let log_weight = self.state().persistent.log.weight();
+        log_weight >= max_weight && self.weight_of_applied_entries() >= max_weight
     }
 
     /// Returns the weight of the entries that a snapshot would replace now, in bytes.

@@ -36,7 +36,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             log,
             snapshot,
         } = persistent;
-        if log.__private_last_evicted() > log.base().index && store.log_reader().is_none() {
+        let has_evicted_entries = log.__private_last_evicted() > log.base().index;
+        if has_evicted_entries && store.log_reader().is_none() {
             return Err(StartError::Image(
                 "the log has evicted entries, but its store has no `log_reader`",
             ));
@@ -199,6 +200,7 @@ pub fn prepare<D: Disk>(
         snapshot,
     } = persistent;
 
+    // A single write stores everything, with all entries of the log.
     log.seal();
     let base = log.base();
     let write = Write {

@@ -88,20 +88,27 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         if !self.snapshot_retry.has_failed() {
             self.begin_snapshot();
         }
+
+        // Assume that this does not help, and pause. The backoff is reset once the volume has space again.
         self.volume.retry.record_failure();
     }
 
-    /// True if commands of this length fit on the disk.
+    /// True if commands of this length fit on the disk. If a snapshot is coming, it must fit beside them.
     pub(crate) fn has_disk_room(&self, bytes: u64) -> bool {
-        let room = self.volume.space.room_for_commands();
+        let free_bytes = self.volume.space.room_for_commands();
+        let fits_beside_snapshot_of = |entry_bytes| {
+            let needed_bytes = self.room_for_snapshot_of(entry_bytes).saturating_add(bytes);
+            self.fits_after_new_entries(needed_bytes, free_bytes)
+        };
+
         // Try the weight of the whole log first. It is an upper bound that needs no search.
         let log_weight = self.state().persistent.log.weight();
-        let leaves_room = |entry_bytes| {
-            self.fits_after_new_entries(self.room_for_snapshot_of(entry_bytes).saturating_add(bytes), room)
-        };
-        leaves_room(log_weight)
-            || leaves_room(self.weight_after_snapshot())
-            || (self.fits_after_new_entries(bytes, room) && !self.is_snapshot_coming())
+        if fits_beside_snapshot_of(log_weight) || fits_beside_snapshot_of(self.weight_after_snapshot()) {
+            return true;
+        }
+
+        // The commands may take the snapshot's space only if no snapshot will use it.
+        self.fits_after_new_entries(bytes, free_bytes) && !self.is_snapshot_coming()
     }
 
     /// True if snapshots fail, and the log will soon have taken all but the room for the next one.
@@ -152,15 +159,18 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             && !self.fits_after_new_entries(request.entries.weight(), self.volume.space.room_for_entries())
     }
 
-    /// True if `bytes` fit into `room`, together with the entries appended since `room` was measured.
-    fn fits_after_new_entries(&self, bytes: u64, room: u64) -> bool {
-        let Some(spare_bytes) = room.checked_sub(bytes) else {
+    /// True if `bytes` fit into `free_bytes`, together with the entries appended since those were measured.
+    fn fits_after_new_entries(&self, bytes: u64, free_bytes: u64) -> bool {
+        let Some(spare_bytes) = free_bytes.checked_sub(bytes) else {
             return false;
         };
         // Try the weight of the whole log first. It is an upper bound that needs no search.
         let log = &self.state().persistent.log;
-        log.weight() <= spare_bytes
-            || log.weight() - log.weight_between(log.base().index, self.volume.measured_through)
-                <= spare_bytes
+        if log.weight() <= spare_bytes {
+            return true;
+        }
+
+        let measured_weight = log.weight_between(log.base().index, self.volume.measured_through);
+        log.weight() - measured_weight <= spare_bytes
     }
 }

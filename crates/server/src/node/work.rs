@@ -143,6 +143,7 @@ impl<M: StateMachine> Work<M> {
             MachineTask::Apply(runs) => {
                 let mut executions = Vec::new();
                 for (index, entry) in runs.iter().flat_map(Entries::iter) {
+                    // Each task applies at least one entry, even if it has no time.
                     executions.push(machine.apply(index, &entry.payload, check));
                     if !has_time() {
                         break;
@@ -221,13 +222,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         let mut runs = Vec::new();
         while next <= commit && runs.len() < RUNS_MAX {
-            let run = self.raft.state().persistent.log.run_from(next);
-            if run.is_empty() {
-                // The entry was evicted. The host must read it from the disk first.
-                assert!(self.cache.is_some(), "committed entries are in the log");
+            let Some(run) = self.committed_run_from(next, commit) else {
                 break;
-            }
-            let run = run.ending_before(commit.next());
+            };
             next = run.last_index().next();
             runs.push(run);
         }
@@ -255,24 +252,34 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         machine.check_not_failed()?;
         self.machine = StateMachineLocation::Here(machine);
 
-        let (runs, executions) = match result {
-            MachineTaskResult::Applied(runs, executions) => (runs, executions),
-            MachineTaskResult::Answers(_) => return Ok(()),
-            MachineTaskResult::Snapshot(in_progress) => {
-                self.snapshot_in_progress = Some(in_progress);
-                return Ok(());
+        match result {
+            MachineTaskResult::Applied(runs, executions) => {
+                self.on_runs_applied(now, &runs, executions, effects, observer);
             }
-            MachineTaskResult::Restored(restored) => {
-                self.on_restored(now, restored?, effects, observer);
-                return Ok(());
-            }
-        };
+            // The host gets these from `Worked::take_answers`.
+            MachineTaskResult::Answers(_) => {}
+            MachineTaskResult::Snapshot(in_progress) => self.snapshot_in_progress = Some(in_progress),
+            MachineTaskResult::Restored(restored) => self.on_restored(now, restored?, effects, observer),
+        }
+        Ok(())
+    }
 
+    /// Completes the requests for the entries that another thread has applied, and informs the algorithm.
+    /// `executions` has one result for each applied entry, in the order of `runs`.
+    fn on_runs_applied(
+        &mut self,
+        now: LocalTime,
+        runs: &[Entries],
+        executions: Vec<Execution>,
+        effects: &mut Effects<S>,
+        observer: &mut impl Observer,
+    ) {
         // The task may have run out of time before it applied all entries.
         let applied_entries = runs.iter().flat_map(Entries::iter).take(executions.len());
         let Some((last_applied, _)) = applied_entries.last() else {
-            return Ok(());
+            return;
         };
+
         let mut previous_term = self.applied_term();
         let is_observed = observer.is_enabled();
         let entries = runs.iter().flat_map(Entries::iter);
@@ -291,7 +298,6 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         if last_applied > self.raft.state().volatile.applied {
             self.raft.absorb(now, Input::Applied(last_applied), observer);
         }
-        Ok(())
     }
 
     /// Returns the term of the last applied entry.
