@@ -66,13 +66,15 @@ impl SessionAnswerFile {
         table: &SessionTable,
     ) -> io::Result<()> {
         let record = encode_record(key, answer);
-        match (&mut self.file, self.bytes_until_rewrite.checked_sub(record.len())) {
-            (Some(file), Some(remaining_bytes)) => {
-                self.bytes_until_rewrite = remaining_bytes;
-                file.write_all(&record)
-            }
-            _ => self.rewrite(table),
+        if let Some(file) = &mut self.file
+            && record.len() <= self.bytes_until_rewrite
+        {
+            self.bytes_until_rewrite -= record.len();
+            return file.write_all(&record);
         }
+
+        // This is the first answer since the start, or the file has grown too much.
+        self.rewrite(table)
     }
 
     /// Replaces the file by the answers in `table`. This drops acknowledged answers and a torn last record.
@@ -84,6 +86,7 @@ impl SessionAnswerFile {
             }
         }
 
+        // Only the owner may read the file. It stays open for later appends, also after the rename.
         let temporary = self.path.with_extension("tmp");
         let mut options = File::options();
         #[cfg(unix)]
@@ -116,8 +119,10 @@ fn decode_record(rest: &mut &[u8]) -> Option<(SessionAnswerKey, Bytes)> {
     let length = usize::try_from(rest.try_get_u64().ok()?).ok()?;
     let answer = Bytes::copy_from_slice(rest.split_off(..length)?);
 
-    let checksum = crc32c::crc32c(&record[..record.len() - rest.len()]);
-    (rest.try_get_u32().ok()? == checksum).then_some(((session, serial), answer))
+    let consumed_bytes = &record[..record.len() - rest.len()];
+    let checksum = crc32c::crc32c(consumed_bytes);
+    let stored_checksum = rest.try_get_u32().ok()?;
+    (stored_checksum == checksum).then_some(((session, serial), answer))
 }
 
 #[cfg(test)]

@@ -160,6 +160,7 @@ impl Read for KeyValueSnapshotEncoder {
             let count = self.line.read(&mut buffer[filled..])?;
             filled += count;
             if count == 0 {
+                // The current line is used up, so encode the next one.
                 let Some((key, value)) = self.values.next() else {
                     break;
                 };
@@ -195,6 +196,7 @@ fn parse_snapshot(text: &mut dyn BufRead, old_values: &ValueMap) -> Result<Value
             return Err(malformed());
         }
 
+        // Reuse the old strings where they are equal.
         let (key, value) = match old_values.get_key_value(key) {
             Some((key, old_value)) if **old_value == *value => (Arc::clone(key), Arc::clone(old_value)),
             Some((key, _)) => (Arc::clone(key), value.into()),

@@ -197,6 +197,7 @@ impl<M: StateMachine> Sessions<M> {
             return Execution::Nothing;
         }
 
+        // If the state machine panics, `applying` stays set, and names the entry.
         self.applying = Some(index);
         let execution = self.execute(index, payload, check);
         self.applying = None;
@@ -260,6 +261,7 @@ impl<M: StateMachine> Sessions<M> {
 
         match session.answers.get(&request.serial) {
             Some(answer) if check == SerialCheck::Kept => return Ok(Execution::Repeated(answer.clone())),
+            // The check is switched off, so the repetition is executed again.
             Some(_) => {
                 self.again.insert(index);
             }
@@ -273,16 +275,17 @@ impl<M: StateMachine> Sessions<M> {
         // longer knows their answers. The answer file has the original ones.
         let key = (request.session, request.serial);
         let mut answer_file = self.answer_file.as_mut().and_then(Arc::get_mut);
-        let is_skipped = index <= self.machine.applied();
+        let is_already_in_state = index <= self.machine.applied();
         let original_answer = match &mut answer_file {
-            Some(file) if is_skipped => file.take_earlier(key),
+            Some(file) if is_already_in_state => file.take_earlier(key),
             Some(_) | None => None,
         };
         let new_answer = apply_command(&mut self.machine, index, time, &request.command)?;
         let answer = original_answer.unwrap_or(new_answer);
         session.answers.insert(request.serial, answer.clone());
 
-        // The last command in the state counts as new: a crash can have come before its record.
+        // Record the answer if this is the newest command in the state on disk. That includes the last
+        // skipped one, because a crash can have come between that command and its record.
         if let Some(file) = answer_file
             && index == self.machine.applied()
         {

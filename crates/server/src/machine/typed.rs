@@ -241,7 +241,7 @@ impl<T: Machine> Typed<T> {
         let context = Context::new(index, self.time);
         if !T::USES_TIME {
             // Detects a `Machine` that overrides `advance_time` but forgets the constant. Its time would not
-            // run, and nothing would ever expire.
+            // run, and nothing would ever expire. Only the default `advance_time` sets `is_ignored`.
             self.state.advance_time(&context);
             assert!(
                 context.is_ignored.get(),
@@ -253,6 +253,7 @@ impl<T: Machine> Typed<T> {
         Ok(self.encode_answer(&answer))
     }
 
+    /// Encodes an answer, or a refusal if it would come back changed. Only a real server prints warnings.
     fn encode_answer(&self, answer: &T::Answer) -> Bytes {
         match encode_for_storage(answer) {
             Ok((bytes, Some(warning))) if self.is_hosted => {
@@ -271,11 +272,15 @@ impl<T: Machine> Typed<T> {
     #[cold]
     fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
         let backup = encode_for_storage(&self.state);
-        catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))).or_else(|_| {
-            let (encoded_state, _) = backup?;
-            self.state = decode_ignoring_unknown_fields(&encoded_state)?;
-            Ok(encode_refusal("the command was skipped, because it panics"))
-        })
+        // `apply_at` answers a command that can't be decoded with a refusal.
+        if let Ok(answer) = catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))) {
+            return Ok(answer);
+        }
+
+        // The command has panicked. Only now does it matter whether the backup has succeeded.
+        let (encoded_state, _) = backup?;
+        self.state = decode_ignoring_unknown_fields(&encoded_state)?;
+        Ok(encode_refusal("the command was skipped, because it panics"))
     }
 
     /// Encodes the state as the latest snapshot. A real server verifies it later, on its snapshot thread.
@@ -455,8 +460,9 @@ fn encode_refusal(reason: impl Display) -> Bytes {
 /// arbitrary amounts of data in the log.
 fn is_refusal(command: &[u8]) -> bool {
     const BYTES_PER_CHARACTER: usize = 4;
-    command.starts_with(REFUSAL_PREFIX)
-        && command.len() <= REFUSAL_PREFIX.len() + (REASON_MAX + 1) * BYTES_PER_CHARACTER
+    // A shortened reason has one more character: its ellipsis.
+    let max_reason_bytes = (REASON_MAX + 1) * BYTES_PER_CHARACTER;
+    command.starts_with(REFUSAL_PREFIX) && command.len() <= REFUSAL_PREFIX.len() + max_reason_bytes
 }
 
 /// Returns a text as one line, with up to `max_chars` characters and an ellipsis.

@@ -66,7 +66,8 @@ impl<'de> CompactRonReader<'de> {
     #[inline]
     fn try_read_number<N: FromStr>(&mut self) -> Option<N> {
         let (digits, rest) = split_prefix(self.rest, |byte| byte.is_ascii_digit() || byte == b'-');
-        if !rest.is_empty() && !rest.starts_with([',', ')']) {
+        let is_whole_token = rest.is_empty() || rest.starts_with([',', ')']);
+        if !is_whole_token {
             return None;
         }
         let number = digits.parse().ok()?;
@@ -131,6 +132,7 @@ impl<'de> CompactRonReader<'de> {
         self.track_failure(result)
     }
 
+    /// Creates RON's own reader for the remaining text, with the levels of nesting that are left.
     fn new_ron_reader(&self) -> Result<ron::Deserializer<'de>> {
         let options =
             ron::Options::default().with_recursion_limit(LEVELS_READ - LEVELS_PER_BRACKET * self.depth);
@@ -259,6 +261,7 @@ impl<'de> VariantAccess<'de> for &mut CompactRonReader<'de> {
 }
 
 impl<'de> CompactRonItems<'_, 'de> {
+    /// Skips the comma before the next item, and reads that item. Returns `None` at the closing parenthesis.
     fn read_next_item<T>(
         &mut self,
         read: impl FnOnce(&mut CompactRonReader<'de>) -> Result<T>,

@@ -33,6 +33,19 @@ pub(super) struct ValuePath<'a> {
     field: &'a str,
 }
 
+impl<'a> ValuePath<'a> {
+    /// Returns the path of `part`, given that this is the path of `compound`.
+    fn descend_into(mut self, compound: &CompoundValueText<'_>, part: &CompoundValuePart<'a>) -> Self {
+        if !part.label.is_empty() {
+            self.label = name_of(part);
+        }
+        if is_field(compound, part) {
+            self.field = name_of(part);
+        }
+        self
+    }
+}
+
 impl RoundTripDifference<'_> {
     /// Adds the name of each field whose fingerprint this difference can change.
     pub(super) fn add_affected_fields(&self, names: &mut BTreeSet<String>) {
@@ -62,7 +75,7 @@ pub(super) fn spoil_replaced_values(original: &str, differences: &[RoundTripDiff
     let mut replaced_ranges = Vec::new();
     for difference in differences {
         if difference.kind == RoundTripDifferenceKind::Replaced {
-            // The value is a slice of `original`.
+            // The value is a slice of `original`, so its address gives its offset.
             let start = difference.original.as_ptr().addr() - original.as_ptr().addr();
             replaced_ranges.push(start..start + difference.original.len());
         }
@@ -92,6 +105,7 @@ fn compare_values<'a>(
         return Some(Vec::new());
     }
 
+    // Equal counts of each byte mean that only the order differs.
     let is_list_or_text = original.ends_with([']', '"']);
     if is_list_or_text && count_bytes(original) == count_bytes(copy) {
         let kind = RoundTripDifferenceKind::Reordered;
@@ -103,6 +117,7 @@ fn compare_values<'a>(
         }]);
     }
 
+    // The same shape means the same opening, such as `Some(`, and the same labels inside.
     let original = CompoundValueText::parse(original)?;
     let copy = CompoundValueText::parse(copy)?;
     if original.opening != copy.opening {
@@ -118,16 +133,10 @@ fn compare_values<'a>(
 
     let mut differences = Vec::new();
     for (part, copy_part) in original_parts.iter().zip(&copy_parts) {
-        let mut path = path;
-        if !part.label.is_empty() {
-            path.label = name_of(part);
-        }
-        if is_field(&original, part) {
-            path.field = name_of(part);
-        }
-
+        let path = path.descend_into(&original, part);
         match compare_values(part.value, copy_part.value, path, ignored) {
             Some(inner_differences) => differences.extend(inner_differences),
+            // An item has no name to report, so the field around this whole value counts as replaced.
             None if part.label.is_empty() => return None,
             None => differences.push(RoundTripDifference {
                 kind: RoundTripDifferenceKind::Replaced,

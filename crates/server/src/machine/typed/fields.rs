@@ -3,7 +3,7 @@
 //! Serde would be the usual way, but it does not distinguish a set from a list. Equal sets would then
 //! differ in their order. `Debug` prints maps and sets in braces.
 
-use super::parts::{split_items, top_level_delimiters, unquote_word};
+use super::parts::{find_top_level_colon, split_items, top_level_delimiters, unquote_word};
 
 /// The name of the whole value.
 pub(super) const WHOLE: &str = "state";
@@ -12,6 +12,7 @@ pub(super) const WHOLE: &str = "state";
 /// map is all there is, its keys are the names, because the card of a server has little room.
 pub(super) fn from_debug_text(text: &str) -> Vec<(String, String)> {
     let text = sort_maps_and_sets(text);
+    // Anything but a struct counts as a single field.
     let fields = parse_struct_fields(&text).unwrap_or_else(|| vec![(WHOLE, &text)]);
 
     let mut listed = Vec::new();
@@ -65,9 +66,7 @@ fn parse_struct_fields(text: &str) -> Option<Vec<(&str, &str)>> {
 /// Parses `a: 1, b: 2`. Returns `None` if an item has no name.
 fn parse_pairs(text: &str) -> Option<Vec<(&str, &str)>> {
     let split_pair = |item| {
-        let (colon, _) = top_level_delimiters(item)
-            .into_iter()
-            .find(|(_, delimiter)| *delimiter == ':')?;
+        let colon = find_top_level_colon(item)?;
         Some((&item[..colon], item[colon + 1..].trim_start()))
     };
     split_items(text).into_iter().map(split_pair).collect()
@@ -78,16 +77,19 @@ fn sort_maps_and_sets(text: &str) -> String {
     let mut result = String::new();
     let mut copied_until = 0;
     for (offset, delimiter) in top_level_delimiters(text) {
+        // At a closing bracket, this is everything since the opening one.
         let part = &text[copied_until..offset];
         match delimiter {
             '(' | '[' | '{' => result.push_str(part),
-            // A struct has spaces in its braces.
+            // A map or a set. A struct has braces too, but with spaces inside them.
             '}' if !part.starts_with(' ') => {
                 let mut items: Vec<String> = split_items(part).into_iter().map(sort_maps_and_sets).collect();
                 items.sort_by_cached_key(|item| (leading_number(item), item.clone()));
                 result.push_str(&items.join(", "));
             }
+            // Other values keep their order, but can contain maps and sets.
             ')' | ']' | '}' => result.push_str(&sort_maps_and_sets(part)),
+            // Commas and colons are copied with the next part.
             _ => continue,
         }
         result.push(delimiter);

@@ -41,6 +41,7 @@ impl FingerprintRecorder {
 
     /// Adds a string. A type can write a set or a map as one string, so the order of words does not count.
     pub(super) fn add_text(&mut self, text: &str) {
+        // The sum of all bytes also covers the separators, which the words leave out.
         self.add(("text", text.bytes().map(u64::from).sum::<u64>()));
 
         let is_separator = |byte: &u8| byte.is_ascii() && !byte.is_ascii_alphanumeric();
@@ -76,6 +77,11 @@ impl FingerprintRecorder {
 impl ValueFingerprint {
     pub(super) fn has_same_variant(&self, other: &Self) -> bool {
         self.variant == other.variant
+    }
+
+    /// True if the values differ in a field that is not `excused`.
+    pub(super) fn differs_from(&self, other: &Self, excused: &BTreeSet<String>) -> bool {
+        self.find_changed_field(other, excused).is_some()
     }
 
     /// Returns a field that this value has and the other lacks, apart from the `excused` ones.

@@ -117,12 +117,12 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'd
             .inner
             .deserialize_ignored_any(IgnoredFieldAdapter::new(visitor, &value_notes))?;
 
-        // Inside an ignored struct, the name of a field is ignored, too. It comes before its value.
-        let name = self
-            .notes
-            .last_text
-            .replace(value_notes.last_text.take())
-            .into_owned();
+        // The last text before this value is the name of its field. Inside an ignored struct, the names of
+        // fields are ignored values, too. So this value's own text is kept: it may name the next value.
+        let own_text = value_notes.last_text.take();
+        let name = self.notes.last_text.replace(own_text).into_owned();
+
+        // An ignored `None` loses nothing.
         let mut ignored = self.notes.ignored.borrow_mut();
         if !value_notes.has_none.get() {
             ignored.lost.insert(name.clone());

@@ -24,31 +24,36 @@ pub struct CompoundValuePart<'a> {
 impl<'a> CompoundValueText<'a> {
     /// Returns `None` if the text is not one pair of brackets with something inside.
     pub fn parse(text: &'a str) -> Option<Self> {
+        // An opening bracket and its closing one must be the only top-level delimiters.
         let [(open, '(' | '[' | '{'), (close, _)] = top_level_delimiters(text)[..] else {
             return None;
         };
         let inside = &text[open + 1..close];
-        if close + 1 != text.len() || inside.trim().is_empty() {
+        let has_trailing_text = close + 1 != text.len();
+        if has_trailing_text || inside.trim().is_empty() {
             return None;
         }
 
+        // Spaces just inside the brackets belong to the opening and the closing.
+        let parts_start = close - inside.trim_start().len();
+        let parts_end = open + 1 + inside.trim_end().len();
         Some(Self {
-            opening: &text[..close - inside.trim_start().len()],
+            opening: &text[..parts_start],
             parts: split_items(inside)
                 .into_iter()
                 .map(CompoundValuePart::parse)
                 .collect(),
-            closing: &text[open + 1 + inside.trim_end().len()..],
+            closing: &text[parts_end..],
         })
     }
 }
 
 impl<'a> CompoundValuePart<'a> {
     fn parse(item: &'a str) -> Self {
-        let colon = top_level_delimiters(item)
-            .into_iter()
-            .find(|(_, character)| *character == ':');
-        let value = colon.map_or(item, |(colon, _)| item[colon + 1..].trim_start());
+        let value = match find_top_level_colon(item) {
+            Some(colon) => item[colon + 1..].trim_start(),
+            None => item,
+        };
         Self {
             label: &item[..item.len() - value.len()],
             value,
@@ -92,6 +97,13 @@ pub(super) fn split_items(text: &str) -> Vec<&str> {
     }
     items.push(text[item_start..].trim());
     items
+}
+
+/// Returns the offset of the first colon that is neither within brackets nor within quotes.
+pub(super) fn find_top_level_colon(text: &str) -> Option<usize> {
+    let mut delimiters = top_level_delimiters(text).into_iter();
+    let (offset, _) = delimiters.find(|(_, delimiter)| *delimiter == ':')?;
+    Some(offset)
 }
 
 /// Returns the brackets, commas and colons that are neither within brackets nor within quotes, with their

@@ -77,16 +77,14 @@ pub(super) fn check_round_trip<V: Serialize + DeserializeOwned>(
     // A type can write a field that it ignores on purpose, for example with `skip_deserializing`.
     let mut excused_fields = ignored.all;
     let mut warning_kind = None;
-    if original
-        .find_changed_field(&copy_fingerprint, &excused_fields)
-        .is_some()
-    {
+    if original.differs_from(&copy_fingerprint, &excused_fields) {
         let copy_text = to_ron_text(&copy)?;
         // The next step decodes further copies, and a state can be large.
         drop(copy);
         warning_kind =
             excuse_intended_differences::<V>(text, &copy_text, &copy_fingerprint, &mut excused_fields);
 
+        // Any difference that is still not excused is an error.
         if let Some(field) = original.find_lost_field(&copy_fingerprint, &excused_fields) {
             return Err(RoundTripError::Lossy(type_name, field));
         }
@@ -123,6 +121,8 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     let differences = find_differences(text, copy_text, excused_fields)?;
     let first_difference = differences.first()?;
 
+    // All `differing_fields` are excused if the probe below succeeds. The probe itself may differ from the
+    // copy only in the `reordered_fields`.
     let mut differing_fields = excused_fields.clone();
     let mut reordered_fields = excused_fields.clone();
     for difference in &differences {
@@ -135,10 +135,7 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     // If nonsense in the replaced fields gives the same copy, the type never reads them.
     let (probe, _) = parse_ron::<V>(&spoil_replaced_values(text, &differences)).ok()?;
     let probe_fingerprint = take_fingerprint(&probe).ok()?;
-    if probe_fingerprint
-        .find_changed_field(copy_fingerprint, &reordered_fields)
-        .is_some()
-    {
+    if probe_fingerprint.differs_from(copy_fingerprint, &reordered_fields) {
         return None;
     }
 

@@ -87,6 +87,7 @@ struct HashTableEntry<'a> {
     key_length: usize,
 }
 
+/// Sorts the entries of one hash table by their keys, and turns its marks into commas and colons.
 fn sort_table(table: &mut [u8]) {
     let mut entries = Vec::new();
     for bytes in table.split(|byte| *byte == ENTRY_MARK) {
@@ -98,10 +99,12 @@ fn sort_table(table: &mut [u8]) {
     }
     entries.sort_unstable_by_key(|entry| &entry.bytes[..entry.key_length]);
 
+    // Join the entries again. The extra byte is for the comma after the last one, which is then removed.
     let mut sorted = Vec::with_capacity(table.len() + 1);
     for entry in entries {
         let key_end = sorted.len() + entry.key_length;
         sorted.extend_from_slice(entry.bytes);
+        // An entry of a set ends with its key, and so has no mark.
         if let Some(key_mark) = sorted.get_mut(key_end) {
             *key_mark = b':';
         }

@@ -144,6 +144,8 @@ impl RonWriter {
             self.push(name);
             return Ok(());
         }
+
+        // RON writes a unit variant as its name alone, with `r#` if needed. The enum and index are dummies.
         self.write_with_ron(|ron| ron.serialize_unit_variant("Enum", 0, name))
     }
 
@@ -185,21 +187,25 @@ impl RonWriter {
 }
 
 impl RonCompoundWriter<'_> {
-    /// Arranges for the entries to be sorted if they come from a hash table.
+    /// Marks this collection for later sorting if its Rust type, `collection_type`, is a hash table. Call it
+    /// before the first entry. [`UnsortedRonText::into_sorted`] does the sorting.
     ///
     /// The order of a hash table differs from server to server. All other collections keep their order,
     /// because it can have a meaning. Serde does not name the kind of a collection, so only its type can tell.
-    fn sort_if_hash_table(&mut self, collection_type: &str) {
+    fn mark_if_hash_table(&mut self, collection_type: &str) {
+        // For example `&std::collections::hash::map::HashMap<u8, u8>`. Without `<`, the path is empty.
         let (path, _) = collection_type.split_once('<').unwrap_or_default();
         let is_hash_table = path.ends_with("::HashMap") || path.ends_with("::HashSet");
 
         if is_hash_table && self.writer.writes_text() {
             self.table_start = Some(self.writer.output.len());
-            // The limit must not depend on the order in which this server visits the entries.
+            // The depth limit grows with each closed value, so it would depend on the order in which this
+            // server visits the entries. Raising it to its maximum makes it the same on all servers.
             self.writer.depth_limit = LEVELS_READ;
         }
     }
 
+    /// Writes the separator that every entry but the first needs.
     #[inline]
     fn begin_entry(&mut self) {
         if self.is_empty {
@@ -232,6 +238,7 @@ impl RonCompoundWriter<'_> {
             return self.write_value(value);
         }
 
+        // The fingerprint has a separate sum for each field name.
         let outer_sum = self.writer.recorder.begin_field();
         self.write_value(value)?;
         self.writer.recorder.end_field(name, outer_sum);
@@ -244,6 +251,8 @@ impl RonCompoundWriter<'_> {
             self.writer.output.end_hash_table(start);
         }
         self.writer.push(self.closing);
+
+        // Like RON's own serializer, allow one more level after each closed value.
         self.writer.depth_limit = LEVELS_READ.min(self.writer.depth_limit + 1);
     }
 }
@@ -265,6 +274,7 @@ fn push_quoted(text: &mut UnsortedRonText, string: &str) {
     text.push("\"");
 }
 
+/// Appends `string` without quotes. Copies plain stretches at once, and escapes the characters between them.
 fn push_escaped(text: &mut UnsortedRonText, string: &str) {
     let mut rest = string;
     while let Some(plain_length) = rest.bytes().position(may_need_escape) {
@@ -465,7 +475,7 @@ impl<'a> Serializer for &'a mut RonWriter {
 
     fn collect_seq<I: IntoIterator<Item: Serialize>>(self, items: I) -> Result<()> {
         let mut list = self.serialize_seq(None)?;
-        list.sort_if_hash_table(type_name::<I>());
+        list.mark_if_hash_table(type_name::<I>());
         for item in items {
             list.write_item(&item)?;
         }
@@ -478,7 +488,7 @@ impl<'a> Serializer for &'a mut RonWriter {
         entries: I,
     ) -> Result<()> {
         let mut map = self.serialize_map(None)?;
-        map.sort_if_hash_table(type_name::<I>());
+        map.mark_if_hash_table(type_name::<I>());
         for (key, value) in entries {
             map.write_item(&key)?;
             map.write_value(&value)?;
