@@ -79,27 +79,8 @@ impl AddressBook {
             result => result?.unwrap_or_default(),
         };
 
-        // A stored address wins, unless the options have a new address for that server since the last start.
         let given = addresses_in(routes);
-        for (&node, address) in &previous.known {
-            let is_option_changed = given
-                .get(&node)
-                .is_some_and(|address| previous.given.get(&node) != Some(address));
-            if !is_option_changed {
-                let route = Route {
-                    address: address.clone(),
-                    version: RouteVersion::default(),
-                };
-                routes.note(
-                    LocalTime::default(),
-                    RouteNews {
-                        node,
-                        route,
-                        age: Duration::ZERO,
-                    },
-                );
-            }
-        }
+        add_stored_routes(routes, &previous, &given);
 
         Ok(Self {
             disk,
@@ -147,7 +128,8 @@ impl AddressBook {
         let stored = self.stored.clone();
         let previous_writer = self.writer.take();
 
-        // Nothing is sent. The channel closes when the thread drops its end.
+        // A thread can't be joined with a timeout, so wait on a channel instead. Nothing is sent: the channel
+        // closes when the thread ends and drops `running`.
         let (running, ended) = oneshot::channel::<()>();
         let write = move || {
             let _running = running;
@@ -158,6 +140,26 @@ impl AddressBook {
         self.writer = Some(thread::Builder::new().name(name).spawn(write)?);
         let _ = ended.recv_timeout(max_wait);
         Ok(())
+    }
+}
+
+/// Adds the addresses of the `previous` run to `routes`. A stored address wins over the one that is `given`
+/// in the options, unless the options have a new address for that server since the last start.
+fn add_stored_routes(routes: &mut Routes, previous: &StoredAddresses, given: &BTreeMap<NodeId, Address>) {
+    for (&node, address) in &previous.known {
+        let is_option_changed = given
+            .get(&node)
+            .is_some_and(|address| previous.given.get(&node) != Some(address));
+        if is_option_changed {
+            continue;
+        }
+
+        let route = Route {
+            address: address.clone(),
+            version: RouteVersion::default(),
+        };
+        let age = Duration::ZERO;
+        routes.note(LocalTime::default(), RouteNews { node, route, age });
     }
 }
 

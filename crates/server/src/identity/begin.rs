@@ -190,7 +190,8 @@ impl Begin {
         }
 
         // The log comes first, because `origin` without a log means that the log was lost.
-        let mut disk = Wal::open(disk, identity, options)?.0.into_disk();
+        let (empty_log, _) = Wal::open(disk, identity, options)?;
+        let mut disk = empty_log.into_disk();
         if !is_recorded {
             side_file::write(&mut disk, ORIGIN_FILE, &asked)?;
         }

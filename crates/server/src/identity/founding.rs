@@ -57,15 +57,15 @@ impl FoundingIdFile {
             is_marked = side_file::exists(disk, MARKER_FILE)?;
         }
 
+        let has_configured_id = configured_id != ClusterId::default();
         let stored = match stored {
-            Some(StoredFoundingId::Open(id_by_term))
-                if id_by_term.is_empty() && configured_id.number() != 0 =>
-            {
+            // No ID has been drawn yet, so the one in the options can still take its place.
+            Some(StoredFoundingId::Open(id_by_term)) if id_by_term.is_empty() && has_configured_id => {
                 StoredFoundingId::Settled(configured_id.number())
             }
             Some(stored) => stored,
             // A new server without an ID in its options.
-            None if configured_id.number() == 0 && log.last_index() < FIRST_INDEX => {
+            None if !has_configured_id && log.last_index() < FIRST_INDEX => {
                 StoredFoundingId::Open(BTreeMap::new())
             }
             None if is_marked => {
@@ -82,6 +82,7 @@ impl FoundingIdFile {
 
     /// Creates the marker file, so that a later loss of the ID's file is detected.
     pub(crate) fn create_marker(&mut self) -> io::Result<()> {
+        // The marker says that the ID's file exists, so that file comes first.
         if !self.is_settled() {
             self.store()?;
         }
@@ -98,15 +99,18 @@ impl FoundingIdFile {
 
     /// Returns the cluster ID that a server with this log puts into its messages.
     pub(crate) fn cluster(&self, log: &Log) -> ClusterId {
-        ClusterId::new(match &self.stored {
-            StoredFoundingId::Settled(number) => *number,
-            StoredFoundingId::Open(id_by_term) => match log.term_at(FIRST_INDEX) {
-                Some(term) => id_by_term.get(&term).copied().unwrap_or(0),
-                // A crash can lose entry 1 after a peer has seen its ID. A 0 would look like a lost
-                // folder.
-                None => id_by_term.values().next_back().copied().unwrap_or(0),
-            },
-        })
+        let id_by_term = match &self.stored {
+            StoredFoundingId::Settled(number) => return ClusterId::new(*number),
+            StoredFoundingId::Open(id_by_term) => id_by_term,
+        };
+
+        let stored_number = match log.term_at(FIRST_INDEX) {
+            Some(term) => id_by_term.get(&term),
+            // A crash can lose entry 1 after a peer has seen its ID. A 0 would look like a lost
+            // folder, so take the ID of the latest term.
+            None => id_by_term.values().next_back(),
+        };
+        ClusterId::new(stored_number.copied().unwrap_or(0))
     }
 
     /// Draws an ID if this leader has written entry 1, and settles the ID once that entry is committed.
@@ -143,11 +147,14 @@ impl FoundingIdFile {
         if sender_id != own_id && !may_be_one_cluster(sender_id, own_id) {
             return Ok(false);
         }
+
+        // A settled ID never changes. Only a newcomer may still have another one.
         let StoredFoundingId::Open(id_by_term) = &mut self.stored else {
             return Ok(sender_id == own_id || may_be_from_newcomer(sender_id, message));
         };
 
-        // Within one founding, logs with a common entry also have the same entry 1 (§5.3).
+        // Within one founding, logs with a common entry also have the same entry 1 (§5.3), and so the same
+        // ID. So an entry that matches under another ID is from another founding.
         let is_false_match =
             |entry: LogPosition| sender_id != own_id && log.term_at(entry.index) == Some(entry.term);
         if let Message::InstallSnapshot(piece) = message {

@@ -25,6 +25,9 @@ use crate::node::Routes;
 /// The longest wait for peers that do not answer. A link needs less to connect again.
 const PATIENCE_MAX: Duration = Duration::from_secs(1);
 
+/// How often the peers are asked within one wait.
+const QUESTIONS_PER_WAIT: u32 = 10;
+
 /// Further messages are lost, which Raft tolerates. A leader sends little to a server that does not answer.
 const HELD_MAX: usize = 4096;
 
@@ -124,6 +127,7 @@ impl LostFolderInquiry {
 
     /// Keeps a message that was not admitted.
     pub(crate) fn hold(&mut self, cluster: ClusterId, message: Inbound<Envelope>, now: LocalTime) {
+        // The first held message starts the wait, and makes the next question due at once.
         if self.waiting_since.is_none() {
             self.waiting_since = Some(now);
             self.next_question_at = now;
@@ -152,7 +156,7 @@ impl LostFolderInquiry {
         if now < self.next_question_at {
             return Vec::new();
         }
-        self.next_question_at = now.after(self.max_wait / 10);
+        self.next_question_at = now.after(self.max_wait / QUESTIONS_PER_WAIT);
         self.unanswered.iter().copied().collect()
     }
 

@@ -16,6 +16,7 @@ use crate::node::Routes;
 
 /// False if no member can send this message while it still has another cluster ID.
 pub(super) fn may_be_from_newcomer(sender_cluster: ClusterId, message: &Message) -> bool {
+    // A newcomer lacks entry 1, so any log position that it reports is that of an empty log.
     match message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
             *through == LogIndex::GENESIS
@@ -26,7 +27,7 @@ pub(super) fn may_be_from_newcomer(sender_cluster: ClusterId, message: &Message)
         | Message::InstallSnapshotResponse(_) => true,
         Message::RequestPreVote(request) => request.last.index == LogIndex::GENESIS,
         Message::RequestVote(request) => request.last.index == LogIndex::GENESIS,
-        Message::Gossip(_) | Message::Forward(_) => sender_cluster.number() == 0,
+        Message::Gossip(_) | Message::Forward(_) => sender_cluster == ClusterId::default(),
         Message::AppendEntries(_)
         | Message::InstallSnapshot(_)
         | Message::TimeoutNow(_)
@@ -69,11 +70,14 @@ impl ClusterIdMismatchFilter {
     ) -> bool {
         let from = envelope.from;
         let role = state.role.name();
+
+        // The member with this server ID has just used the right cluster ID, so this sender is a stranger.
         let last_match = self.last_matching_message.get(&from);
         if last_match.is_some_and(|&heard_at| now.since(heard_at) < self.election_timeout) {
             return false;
         }
 
+        // A response passes only if this server, in its role, can have sent the request.
         match &mut envelope.message {
             Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => {
                 role == RoleName::Leader

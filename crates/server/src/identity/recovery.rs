@@ -157,29 +157,17 @@ impl Recovery {
         self.found_cluster_beyond(machine, |_| used)
     }
 
+    /// Like [`found_new_cluster`](Self::found_new_cluster). `highest_used_index` gets the recovered state.
     fn found_cluster_beyond<M: StateMachine>(
         mut self,
         machine: M,
-        used: impl FnOnce(&M) -> LogIndex,
+        highest_used_index: impl FnOnce(&M) -> LogIndex,
     ) -> Result<ClusterId, ServerError> {
-        // Rebuild the state from the snapshot and the whole log.
-        let mut machine = Sessions::around(machine);
-        let mut applied = LogIndex::GENESIS;
-        if let Some(snapshot) = &self.content.snapshot {
-            snapshot::restore_if_behind(&mut machine, snapshot).map_err(StartError::from)?;
-            applied = snapshot.last.index;
-        }
-        for (index, entry) in self.content.log.iter().filter(|(index, _)| *index > applied) {
-            machine.apply(index, &entry.payload, SerialCheck::Kept);
-        }
-        machine.check_not_failed().map_err(StartError::from)?;
+        let mut machine = self.replay_log(machine)?;
+        let last_used = highest_used_index(machine.machine_mut()).max(self.last().index);
+        let index = choose_index_far_beyond(last_used);
 
-        let last_used = used(machine.machine_mut()).max(self.last().index);
-        let gap = INDEX_GAP + fastrand::u64(..INDEX_GAP);
-        let after_gap = last_used.number().saturating_add(gap);
-        let microseconds_since_1970 = unix_time() / 1000;
-        let index = LogIndex::new(after_gap.max(microseconds_since_1970));
-
+        // The new log is only a snapshot, with this server as the only voter, and without sessions.
         let state = serialize_state(machine.machine_mut(), index).map_err(ServerError::Io)?;
         let snapshot = Snapshot {
             last: LogPosition::new(index, self.content.metadata.term.next()),
@@ -193,6 +181,21 @@ impl Recovery {
         let cluster = self.separate_from_old_cluster()?;
         self.write_as_next_leader(Some(snapshot), Entries::new(index.next(), Vec::new()))?;
         Ok(cluster)
+    }
+
+    /// Rebuilds the state in `machine` from the snapshot and the whole log, even its uncommitted entries.
+    fn replay_log<M: StateMachine>(&self, machine: M) -> Result<Sessions<M>, ServerError> {
+        let mut machine = Sessions::around(machine);
+        let mut applied = LogIndex::GENESIS;
+        if let Some(snapshot) = &self.content.snapshot {
+            snapshot::restore_if_behind(&mut machine, snapshot).map_err(StartError::from)?;
+            applied = snapshot.last.index;
+        }
+        for (index, entry) in self.content.log.iter().filter(|(index, _)| *index > applied) {
+            machine.apply(index, &entry.payload, SerialCheck::Kept);
+        }
+        machine.check_not_failed().map_err(StartError::from)?;
+        Ok(machine)
     }
 
     /// Forgets the old addresses and draws a new cluster ID. Call it before the write, so that the
@@ -242,6 +245,15 @@ pub fn found_beyond<M: StateMachine>(
     used: impl FnOnce(&M) -> LogIndex,
 ) -> Result<ClusterId, ServerError> {
     recovery.found_cluster_beyond(machine, used)
+}
+
+/// Returns the index of a new cluster's first snapshot. It is a random gap beyond `last_used`, and at least
+/// the number of microseconds since 1970.
+fn choose_index_far_beyond(last_used: LogIndex) -> LogIndex {
+    let gap = INDEX_GAP + fastrand::u64(..INDEX_GAP);
+    let after_gap = last_used.number().saturating_add(gap);
+    let microseconds_since_1970 = unix_time() / 1000;
+    LogIndex::new(after_gap.max(microseconds_since_1970))
 }
 
 /// Takes a snapshot of the state machine at `index`, and returns its bytes.

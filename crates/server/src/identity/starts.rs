@@ -35,6 +35,7 @@ fn read_last_incarnation<D: Disk>(disk: &D) -> io::Result<Incarnation> {
     let number = std::str::from_utf8(&bytes)
         .ok()
         .and_then(|text| text.parse().ok());
+    // The next start needs a higher number.
     let number = number.filter(|number| *number < u64::MAX);
     number.map(Incarnation::new).ok_or_else(|| {
         let advice =
