@@ -12,7 +12,6 @@ use crate::machine::StateMachine;
 use crate::network::transport::LocalNetwork;
 use crate::node::first_nodes;
 use crate::options::ServerOptions;
-use crate::reporting::status::Status;
 use crate::server::{Server, ServerError, ServerFailure};
 use crate::storage::real::RealDisk;
 
@@ -146,20 +145,23 @@ impl Cluster {
     fn fatal_failure(&self) -> Option<ServerFailure> {
         let failure = self.servers.iter().find_map(|server| server.ended()?.err())?;
 
-        let has_stopped = |id: NodeId| {
-            self.servers
-                .iter()
-                .any(|server| server.id() == id && !server.is_running())
-        };
-        let can_win = |status: Status| {
-            let running = status.configuration.voters.iter().filter(|id| !has_stopped(**id));
-            running.count() >= status.configuration.majority()
-        };
         let mut statuses = self.servers.iter().filter_map(|server| server.status().ok());
-        if statuses.any(can_win) {
+        if statuses.any(|status| self.has_running_majority(&status.configuration)) {
             return None;
         }
         Some(failure)
+    }
+
+    /// True if a majority of the voters have not stopped. Voters outside this process count as running.
+    fn has_running_majority(&self, configuration: &Configuration) -> bool {
+        let running = configuration.voters.iter().filter(|id| !self.has_stopped(**id));
+        running.count() >= configuration.majority()
+    }
+
+    fn has_stopped(&self, id: NodeId) -> bool {
+        self.servers
+            .iter()
+            .any(|server| server.id() == id && !server.is_running())
     }
 
     /// Stops all servers, and blocks until they have stopped.
@@ -191,13 +193,7 @@ fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError>
     let has_run = directories.iter().any(|(_, disk, _)| starts::has_run(disk));
 
     // The first release recorded no founders, so only the number of directories can confirm them.
-    let has_started = |id: &u64| {
-        directory
-            .join(local_address(NodeId::new(*id)).text())
-            .join(starts::FILE)
-            .exists()
-    };
-    let started_servers = (1..=u64::MAX).take_while(has_started).last().unwrap_or_default();
+    let started_servers = count_started_servers(directory);
 
     for (options, disk, server_directory) in directories {
         let is_from_first_release =
@@ -220,6 +216,15 @@ fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError>
     }
 
     side_file::write(&mut disk, CLUSTER_FILE, &requested).map_err(|error| begin_error(error.into()))
+}
+
+/// Counts the servers that have run in a cluster's directory, from S1 up to the first that has not.
+fn count_started_servers(directory: &Path) -> u64 {
+    let has_started = |id: &u64| {
+        let server_directory = directory.join(local_address(NodeId::new(*id)).text());
+        server_directory.join(starts::FILE).exists()
+    };
+    (1..=u64::MAX).take_while(has_started).last().unwrap_or_default()
 }
 
 /// Returns the options of a server in a local cluster.

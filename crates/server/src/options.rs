@@ -209,6 +209,7 @@ impl ServerOptions {
         let wire_limits = wire::Limits::default();
         // Half a frame leaves enough room for everything else in a message.
         let message_bytes = u64::from(wire_limits.frame_bytes) / 2;
+        // Each row has the name of an option, its value and its limit.
         let upper_bounds = [
             (
                 "entries_per_request",
@@ -223,6 +224,7 @@ impl ServerOptions {
             return Err(format!("`limits.{name}` is {value}, and the limit is {limit}"));
         }
 
+        // Each row has the name of an option, whether it is 0, and advice for the error message.
         let must_be_positive = [
             ("in_flight.requests", in_flight.requests == 0, ""),
             ("in_flight.weight", in_flight.weight == 0, ""),
@@ -257,6 +259,7 @@ impl ServerOptions {
 
     /// Returns the settings of the node for this start. `genesis` is the initial configuration.
     pub(super) fn node_settings(&self, genesis: Configuration, incarnation: Incarnation) -> NodeSettings {
+        // The configured addresses enter the table of routes like gossip, with the default version.
         let mut routes = Routes::new(self.id, self.address.clone());
         for (node, address) in &self.peers {
             let route = Route {

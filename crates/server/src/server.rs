@@ -214,8 +214,8 @@ fn check_machine_matches_log(
     let last = log.map_or(LogIndex::GENESIS, Log::last_index);
 
     // Other servers can commit an entry before it is durable here. They send it again.
-    let may_be_ahead =
-        log.is_some_and(|log| last > LogIndex::GENESIS && log.configuration().members().len() != 1);
+    let has_entries = last > LogIndex::GENESIS;
+    let may_be_ahead = has_entries && log.is_some_and(|log| log.configuration().members().len() != 1);
     if applied <= last || may_be_ahead {
         return Ok(());
     }
@@ -293,14 +293,15 @@ impl Server {
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
         let disk = open_directory(directory, options.id)?;
-        if begin != Begin::Continue && !starts::has_run(&disk) {
+        let is_new_server = begin != Begin::Continue && !starts::has_run(&disk);
+        if is_new_server {
             check_machine_matches_log(&machine, None, directory)?;
         }
 
         let prepared = begin.prepare(disk, options.identity(), options.wal);
         let (disk, genesis) = prepared.map_err(|source| ServerError::from_begin_error(directory, source))?;
-        let settings =
-            options.node_settings(genesis, starts::next_incarnation(&disk).map_err(ServerError::Io)?);
+        let incarnation = starts::next_incarnation(&disk).map_err(ServerError::Io)?;
+        let settings = options.node_settings(genesis, incarnation);
         let volume = DiskSpaceProbe::for_directory(directory.into());
         let storage = StorageParts::with_sync_thread(options, disk.share(), volume.clone(), |node| {
             DeferringWal::close(node.into_store());
@@ -358,8 +359,8 @@ impl Server {
             .configuration_at(content.log.base().index)
             .as_ref()
             .clone();
-        let settings =
-            options.node_settings(genesis, starts::next_incarnation(&disk).map_err(ServerError::Io)?);
+        let incarnation = starts::next_incarnation(&disk).map_err(ServerError::Io)?;
+        let settings = options.node_settings(genesis, incarnation);
         let (node, effects) = Node::with_store(settings, store, content, machine)?;
         owner::record(&mut disk, options.id).map_err(ServerError::Io)?;
 
@@ -452,6 +453,7 @@ impl Server {
             .map_err(ServerError::Thread)?
             .unzip();
 
+        // Entries may leave the memory only if the store can read them back.
         node.configure_as_real_server(options, log_reads.is_some().then(EntryCache::default));
         let timers = ServerTimers::new(options);
         let links = IncomingLinks::new(&mailbox, options.election_timeout);

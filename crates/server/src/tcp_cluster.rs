@@ -166,6 +166,7 @@ impl TcpCluster {
     ///
     /// Returns an error if the cluster has no majority, or if the folder can't be written.
     pub fn add(&self, running: &Client) -> Result<u64, TcpClusterError> {
+        // The token only needs to be a random number.
         let token = JoinToken::new(founding::draw_cluster_id().number());
         let id = running
             .add_server_with_retries(token)
@@ -222,9 +223,12 @@ impl TcpCluster {
     ///
     /// A wildcard such as `0.0.0.0:7101` becomes a loopback address if all servers are on this computer.
     fn announced_address(&self, listed: &str) -> Result<Address, TcpClusterError> {
+        if !has_host_and_port(listed) {
+            return Err(TcpClusterError::Address(listed.to_owned()));
+        }
+
         let is_one_computer = || self.addresses.iter().all(|address| is_on_this_computer(address));
         let address = match loopback_for_wildcard(listed) {
-            _ if !has_host_and_port(listed) => None,
             None => Address::new(listed),
             Some(loopback) if is_one_computer() => Address::new(&loopback.to_string()),
             Some(_) => return Err(TcpClusterError::Wildcard(listed.to_owned())),

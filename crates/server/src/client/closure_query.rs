@@ -26,6 +26,7 @@ impl<R: Send + 'static> ClosureQuery<R> {
     pub(super) fn new<T: Machine>(closure: impl FnMut(&T) -> Option<R> + Send + 'static) -> Self {
         let outcome = Arc::new(Mutex::new(None));
         let shared_outcome = Arc::clone(&outcome);
+        // This holds the caller's closure until it has returned `Some` or panicked.
         let unfinished = Mutex::new(Some(closure));
 
         let attempt = move |machine: &dyn Any| {
@@ -41,11 +42,14 @@ impl<R: Send + 'static> ClosureQuery<R> {
 
             // The closure can't change the state, so its panic need not stop the server.
             let result = catch_unwind(AssertUnwindSafe(|| closure(machine.state())));
-            if let Some(result) = result.transpose() {
-                *shared_outcome.lock().unwrap_or_else(PoisonError::into_inner) = Some(result);
-                *unfinished = None;
-            }
-            unfinished.is_none()
+            let result = match result {
+                Ok(None) => return false,
+                Ok(Some(value)) => Ok(value),
+                Err(panic) => Err(panic),
+            };
+            *shared_outcome.lock().unwrap_or_else(PoisonError::into_inner) = Some(result);
+            *unfinished = None;
+            true
         };
         Self {
             closure: Arc::new(attempt),

@@ -222,14 +222,14 @@ impl<T> Handle<T> {
         &self,
         request: impl Future<Output = Result<R, AskError>>,
     ) -> Result<R, TypedError> {
-        let link_errors = self.client().watch.link_errors();
+        let earlier_link_errors = self.client().watch.link_errors();
         let error = match request.await {
             Ok(result) => return Ok(result),
             Err(error) => error,
         };
 
         let has_no_leader = error == AskError::NotLeader { leader: None };
-        match self.foreign_server_since(link_errors) {
+        match self.foreign_server_since(earlier_link_errors) {
             Some(server) if has_no_leader => Err(TypedError::OtherCluster { server }),
             _ => Err(self.requester.to_typed_error(error)),
         }

@@ -49,7 +49,7 @@ struct RetriesExhaustedError {
 }
 
 impl RetryingRequester {
-    pub(super) fn new(servers: Vec<Client>, patience: Duration) -> Self {
+    pub(super) fn new(servers: Vec<Client>, timeout: Duration) -> Self {
         let shared = SharedRequesterState {
             servers,
             current: AtomicUsize::new(0),
@@ -57,7 +57,7 @@ impl RetryingRequester {
         };
         Self {
             shared: Arc::new(shared),
-            patience,
+            patience: timeout,
         }
     }
 
@@ -159,11 +159,13 @@ impl RetryingRequester {
             // If a server hangs, there must be time left for the others.
             let left = deadline.saturating_duration_since(Instant::now());
             let attempt_timeout = left.min(self.patience / server_count);
+
             let position = current.load(Ordering::Relaxed);
             let answer = match servers.get(position).map(&send) {
                 Some(ticket) => with_timeout(attempt_timeout, ticket)
                     .await
                     .unwrap_or(Err(AskError::Unknown)),
+                // The list of servers is empty.
                 None => Err(AskError::Stopped),
             };
             let error = match answer {
@@ -177,11 +179,7 @@ impl RetryingRequester {
             }
             is_uncertain |= !error.had_no_effect();
 
-            // A server that starts again gets a new client, and a removed one never returns.
-            let is_gone = |server: &Client| {
-                server.ended().is_some() || (error == AskError::NotAMember && server.watch.is_removed())
-            };
-            if servers.iter().all(is_gone) {
+            if servers.iter().all(|server| is_gone_for_good(server, error)) {
                 return Err(RetriesExhaustedError { error, is_uncertain });
             }
 
@@ -189,6 +187,12 @@ impl RetryingRequester {
             Delay::new(RETRY_PAUSE).await;
         }
     }
+}
+
+/// True if a retry at this server can't succeed. A server that starts again gets a new client, and a removed
+/// one never returns.
+fn is_gone_for_good(server: &Client, last_error: AskError) -> bool {
+    server.ended().is_some() || (last_error == AskError::NotAMember && server.watch.is_removed())
 }
 
 impl Drop for SharedRequesterState {

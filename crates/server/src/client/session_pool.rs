@@ -93,7 +93,7 @@ impl SessionPool {
             }
         }
 
-        // The caller that opens a session needs one of its slots.
+        // Wait for a session that is being opened, if it will have a free slot. Its opener needs one, too.
         let mut openings = pool.openings.values_mut();
         if let Some(waiting) = openings.find(|waiting| waiting.len() + 1 < WINDOW) {
             let (sender, receiver) = oneshot::channel();

@@ -64,10 +64,14 @@ impl SharedTimer {
 
     /// Returns this thread's last timer if it expires within the allowed slack, and a new timer otherwise.
     fn reuse_or_new(now: Instant, duration: Duration) -> Arc<Self> {
-        let longest = duration + (duration / 100).min(SLACK_MAX);
+        let slack = (duration / 100).min(SLACK_MAX);
+        let longest = duration + slack;
         let shared = LAST_TIMER.try_with(|last| {
             let mut last = last.borrow_mut();
-            last.take_if(|timer| !(now + duration..=now + longest).contains(&timer.due));
+            let allowed_expiry = now + duration..=now + longest;
+            last.take_if(|timer| !allowed_expiry.contains(&timer.due));
+
+            // A new timer expires as late as allowed, so that the following waits can share it.
             Arc::clone(last.get_or_insert_with(|| Self::new(now, longest)))
         });
 

@@ -7,6 +7,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use event_listener::Event;
+use raft_consensus::RoleName;
+use raft_consensus::types::Term;
 
 use crate::client::error::AskError;
 use crate::client::waiting::current_thread_waker;
@@ -57,6 +59,26 @@ struct WatchedStatus {
     /// lost.
     is_failure_lasting: bool,
     is_removed: bool,
+}
+
+/// What [`Watch::until_role`] waits on. Any change of it wakes those callers.
+#[derive(PartialEq, Eq)]
+struct RoleState {
+    role: RoleName,
+    term: Term,
+    is_removed: bool,
+    has_ended: bool,
+}
+
+impl WatchedStatus {
+    fn role_state(&self) -> RoleState {
+        RoleState {
+            role: self.status.role,
+            term: self.status.term,
+            is_removed: self.is_removed,
+            has_ended: self.ended.is_some(),
+        }
+    }
 }
 
 impl Watch {
@@ -178,19 +200,11 @@ impl Watch {
 
     /// Changes the watched state, and notifies its listeners after the lock is released.
     fn update(&self, change: impl FnOnce(&mut WatchedStatus)) {
-        let role_key = |watched: &WatchedStatus| {
-            (
-                watched.status.role,
-                watched.status.term,
-                watched.is_removed,
-                watched.ended.is_some(),
-            )
-        };
         let has_new_role = {
             let mut watched = self.lock();
-            let before = role_key(&watched);
+            let before = watched.role_state();
             change(&mut watched);
-            role_key(&watched) != before
+            watched.role_state() != before
         };
 
         self.changes.any.notify(usize::MAX);
@@ -210,6 +224,7 @@ impl Watch {
 async fn check_after_each_event<R>(event: &Event, mut check: impl FnMut() -> Option<R>) -> R {
     let mut listener = event.listen();
     std::future::poll_fn(|context| {
+        // A listener fires only once. Renew it before the check, so that no later event is missed.
         while Pin::new(&mut listener).poll(context).is_ready() {
             listener = event.listen();
         }

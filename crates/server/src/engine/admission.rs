@@ -92,18 +92,19 @@ fn with_overhead(content: &Bytes) -> u64 {
 }
 
 impl<S: Store> WaitingWrite<S> {
-    /// Keeps the commands that begin within `room` bytes. Returns the others, if there are any.
-    fn split_off(&mut self, room: u64) -> Option<Self> {
+    /// Keeps the commands that begin within `byte_limit`. Returns the others, if there are any. Only a
+    /// batch of commands can be split.
+    fn split_off(&mut self, byte_limit: u64) -> Option<Self> {
         let NodeInput::ProposeMany { first, commands } = &mut self.request else {
             return None;
         };
-        if self.bytes <= room {
+        if self.bytes <= byte_limit {
             return None;
         }
 
         let mut kept_count = 0;
         let mut kept_bytes = 0;
-        while kept_bytes < room {
+        while kept_bytes < byte_limit {
             kept_bytes += with_overhead(&commands[kept_count]);
             kept_count += 1;
         }
@@ -169,16 +170,17 @@ impl<S: Store> WriteAdmission<S> {
         // Unlike the memory, the disk can't be exceeded by one command.
         let fits_on_disk = node.has_disk_room(first.bytes);
         self.is_backed_up |= self.waiting_bytes >= LONG_QUEUE_BYTES;
-        let room = if is_paused || !fits_on_disk {
+        let admissible_bytes = if is_paused || !fits_on_disk {
             0
         } else {
-            self.room(node)
+            self.admissible_bytes(node)
         };
-        self.is_backed_up |= room == 0;
+        self.is_backed_up |= admissible_bytes == 0;
 
-        let (write, verdict) = if room > 0 {
-            (self.take_first(room)?, AdmissionVerdict::Admitted)
+        let (write, verdict) = if admissible_bytes > 0 {
+            (self.take_first(admissible_bytes)?, AdmissionVerdict::Admitted)
         } else if waited >= self.election_timeout * WAIT_LIMIT_TIMEOUTS {
+            // The oldest write has timed out.
             self.was_full |= !fits_on_disk || node.room_in_memory() == 0;
             (
                 self.waiting.pop_front()?,
@@ -194,45 +196,50 @@ impl<S: Store> WriteAdmission<S> {
         };
 
         self.waiting_bytes -= write.bytes;
-        self.is_backed_up &= !self.waiting.is_empty();
+        if self.waiting.is_empty() {
+            self.is_backed_up = false;
+        }
         Some((write.request, verdict))
     }
 
     /// True if the leader must step down now, because its own disk or state machine keeps a healthy majority
     /// from serving. A disk that hangs also withholds the old entries that a follower may need.
     pub(crate) fn take_step_down<M: StateMachine>(&mut self, node: &Node<M, S>, now: LocalTime) -> bool {
-        let is_full = std::mem::take(&mut self.was_full);
-        let is_recent = |last| now.since(last) < self.election_timeout * STEP_DOWN_PAUSE_TIMEOUTS;
-        let is_leader = matches!(node.state().role, Role::Leader(_));
-        let is_disk_stalled = || node.is_disk_stalled(now, self.election_timeout * WAIT_LIMIT_TIMEOUTS);
-        let must_step_down =
-            is_leader && (is_full || is_disk_stalled()) && !self.last_step_down.is_some_and(is_recent);
+        let was_full = std::mem::take(&mut self.was_full);
+        if !matches!(node.state().role, Role::Leader(_)) {
+            return false;
+        }
 
+        let wait_limit = self.election_timeout * WAIT_LIMIT_TIMEOUTS;
+        let cannot_serve = was_full || node.is_disk_stalled(now, wait_limit);
+        let must_step_down = cannot_serve && !self.has_stepped_down_recently(now);
         if must_step_down {
             self.last_step_down = Some(now);
         }
         must_step_down
     }
 
+    fn has_stepped_down_recently(&self, now: LocalTime) -> bool {
+        self.last_step_down
+            .is_some_and(|last| now.since(last) < self.election_timeout * STEP_DOWN_PAUSE_TIMEOUTS)
+    }
+
     /// Returns how many bytes may be admitted now.
-    fn room<M: StateMachine>(&mut self, node: &Node<M, S>) -> u64 {
-        let room_in_flight = match &node.state().role {
+    fn admissible_bytes<M: StateMachine>(&mut self, node: &Node<M, S>) -> u64 {
+        let free_in_flight_bytes = match &node.state().role {
             // If all waiting writers came at once, the leader would refuse them as uncommitted.
             Role::Leader(leader) if self.is_backed_up => {
                 uncommitted_limit(node).saturating_sub(leader.uncommitted)
             }
             Role::Leader(_) => u64::MAX,
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
-                let requests = node.state().volatile.passed_on.iter();
-                let sum = || {
-                    requests
-                        .map(|forwarded| OVERHEAD + forwarded.request.command_bytes())
-                        .sum()
-                };
-                forwarded_limit(node).saturating_sub(*self.forwarded_bytes.get_or_insert_with(sum))
+                let forwarded_bytes = *self
+                    .forwarded_bytes
+                    .get_or_insert_with(|| sum_forwarded_bytes(node));
+                forwarded_limit(node).saturating_sub(forwarded_bytes)
             }
         };
-        room_in_flight.min(node.room_in_memory())
+        free_in_flight_bytes.min(node.room_in_memory())
     }
 
     /// Returns a refusal with the numbers of the limit that was reached.
@@ -252,10 +259,10 @@ impl<S: Store> WriteAdmission<S> {
             .unwrap_or(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
-    /// Removes the oldest write. Its commands that begin beyond `room` bytes stay in the queue.
-    fn take_first(&mut self, room: u64) -> Option<WaitingWrite<S>> {
+    /// Removes the oldest write. Its commands that begin beyond `byte_limit` stay in the queue.
+    fn take_first(&mut self, byte_limit: u64) -> Option<WaitingWrite<S>> {
         let mut first = self.waiting.pop_front()?;
-        if let Some(rest) = first.split_off(room) {
+        if let Some(rest) = first.split_off(byte_limit) {
             self.waiting.push_front(rest);
         }
 
@@ -266,11 +273,21 @@ impl<S: Store> WriteAdmission<S> {
     /// Removes the newest requests, if they begin beyond `limit` bytes of the queue.
     fn take_excess(&mut self, limit: u64) -> Option<WaitingWrite<S>> {
         let last = self.waiting.back_mut()?;
-        match limit.saturating_sub(self.waiting_bytes - last.bytes) {
-            0 => self.waiting.pop_back(),
-            room => last.split_off(room),
+        let bytes_before_last = self.waiting_bytes - last.bytes;
+        if bytes_before_last >= limit {
+            self.waiting.pop_back()
+        } else {
+            last.split_off(limit - bytes_before_last)
         }
     }
+}
+
+/// Returns the bytes of the requests that this server has forwarded to the leader.
+fn sum_forwarded_bytes<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
+    let requests = node.state().volatile.passed_on.iter();
+    requests
+        .map(|forwarded| OVERHEAD + forwarded.request.command_bytes())
+        .sum()
 }
 
 /// Half of the leader's limit leaves room for the longest command.

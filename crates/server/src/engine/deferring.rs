@@ -143,6 +143,11 @@ impl<D: Disk> SharedWal<D> {
     }
 }
 
+/// True if the main thread can do this write without a long wait for the disk.
+fn is_quick_write<D: Disk>(wal: &Wal<D>, write: &Write) -> bool {
+    wal.is_ready() && write.append.weight() <= QUICK_BYTES && !replaces_files(write)
+}
+
 /// True if the write makes older snapshot files or segments obsolete.
 fn replaces_files(write: &Write) -> bool {
     write.snapshot.is_some() || write.compact.is_some()
@@ -157,12 +162,9 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     type Error = WalError;
 
     fn begin(&mut self, write: &Write) -> Result<RemainingSyncWork<D>, WalError> {
-        let is_quick =
-            |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES && !replaces_files(write);
-
         // A write must not overtake a deferred one.
         match self.shared.wal.try_lock() {
-            Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => {
+            Ok(mut wal) if self.deferred.is_empty() && is_quick_write(&wal, write) => {
                 wal.begin(write).map(RemainingSyncWork::Sync)
             }
             Ok(_) | Err(_) => {

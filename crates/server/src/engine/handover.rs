@@ -38,7 +38,8 @@ impl<S: Store> HandoverRequestBuffer<S> {
     pub(crate) fn track_leader(&mut self, state: &State, now: LocalTime) {
         let contact_time = match &state.role {
             Role::Leader(_) => Some(now),
-            role => role.leader().and(state.volatile.heard),
+            role if role.leader().is_some() => state.volatile.heard,
+            _ => None,
         };
         if let Some(time) = contact_time {
             let term = state.persistent.metadata.term;
@@ -54,6 +55,7 @@ impl<S: Store> HandoverRequestBuffer<S> {
         let transfer_started = match &state.role {
             Role::Leader(leader) => leader.transfer.as_ref()?.since,
             role if role.leader().is_some() => return None,
+            // No leader is known. If the last one's term has ended, count from the last contact with it.
             _ => {
                 let contact = self.last_leader_contact?;
                 if contact.term >= state.persistent.metadata.term {

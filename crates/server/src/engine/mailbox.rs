@@ -216,6 +216,7 @@ impl Mailbox {
 
     /// Delivers a message without encoding it. The message is lost if the server has stopped.
     pub fn deliver(&self, cluster: ClusterId, message: Outbound<Envelope>) {
+        // The ID of a new cluster can still change, so the one that is stamped on the message counts there.
         let cluster = match message.stamp() {
             Some(Stamp::InHello(stamped) | Stamp::InFrame(stamped))
                 if may_be_one_cluster(stamped, cluster) =>

@@ -59,6 +59,7 @@ impl OpenRequests {
 
     fn take_from_any_slot(&mut self, id: ProposalId) -> Option<ReplyChannel> {
         let reply = match id.number().checked_sub(self.first_id) {
+            // The request is older than the first slot.
             None => self.late.remove(&id),
             Some(slot) => {
                 let slot = usize::try_from(slot).ok()?;
@@ -67,6 +68,7 @@ impl OpenRequests {
         };
         self.count -= usize::from(reply.is_some());
 
+        // Drop the slots of answered requests from the front.
         while self.replies.front().is_some_and(Option::is_none) {
             self.pop_first_slot();
         }
@@ -98,7 +100,8 @@ impl OpenRequests {
 
     fn is_long_and_sparse(&self) -> bool {
         let slots = self.replies.len();
-        slots > MAX_SPARSE_LEN && slots / 2 > self.count - self.late.len()
+        let occupied_slots = self.count - self.late.len();
+        slots > MAX_SPARSE_LEN && occupied_slots < slots / 2
     }
 
     #[inline]

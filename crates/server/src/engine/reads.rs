@@ -67,6 +67,8 @@ pub(crate) struct ReadQueue {
 impl ReadQueue {
     /// The main thread answers queries again when none was slow for this number of [`TURN`]s.
     const TURNS_UNTIL_QUICK: u32 = 5_000;
+    /// A query is slow if it takes more than this number of [`TURN`]s.
+    const SLOW_QUERY_TURNS: u32 = 5;
 
     pub(crate) fn new(applying: Applying) -> Self {
         Self {
@@ -125,6 +127,7 @@ impl ReadQueue {
     ) -> Option<Duration> {
         let volatile = &node.state().volatile;
         match self.conditions.time_to_next_round(volatile.applied, now) {
+            // The state has changed, and the next round is due.
             Some(Duration::ZERO) => {
                 for (closure, caller) in self.conditions.begin_round(now) {
                     self.add(StateQuery::Condition(closure), ReplyChannel::Once(caller));
@@ -140,6 +143,7 @@ impl ReadQueue {
                     ));
                 }
             }
+            // All closures have run on the current state.
             None => {}
         }
         None
@@ -164,6 +168,7 @@ impl ReadQueue {
 
     /// Answers quick queries. Returns the next task for the apply thread.
     pub(crate) fn next_work<M: StateMachine, S: Store>(&mut self, node: &mut Node<M, S>) -> Option<Work<M>> {
+        // The apply thread still has the state machine.
         if node.is_machine_away() {
             return None;
         }
@@ -173,6 +178,7 @@ impl ReadQueue {
             self.answer_on_main_thread(node.machine(), applied);
         }
 
+        // Entries and queries take turns, so that neither starves.
         let was_last_task_queries = std::mem::take(&mut self.was_last_task_queries);
         let is_turn_of_entries = was_last_task_queries || self.waiting.is_empty();
         if is_turn_of_entries && let Some(work) = node.take_work() {
@@ -182,6 +188,7 @@ impl ReadQueue {
             return None;
         }
 
+        // The queries stay in the queue until `finish_task` has their answers.
         self.running_task = Some(RunningQueryTask {
             applied,
             begun: Instant::now(),
@@ -194,18 +201,21 @@ impl ReadQueue {
     /// Answers queries for up to one [`TURN`], unless a query was slow recently.
     fn answer_on_main_thread(&mut self, machine: &impl StateMachine, applied: LogIndex) {
         let begun = Instant::now();
-        self.last_slow
-            .take_if(|time| begun - *time > TURN * Self::TURNS_UNTIL_QUICK);
+        if let Some(last_slow) = self.last_slow
+            && begun - last_slow <= TURN * Self::TURNS_UNTIL_QUICK
+        {
+            return;
+        }
+        self.last_slow = None;
 
         let mut count = 0;
-        while self.last_slow.is_none()
-            && let Some((query, reply)) = self.waiting.pop_front()
-        {
+        while let Some((query, reply)) = self.waiting.pop_front() {
             let answer = query.ask(machine);
             self.answer_or_park(query, reply, applied, answer);
             count += 1;
             if begun.elapsed() > TURN {
-                return self.record_if_slow(begun, count);
+                self.record_if_slow(begun, count);
+                return;
             }
         }
     }
@@ -223,12 +233,12 @@ impl ReadQueue {
         }
     }
 
-    /// Records slowness if `count` queries since `begun` took more than five turns each, on average.
+    /// Records slowness if `count` queries since `begun` were slow on average.
     ///
     /// Many quick queries can fill a turn, and a busy computer can delay any. Neither makes them slow.
     fn record_if_slow(&mut self, begun: Instant, count: usize) {
         let time_per_query = begun.elapsed() / u32::try_from(count.max(1)).unwrap_or(u32::MAX);
-        if time_per_query > TURN * 5 {
+        if time_per_query > TURN * Self::SLOW_QUERY_TURNS {
             self.last_slow = Some(Instant::now());
         }
     }

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
 use raft_consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
-use raft_consensus::types::{Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
+use raft_consensus::types::{ClusterId, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 use raft_consensus::{ChangeRefusal, Role};
 
 use self::peers::PeerIdentityChecks;
@@ -39,7 +39,7 @@ use crate::identity::addresses::AddressBook;
 use crate::identity::founding::FoundingIdFile;
 use crate::identity::lost_folder::LostFolderEvidence;
 use crate::machine::StateMachine;
-use crate::network::links::IncomingLinks;
+use crate::network::links::{IncomingLink, IncomingLinks};
 use crate::network::transport::Transport;
 use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, ROUTES_MOST, StateQuery, Worked};
 use crate::observer::TracingObserver;
@@ -55,6 +55,9 @@ const FOLLOWER_BATCH_ENTRIES: u64 = 64;
 
 /// The largest write that a follower syncs on its main thread.
 const SYNC_HERE_BYTES: u64 = 256 << 10;
+
+/// The number of removed servers whose routes are remembered.
+const REMEMBERED_REMOVED_SERVERS: usize = ROUTES_MOST / 4;
 
 /// Why the server can't continue: a failure of a file, the log store or the state machine.
 type EngineError = Box<dyn std::error::Error>;
@@ -145,6 +148,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     pub(crate) fn run(mut self) -> Result<Node<M, S>, EngineError> {
         let result = self.serve();
         if let Err(error) = &result {
+            // After these two kinds of error, the server would stop again at its next start.
             let is_machine_error = matches!(error.downcast_ref(), Some(NodeError::<S::Error>::Machine(_)));
             if is_machine_error || error.is::<LostFolderEvidence>() {
                 self.watch.mark_failure_as_lasting();
@@ -223,32 +227,26 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
     fn receive_inputs(&mut self) -> Result<RunState, EngineError> {
-        let available = self
-            .try_next_event()
-            .or_else(|| yielding::poll(|| self.try_next_event()));
-        let mut next_event = available.or_else(|| {
-            // The server is idle.
-            self.transport.rest();
-            self.publish_status();
-            self.wait_for_event()
-        });
+        let mut next_event = self.poll_or_wait_for_event();
 
         self.now = self.timers.now();
-        if let Some(space) = self.gauge.measure_if_due(self.now, self.node.taking().is_some()) {
+        let is_taking_snapshot = self.node.taking().is_some();
+        if let Some(space) = self.gauge.measure_if_due(self.now, is_taking_snapshot) {
             self.node.set_space(space);
         }
 
         let last_before = self.node.state().persistent.log.last_index();
-        let mut room = MAX_BATCH_LEN;
+        let mut batch_len = 0;
         let mut run_state = RunState::Running;
         while let Some(event) = next_event {
             run_state = self.handle_event(event)?;
-            room -= 1;
+            batch_len += 1;
 
             // An input that was taken from its channel must be processed. So a full batch takes no
             // further ones.
-            let is_full =
-                room == 0 || self.commands.len() >= MAX_BATCH_LEN || self.is_follower_batch_full(last_before);
+            let is_full = batch_len == MAX_BATCH_LEN
+                || self.commands.len() >= MAX_BATCH_LEN
+                || self.is_follower_batch_full(last_before);
             next_event = if run_state == RunState::Running && !is_full {
                 self.try_next_event()
             } else {
@@ -258,6 +256,21 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
         self.propose_collected_commands()?;
         Ok(run_state)
+    }
+
+    /// Returns the next input, and sleeps only if none arrives at once. Returns `None` when a timer expires.
+    fn poll_or_wait_for_event(&mut self) -> Option<EngineEvent<M, S>> {
+        let available = self
+            .try_next_event()
+            .or_else(|| yielding::poll(|| self.try_next_event()));
+        if available.is_some() {
+            return available;
+        }
+
+        // The server is idle.
+        self.transport.rest();
+        self.publish_status();
+        self.wait_for_event()
     }
 
     /// True if a follower without a disk has received many entries after `last_before`.
@@ -426,35 +439,45 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             return Ok(());
         };
 
-        // `Ok(Some(sender))` means that a long message from that server is still arriving.
-        let link_result = loop {
+        loop {
             let decoded = incoming.decoder.next_message();
             let senders_cluster = incoming.decoder.sender_cluster();
             let refusal = match (decoded, senders_cluster) {
                 (Ok(Some(message)), Some(cluster)) => self.receive(cluster, message)?,
-                (Ok(_), _) => {
-                    // No complete message is left, so the link waits for more bytes.
-                    let arriving = self.links.put_back(link, incoming, self.now);
-                    let is_same_cluster = senders_cluster == Some(self.health.cluster);
-                    break arriving.map(|sender| if is_same_cluster { sender } else { None });
-                }
                 (Err(error), _) => Some(error),
+                // No complete message is left.
+                (Ok(_), _) => {
+                    self.keep_link_for_more_bytes(link, incoming, senders_cluster);
+                    return Ok(());
+                }
             };
             if let Some(error) = refusal {
-                break Err(self.links.refuse(link, &incoming, error));
+                let error = self.links.refuse(link, &incoming, error);
+                self.reporter.report_closed_link(error, self.observer);
+                return Ok(());
             }
-        };
+        }
+    }
 
-        match link_result {
-            Ok(Some(sender)) => self.node.on_message_arriving(self.now, sender),
-            Ok(None) => {}
+    /// Keeps a link open, unless its last frame has stalled. Tells the node if a long message from its own
+    /// cluster is still arriving.
+    fn keep_link_for_more_bytes(
+        &mut self,
+        link: LinkId,
+        incoming: IncomingLink,
+        senders_cluster: Option<ClusterId>,
+    ) {
+        let is_same_cluster = senders_cluster == Some(self.health.cluster);
+        match self.links.put_back(link, incoming, self.now) {
+            Ok(Some(sender)) if is_same_cluster => self.node.on_message_arriving(self.now, sender),
+            Ok(_) => {}
             Err(error) => self.reporter.report_closed_link(error, self.observer),
         }
-        Ok(())
     }
 
     fn handle_expired_timers(&mut self) -> Result<(), EngineError> {
         while let Some(timer) = self.timers.take_expired() {
+            // The gossip timer also drives the periodic cleanup.
             if timer == ExpiredTimer::Gossip {
                 self.disconnect_removed();
                 self.reads.conditions.forget_abandoned();
@@ -477,6 +500,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let previous_states = std::mem::take(&mut self.removed);
         let known_servers = self.node.routes().known().keys();
         for &node in known_servers.filter(|node| self.node.has_removed(**node)) {
+            // A newly removed server keeps its connections until the next call.
             let link_state = match previous_states.get(&node) {
                 None => RemovedPeerLinkState::Open,
                 Some(RemovedPeerLinkState::Open) => {
@@ -494,9 +518,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.removed.insert(node, link_state);
         }
 
-        // Forget all but the newest removed servers. Over the months, they would fill the table of routes and
-        // keep new ones out.
-        for &oldest in self.removed.keys().rev().skip(ROUTES_MOST / 4) {
+        self.forget_oldest_removed();
+    }
+
+    /// Forgets all but the newest removed servers. Over the months, they would fill the table of routes and
+    /// keep new ones out.
+    fn forget_oldest_removed(&mut self) {
+        for &oldest in self.removed.keys().rev().skip(REMEMBERED_REMOVED_SERVERS) {
             self.transport.disconnect(oldest);
             self.node.routes_mut().forget(oldest);
             self.peers.newcomers.forget(oldest);
@@ -506,7 +534,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Passes a finished snapshot of the state machine to the snapshot thread. If the state machine
     /// is still busy, it wakes the main thread later.
     fn write_snapshot_if_made(&mut self) {
-        if self.node.taking().is_none() {
+        let is_taking_snapshot = self.node.taking().is_some();
+        if !is_taking_snapshot {
             return;
         }
 
@@ -576,6 +605,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Gives the apply thread and the read thread their next tasks.
     fn start_background_work(&mut self) {
+        // A server that is stopping only applies entries, and begins no further queries.
         let work = if self.is_finishing {
             self.node.take_work()
         } else {
@@ -630,6 +660,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.reporter
             .report_shortage(self.health.shortage, self.now, self.observer);
 
+        // While the apply thread has the state machine, the last count of sessions stays.
         if !self.node.is_machine_away() {
             self.health.sessions = self.node.sessions().len();
         }
@@ -673,6 +704,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     fn send_messages(&mut self) {
         let cluster = self.health.cluster;
+        // If the link's hello can have an outdated cluster ID, each frame must carry the current one.
         let stamp = if self.transport.follows_cluster() || cluster == self.mailbox.cluster {
             Stamp::InHello(cluster)
         } else {
@@ -714,15 +746,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 Some(ReplyChannel::Once(sender)) => drop(sender.send(end)),
                 Some(ReplyChannel::Change(change, sender)) => {
                     let configuration = self.node.state().persistent.log.configuration();
-                    let is_no_such_server =
-                        matches!(end, ClientAnswer::ChangeRefused(ChangeRefusal::NoSuchServer(_)));
-                    let answer = if is_no_such_server && is_change_in_effect(configuration, &change) {
-                        // The client may have repeated its request after a lost answer.
-                        ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange)
-                    } else {
-                        end
-                    };
-                    drop(sender.send(answer));
+                    drop(sender.send(answer_to_change(end, &change, configuration)));
                 }
                 Some(ReplyChannel::Stream(stream, token)) => {
                     self.streams.add_answer(stream, StreamAnswer { token, end });
@@ -769,13 +793,35 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 }
 
-/// True if the members already are as `change` requests. The leader then refuses it with
-/// [`ChangeRefusal::NoSuchServer`].
+/// Returns the client's answer to a membership change.
+///
+/// A client may repeat its request after a lost answer. The leader refuses that with
+/// [`ChangeRefusal::NoSuchServer`], but the client must learn that there is nothing left to change.
+fn answer_to_change(
+    answer: ClientAnswer,
+    change: &MembershipChange,
+    configuration: &Configuration,
+) -> ClientAnswer {
+    let is_no_such_server = matches!(
+        answer,
+        ClientAnswer::ChangeRefused(ChangeRefusal::NoSuchServer(_))
+    );
+    if is_no_such_server && is_change_in_effect(configuration, change) {
+        ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange)
+    } else {
+        answer
+    }
+}
+
+/// True if the members already are as `change` requests.
+///
+/// Call this only for a change that the leader has refused with [`ChangeRefusal::NoSuchServer`].
 fn is_change_in_effect(configuration: &Configuration, change: &MembershipChange) -> bool {
     match change {
         MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => configuration.is_voter(*id),
         MembershipChange::Demote(id) => configuration.learners.contains(id),
-        // The server is not a member, but it was one if its ID was assigned.
+        // The refusal shows that the server is not a member. IDs are assigned in order from 1, so one up to
+        // `last_id` belongs to a former member.
         MembershipChange::Remove(id) => (NodeId::new(1)..=configuration.last_id).contains(id),
         MembershipChange::Join(_)
         | MembershipChange::Replace { .. }

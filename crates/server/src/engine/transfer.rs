@@ -25,6 +25,7 @@ impl LeaderSuccessor {
         now: LocalTime,
         heartbeat_interval: Duration,
     ) -> Option<Self> {
+        // Among equal voters, the one that was heard last wins.
         Self::select(state, now, heartbeat_interval, |_, progress| progress.heard)
     }
 
@@ -39,7 +40,9 @@ impl LeaderSuccessor {
         heartbeat_interval: Duration,
     ) -> Option<Self> {
         Self::select(state, now, heartbeat_interval, |id, _| {
-            (id > leader_id, Reverse(id))
+            // IDs after the leader's come first. Within both groups, the lowest ID wins.
+            let is_after_leader = id > leader_id;
+            (is_after_leader, Reverse(id))
         })
     }
 
@@ -54,27 +57,26 @@ impl LeaderSuccessor {
             return None;
         };
 
-        let is_reachable = |progress: &Progress| {
-            // `heard` is also set when the leadership begins. Only a match proves that the voter
-            // has answered.
-            let limit = heartbeat_interval * MISSED_HEARTBEATS;
-            progress.matched > LogIndex::GENESIS && now.since(progress.heard) <= limit
-        };
-
+        let silence_limit = heartbeat_interval * MISSED_HEARTBEATS;
         let voters = leader
             .peers
             .iter()
             .filter(|(id, _)| state.configuration().is_voter(**id));
         let (&id, best) = voters.max_by_key(|(id, progress)| {
             (
-                is_reachable(progress),
+                has_answered_within(silence_limit, progress, now),
                 progress.matched,
                 tie_breaker(**id, progress),
             )
         })?;
-        let is_reachable = is_reachable(best);
+        let is_reachable = has_answered_within(silence_limit, best, now);
         Some(Self { id, is_reachable })
     }
+}
+
+fn has_answered_within(limit: Duration, progress: &Progress, now: LocalTime) -> bool {
+    // `heard` is also set when the leadership begins. Only a match proves that the voter has answered.
+    progress.matched > LogIndex::GENESIS && now.since(progress.heard) <= limit
 }
 
 /// The leadership transfer of a leader that is shutting down.

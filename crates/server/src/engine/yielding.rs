@@ -68,6 +68,7 @@ impl ThreadYieldHistory {
 
 /// Yields a few times, until `try_take` returns a value. Returns `None` at once during a pause.
 pub(crate) fn poll<T>(mut try_take: impl FnMut() -> Option<T>) -> Option<T> {
+    // After a large write by any thread, forget the slow yields. `record_write` says why.
     let large_writes = LARGE_WRITES.load(Ordering::Relaxed);
     if HISTORY.with_borrow(|history| history.large_writes != large_writes) {
         HISTORY.set(ThreadYieldHistory {
@@ -83,7 +84,8 @@ pub(crate) fn poll<T>(mut try_take: impl FnMut() -> Option<T>) -> Option<T> {
         }
 
         std::thread::yield_now();
-        let begun = std::mem::replace(&mut now, Instant::now());
+        let begun = now;
+        now = Instant::now();
         HISTORY.with_borrow_mut(|history| history.record_yield(begun, now));
         if let Some(value) = try_take() {
             return Some(value);
@@ -104,6 +106,7 @@ pub(crate) fn record_write(entries: usize) {
 
 /// Replaces [`Receiver::recv_timeout`], which yields even while yields are slow.
 pub(crate) fn receive<T>(channel: &Receiver<T>, timeout: Duration) -> Result<T, RecvTimeoutError> {
+    // First spin, then yield, and only then sleep.
     let try_take = || channel.try_recv().ok();
     for spin in 0..SPINS {
         if let Some(message) = try_take() {

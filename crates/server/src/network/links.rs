@@ -18,6 +18,9 @@ const BYTES_PER_SECOND_OF_PAUSE: u64 = 1 << 20;
 /// heartbeats, and those must not count.
 const PROGRESS_BYTES: usize = 16 << 10;
 
+/// The progress of a long frame is reported at most this often per election timeout.
+const PROGRESS_REPORTS_PER_TIMEOUT: u32 = 10;
+
 /// Why a server is unreachable if its address is neither in the options nor known by gossip.
 const NO_ADDRESS: &str = "no address is known";
 
@@ -193,35 +196,51 @@ impl IncomingLinks {
             incoming.is_new = false;
         }
 
-        let last_progress = incoming.incomplete.take();
-        let mut progressing_sender = None;
-        if let Some((offset, length)) = incoming.decoder.incomplete() {
-            let bytes = incoming.decoder.incomplete_bytes();
-            let current = IncompleteFrame {
-                offset,
-                bytes,
-                time: now,
-            };
-            let last_progress = last_progress
-                .filter(|last_progress| last_progress.offset == offset)
-                .unwrap_or(current);
-
-            let waited = now.since(last_progress.time);
-            if bytes >= last_progress.bytes + PROGRESS_BYTES && waited >= self.election_timeout / 10 {
-                progressing_sender = incoming.sender();
-            } else if waited > self.stall_limit(length) {
-                let fault = Fault::Stalled(waited);
-                return Err(self.refuse(link, &incoming, WireError { offset, fault }));
-            }
-            incoming.incomplete = Some(if progressing_sender.is_some() {
-                current
-            } else {
-                last_progress
-            });
-        }
-
+        let progressing_sender = self.track_incomplete_frame(link, &mut incoming, now)?;
         self.open.insert(link, incoming);
         Ok(progressing_sender)
+    }
+
+    /// Records the progress of the link's incomplete frame, if it has one. Returns the link's sender if the
+    /// frame has made progress, and refuses the link if it has stalled.
+    fn track_incomplete_frame(
+        &mut self,
+        link: LinkId,
+        incoming: &mut IncomingLink,
+        now: LocalTime,
+    ) -> Result<Option<NodeId>, LinkError> {
+        let recorded_frame = incoming.incomplete.take();
+        let Some((offset, length)) = incoming.decoder.incomplete() else {
+            return Ok(None);
+        };
+
+        let bytes = incoming.decoder.incomplete_bytes();
+        let current = IncompleteFrame {
+            offset,
+            bytes,
+            time: now,
+        };
+        let last_progress = match recorded_frame {
+            Some(frame) if frame.offset == offset => frame,
+            // A new frame has begun.
+            Some(_) | None => current,
+        };
+
+        let waited = now.since(last_progress.time);
+        let has_grown = bytes >= last_progress.bytes + PROGRESS_BYTES;
+        if has_grown && waited >= self.election_timeout / PROGRESS_REPORTS_PER_TIMEOUT {
+            let sender = incoming.sender();
+            // Before the hello is complete, there is no sender, and growth does not count as progress.
+            incoming.incomplete = Some(if sender.is_some() { current } else { last_progress });
+            return Ok(sender);
+        }
+        if waited > self.stall_limit(length) {
+            let fault = Fault::Stalled(waited);
+            return Err(self.refuse(link, incoming, WireError { offset, fault }));
+        }
+
+        incoming.incomplete = Some(last_progress);
+        Ok(None)
     }
 
     /// Returns how long a frame of this length may go without progress.
@@ -294,11 +313,11 @@ impl IncomingLinks {
 
     /// Records whether the address of another server is known. Returns true if that is a change.
     pub(crate) fn update_address_known(&mut self, to: NodeId, is_known: bool) -> bool {
-        let was_unknown = self
+        let was_known = self
             .unreachable
             .get(&to)
-            .is_some_and(|reason| reason == NO_ADDRESS);
-        let has_changed = was_unknown == is_known;
+            .is_none_or(|reason| reason != NO_ADDRESS);
+        let has_changed = is_known != was_known;
         if has_changed {
             self.update_reachability(to, (!is_known).then_some(NO_ADDRESS));
         }

@@ -187,6 +187,7 @@ impl ServerJournal {
             return;
         };
         if last_read.elapsed() > IDLE_TIMEOUT {
+            // No observer reads the journal any more, so stop recording.
             self.last_read = None;
             self.clear();
             return;
@@ -194,13 +195,16 @@ impl ServerJournal {
 
         let summary = Summary::from_state(state);
         let events = std::mem::take(&mut self.events);
-        if write.is_none() && events.is_empty() && self.last_summary.as_ref() == Some(&summary) {
+        let is_unchanged =
+            write.is_none() && events.is_empty() && self.last_summary.as_ref() == Some(&summary);
+        if is_unchanged {
             return;
         }
         self.last_summary = Some(summary.clone());
 
         if events.len() >= MAX_EVENTS {
-            // A step without all its events is useless, so observers get the state again.
+            // A step without all its events is useless. Skipping its number invalidates all cursors, so
+            // observers get the state again.
             self.clear();
             self.next += 1;
             return;
@@ -215,7 +219,11 @@ impl ServerJournal {
             events,
         });
         self.next += 1;
+        self.drop_steps_over_limits();
+    }
 
+    /// Drops the oldest steps until the others are within [`MAX_STEPS`] and [`MAX_ENTRIES`].
+    fn drop_steps_over_limits(&mut self) {
         while self.steps.len() > MAX_STEPS || self.entry_count > MAX_ENTRIES {
             let Some(dropped) = self.steps.pop_front() else {
                 break;
@@ -241,11 +249,14 @@ impl ServerJournal {
         let has_all_steps = was_recording && (oldest..=self.next).contains(&after);
         let state = node.state();
 
-        // An observer that gets the state needs none of the steps.
-        let skipped = if has_all_steps { after - oldest } else { u64::MAX };
-        let skipped = usize::try_from(skipped).unwrap_or(usize::MAX);
-        // The steps stay here, because several observers can read them.
-        let steps = self.steps.iter().skip(skipped).cloned().collect();
+        let steps = if has_all_steps {
+            // The steps stay here, because several observers can read them.
+            let already_read = usize::try_from(after - oldest).unwrap_or(usize::MAX);
+            self.steps.iter().skip(already_read).cloned().collect()
+        } else {
+            // The observer gets the state instead.
+            Vec::new()
+        };
 
         let id = node.settings().raft.id;
         let routes = node.routes();

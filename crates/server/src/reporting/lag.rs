@@ -10,6 +10,9 @@ use crate::reporting::status::{PeerStatus, ReplicationStatus};
 /// The lag must grow over this time. A follower that was silent for as long is down, and not slow.
 const INTERVAL: Duration = Duration::from_secs(10);
 
+/// A second snapshot is normal if the leader was taking it when the transfer of the first began.
+const NORMAL_SNAPSHOT_COUNT: u32 = 2;
+
 /// The progress of a follower since it last had all committed entries.
 #[derive(Debug, Default)]
 pub(super) struct FollowerLag {
@@ -32,16 +35,18 @@ impl FollowerLag {
     /// Records the follower's status, and returns true if it is new evidence that the follower falls behind.
     /// `snapshot` is the last index of the leader's snapshot.
     pub(super) fn detect_growth(&mut self, peer: &PeerStatus, snapshot: LogIndex, now: LocalTime) -> bool {
+        // The sample survives only as long as the follower stays in the second case below.
         let sample = self.sample.take();
+        let is_answering = peer.heard < INTERVAL / 2;
         match peer.flow {
-            // A second snapshot is normal if the leader was taking it when the transfer began.
+            // The follower has begun to receive another snapshot.
             ReplicationStatus::Snapshot { received: 1.. } if self.last_snapshot != snapshot => {
                 self.last_snapshot = snapshot;
                 self.snapshot_count += 1;
-                self.snapshot_count > 2
+                self.snapshot_count > NORMAL_SNAPSHOT_COUNT
             }
-            // The leader keeps these entries only for this follower.
-            ReplicationStatus::Replicate if peer.matched < snapshot && peer.heard < INTERVAL / 2 => {
+            // The follower gets entries from before the snapshot, which the leader keeps only for it.
+            ReplicationStatus::Replicate if peer.matched < snapshot && is_answering => {
                 let current = LagSample {
                     time: now,
                     lag: peer.lag,

@@ -98,29 +98,39 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             return Ok(None);
         }
 
-        // A new member does not know the cluster ID until it has entry 1. It may only send what it needs to
-        // get that entry.
-        let receiver = (self.node.state(), self.node.routes());
-        if self.founding.is_settled() {
-            if senders_cluster == self.cluster() {
-                self.peers
-                    .newcomers
-                    .record_matching_message(message.get().from, self.now);
-            } else {
-                let is_allowed = self
-                    .peers
-                    .newcomers
-                    .filter_message(message.get_mut(), receiver, self.now);
-                if !is_allowed {
-                    return Ok(None);
-                }
-            }
+        if !self.admit_senders_cluster_id(senders_cluster, &mut message) {
+            return Ok(None);
         }
 
         let cluster = self.node.settings().cluster;
         self.on_peer_message(NodeInput::Receive { cluster, message })?;
         self.check_for_contradiction();
         Ok(None)
+    }
+
+    /// Returns false if the message must be dropped because its sender lacks the settled cluster ID.
+    ///
+    /// A new member does not know that ID until it has entry 1. It may only send what it needs to get that
+    /// entry.
+    fn admit_senders_cluster_id(
+        &mut self,
+        senders_cluster: ClusterId,
+        message: &mut Inbound<Envelope>,
+    ) -> bool {
+        if !self.founding.is_settled() {
+            return true;
+        }
+        if senders_cluster == self.cluster() {
+            self.peers
+                .newcomers
+                .record_matching_message(message.get().from, self.now);
+            return true;
+        }
+
+        let receiver = (self.node.state(), self.node.routes());
+        self.peers
+            .newcomers
+            .filter_message(message.get_mut(), receiver, self.now)
     }
 
     /// Like [`receive`](Self::receive), but only reports a refusal, because there is no link to close.
@@ -200,6 +210,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             return Ok(Some(message));
         }
 
+        // A notice says that this server has taken part before. If it has no trace of that, its data is lost.
         if lost_folder::is_notice(envelope) {
             if lost_folder::is_blank(self.term(), self.cluster(), senders_cluster) {
                 let witness = envelope.from;
@@ -264,10 +275,12 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             return true;
         }
 
-        let address_of = |id| self.node.routes().address_of(id);
-        let has_same_address =
-            |voter: &&NodeId| address_of(learner).is_some() && address_of(**voter) == address_of(learner);
-        let Some(&voter) = members.voters.range(..learner).find(has_same_address) else {
+        let routes = self.node.routes();
+        let Some(address) = routes.address_of(learner) else {
+            return true;
+        };
+        let mut older_voters = members.voters.range(..learner);
+        let Some(&voter) = older_voters.find(|voter| routes.address_of(**voter) == Some(address)) else {
             return true;
         };
         self.reporter.report_alert(
@@ -286,15 +299,24 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// voters of each new configuration, because followers hardly talk to each other.
     pub(super) fn greet_peers(&mut self) {
         if self.term() == Term::default() {
-            for peer in self.peers.inquiry.take_questions(self.now) {
-                self.node.push_routes_to(self.now, peer);
-            }
-            if let Some(left) = self.peers.inquiry.time_to_next_question(self.now) {
-                self.timers.wake_within(left);
-            }
-            return;
+            self.ask_peers_about_lost_folder();
+        } else {
+            self.greet_voters_of_new_configuration();
         }
+    }
 
+    /// Sends the questions of the [`LostFolderInquiry`] that are due, and schedules the next ones.
+    fn ask_peers_about_lost_folder(&mut self) {
+        for peer in self.peers.inquiry.take_questions(self.now) {
+            self.node.push_routes_to(self.now, peer);
+        }
+        if let Some(left) = self.peers.inquiry.time_to_next_question(self.now) {
+            self.timers.wake_within(left);
+        }
+    }
+
+    /// Sends gossip to the voters that are not known to have taken part, once per configuration.
+    fn greet_voters_of_new_configuration(&mut self) {
         let (index, members) = self.node.state().persistent.log.latest_configuration();
         if !self.founding.is_settled() || self.peers.greeted_configuration == Some(*index) {
             return;

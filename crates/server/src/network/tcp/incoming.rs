@@ -148,9 +148,11 @@ impl Drop for LinkAcceptor {
 /// Each link needs two open files. All links get a quarter of the limit, so that the disk keeps working.
 #[cfg(unix)]
 fn links_max() -> usize {
+    const FILES_PER_LINK: u64 = 2;
+
     let file_limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
     file_limit
-        .and_then(|file_limit| usize::try_from(file_limit / 8).ok())
+        .and_then(|file_limit| usize::try_from(file_limit / 4 / FILES_PER_LINK).ok())
         .map_or(LINKS_MAX, |links| links.min(LINKS_MAX))
 }
 
@@ -189,6 +191,7 @@ fn accept_links<L: StreamLayer>(
                     should_stop,
                 ));
             }
+            // There are too many links, or the server is stopping. Dropping the socket closes it.
             Ok(_) => {}
             // For example, the process has too many open files. Closing links can help.
             Err(_) => thread::sleep(Duration::from_millis(10)),
@@ -229,23 +232,7 @@ fn start_reading<L: StreamLayer>(
             },
             None => socket,
         };
-
-        let accepted = layer.accept(socket).and_then(|stream| {
-            L::socket(&stream).set_read_timeout(Some(POLL_INTERVAL))?;
-            Ok(stream)
-        });
-        let mut stream = match accepted {
-            Ok(stream) => stream,
-            Err(error) => return mailbox.report_insecure(host, error.to_string()),
-        };
-
-        let link = LinkId::unique();
-        mailbox.open(link, host);
-        if let Err(reason) = read_link(&mut stream, link, &mailbox, &should_stop) {
-            drop(stream.write_all(reason.as_bytes()).and_then(|()| stream.flush()));
-        }
-        drop(L::socket(&stream).shutdown(Shutdown::Both));
-        mailbox.close(link);
+        serve_link(socket, host, &*layer, &mailbox, &should_stop);
     };
 
     let thread = thread::Builder::new()
@@ -255,6 +242,33 @@ fn start_reading<L: StreamLayer>(
         socket: second_handle,
         thread: thread.ok()?,
     })
+}
+
+/// Secures a connection, and passes its bytes to the server until it is closed. If the server refuses the
+/// link, sends the reason to the other end.
+fn serve_link<L: StreamLayer>(
+    socket: TcpStream,
+    host: IpAddr,
+    layer: &L,
+    mailbox: &Mailbox,
+    should_stop: &AtomicBool,
+) {
+    let accepted = layer.accept(socket).and_then(|stream| {
+        L::socket(&stream).set_read_timeout(Some(POLL_INTERVAL))?;
+        Ok(stream)
+    });
+    let mut stream = match accepted {
+        Ok(stream) => stream,
+        Err(error) => return mailbox.report_insecure(host, error.to_string()),
+    };
+
+    let link = LinkId::unique();
+    mailbox.open(link, host);
+    if let Err(reason) = read_link(&mut stream, link, mailbox, should_stop) {
+        drop(stream.write_all(reason.as_bytes()).and_then(|()| stream.flush()));
+    }
+    drop(L::socket(&stream).shutdown(Shutdown::Both));
+    mailbox.close(link);
 }
 
 /// Reads from a link until it is closed.
@@ -291,6 +305,7 @@ fn read_link(
             }
             Err(error) => match error.kind() {
                 io::ErrorKind::Interrupted => {}
+                // Nothing has arrived for `POLL_INTERVAL`.
                 io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => {
                     if let Some(error) = mailbox.link_error(link) {
                         return Err(error.to_string());

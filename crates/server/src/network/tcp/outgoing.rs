@@ -20,7 +20,7 @@ use crate::wire::Hello;
 const QUEUED_MAX: usize = 64 << 20;
 
 /// A write fails after this. So does a connection whose other end does not acknowledge anything.
-const PATIENCE: Duration = Duration::from_secs(3);
+const IO_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A connection attempt fails after this. The operating system would wait longer and longer between
 /// its own attempts, so a server whose cable is plugged in again would come back late.
@@ -31,6 +31,9 @@ const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// The longest pause. It is well below an election timeout, so that a server which comes back gets
 /// its votes.
 const PAUSE_MAX: Duration = Duration::from_millis(250);
+
+/// Limits the exponent of the backoff, so that its shift can't overflow.
+const PAUSE_DOUBLINGS_LIMIT: u32 = 10;
 
 /// A connection that lasts this long counts as working. A server that refuses a link needs a moment
 /// to do so.
@@ -162,22 +165,23 @@ impl<L: StreamLayer> LinkWriter<L> {
     /// discarded.
     fn write_frames(&mut self, cluster: ClusterId, frames: &[Bytes]) -> io::Result<()> {
         let previous_cluster = std::mem::replace(&mut self.hello.cluster, cluster);
-        if let Some(connection) = &mut self.connection {
+        let connection = if let Some(connection) = &mut self.connection {
             check_still_open::<L>(connection.get_mut())?;
+
+            // The cluster ID can change at the founding. The receiver learns that from another hello.
             if cluster != previous_cluster {
                 connection.write_all(&self.hello.encode())?;
             }
+
+            // Report once that the link works, when the receiver has had time to refuse it.
             if !self.is_settled && self.connected_at.elapsed() > SETTLING_TIME {
                 self.is_settled = true;
                 self.failures = 0;
                 self.mailbox.report_link(self.hello.to, None);
             }
+            connection
         } else if Instant::now() < self.next_attempt {
             return Ok(());
-        }
-
-        let connection = if let Some(connection) = &mut self.connection {
-            connection
         } else {
             let stream = self.layer.connect(connect(&self.address)?, &self.address)?;
             self.connected_at = Instant::now();
@@ -209,7 +213,7 @@ impl<L: StreamLayer> LinkWriter<L> {
 
         // Exponential backoff, with a random factor between 0.5 and 1.
         let pause = PAUSE_MIN
-            .saturating_mul(1 << self.failures.min(10))
+            .saturating_mul(1 << self.failures.min(PAUSE_DOUBLINGS_LIMIT))
             .min(PAUSE_MAX);
         self.failures += 1;
         self.next_attempt = Instant::now() + pause.mul_f64(0.5 + fastrand::f64() / 2.0);
@@ -242,8 +246,8 @@ fn connect(address: &Address) -> io::Result<TcpStream> {
                     warn_of_refused_option(&error);
                 }
 
-                socket.set_read_timeout(Some(PATIENCE))?;
-                socket.set_write_timeout(Some(PATIENCE))?;
+                socket.set_read_timeout(Some(IO_TIMEOUT))?;
+                socket.set_write_timeout(Some(IO_TIMEOUT))?;
                 return Ok(socket);
             }
             Err(error) => last_error = Some(error),
@@ -265,7 +269,7 @@ fn warn_of_refused_option(error: &io::Error) {
 fn warn_of_refused_option(_: &io::Error) {}
 
 /// Lets the operating system close the connection if the other computer can't be reached for
-/// [`PATIENCE`]. Otherwise it would send everything again after pauses of up to two minutes, and the
+/// [`IO_TIMEOUT`]. Otherwise it would send everything again after pauses of up to two minutes, and the
 /// link would fail that long after the network works again.
 #[cfg(not(target_family = "wasm"))]
 fn close_when_dead(socket: &TcpStream) -> io::Result<()> {
@@ -277,7 +281,7 @@ fn close_when_dead(socket: &TcpStream) -> io::Result<()> {
     socket.set_tcp_keepalive(&keepalive)?;
     // Linux sends no keepalives while other data waits for its acknowledgement.
     #[cfg(target_os = "linux")]
-    socket.set_tcp_user_timeout(Some(PATIENCE))?;
+    socket.set_tcp_user_timeout(Some(IO_TIMEOUT))?;
     Ok(())
 }
 
@@ -368,7 +372,7 @@ mod tests {
 
         let begun = Instant::now();
         while link.queued.load(Ordering::Relaxed) > 0 {
-            assert!(begun.elapsed() < 10 * PATIENCE, "{:?} bytes stay", link.queued);
+            assert!(begun.elapsed() < 10 * IO_TIMEOUT, "{:?} bytes stay", link.queued);
             thread::sleep(Duration::from_millis(10));
         }
     }
@@ -387,7 +391,7 @@ mod tests {
             match socket.write(&[0; 4 << 10]) {
                 Ok(_) => {}
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                    assert!(begun.elapsed() < 10 * PATIENCE, "the connection stays open");
+                    assert!(begun.elapsed() < 10 * IO_TIMEOUT, "the connection stays open");
                     thread::sleep(Duration::from_millis(10));
                 }
                 Err(error) => break error,

@@ -81,6 +81,10 @@ impl MutualTls {
     ///
     /// If other servers would refuse the certificate. The error says what is wrong with it.
     pub fn check(&self, address: &Address) -> io::Result<()> {
+        // Positions in `sides`.
+        const CLIENT: usize = 0;
+        const SERVER: usize = 1;
+
         let client = ClientConnection::new(Arc::clone(&self.client), server_name(address)?);
         let client = client.map_err(io::Error::other)?;
         let server = ServerConnection::new(Arc::clone(&self.server));
@@ -88,16 +92,16 @@ impl MutualTls {
 
         // Run a handshake of the server with itself, in memory. Client and server send alternately.
         let mut sides = [Connection::Client(client), Connection::Server(server)];
-        for sender in [0, 1, 0, 1, 0] {
+        for sender in [CLIENT, SERVER, CLIENT, SERVER, CLIENT] {
+            let receiver = if sender == CLIENT { SERVER } else { CLIENT };
             let mut bytes = Vec::new();
             while sides[sender].wants_write() {
                 sides[sender].write_tls(&mut bytes)?;
             }
             let mut unread = bytes.as_slice();
             while !unread.is_empty() {
-                let receiver = &mut sides[1 - sender];
-                receiver.read_tls(&mut unread)?;
-                receiver.process_new_packets().map_err(io::Error::other)?;
+                sides[receiver].read_tls(&mut unread)?;
+                sides[receiver].process_new_packets().map_err(io::Error::other)?;
             }
         }
         Ok(())
