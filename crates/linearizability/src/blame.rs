@@ -25,7 +25,8 @@ where
     let mut orders = refutation.orders;
     let mut unordered = refutation.contradiction.unwrap_or(answers.count());
 
-    // With a known contradiction, first try the prefix that ends just before it.
+    // Lengthen the prefix by `stride` answers at a time, and double the stride while an order exists. With
+    // a known contradiction, first try the prefix that ends just before it.
     let mut stride = refutation.contradiction.map_or(1, |count| count - 1 - ordered);
     while ordered + 1 < unordered {
         let prefix_len = (ordered + stride).min(unordered - 1);
@@ -52,6 +53,7 @@ where
                 stride = 1;
             }
             OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => {
+                // A prefix that can't be decided is treated like one without an order.
                 unordered = prefix_len;
                 stride = 1;
             }

@@ -239,11 +239,11 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     /// Selects the next possible operation, starting with a candidate. Returns false if there is
     /// none.
     fn advance(&mut self, mut candidate: NextCandidateCursor) -> bool {
-        // An idle operation has no alternative: it can't prevent any later answer.
-        if let NextCandidateCursor::Promising(first) = candidate
-            && first == self.list.first()
-            && let Some(idle) = self.find_idle_operation()
-        {
+        // An idle operation, such as a read, can't prevent any later answer. So it is selected first, and
+        // no alternative to it is tried.
+        let is_first_candidate =
+            matches!(candidate, NextCandidateCursor::Promising(node) if node == self.list.first());
+        if is_first_candidate && let Some(idle) = self.find_idle_operation() {
             let Some(state) = self.state_after_known(idle) else {
                 return false;
             };
@@ -251,8 +251,9 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         }
 
         // Try the promising calls, then the other calls, then the classes from the last to the first.
+        // Only the calls before the first answer in the list can be next, so each pass over it ends there.
         loop {
-            let (selected, state, next) = match candidate {
+            let (selected, state_if_possible, next) = match candidate {
                 NextCandidateCursor::Unknown(0) => return false,
                 NextCandidateCursor::Unknown(class_end) => {
                     let class = class_end - 1;
@@ -284,7 +285,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
                 }
             };
 
-            if let Some(state) = state {
+            if let Some(state) = state_if_possible {
                 let is_selected = self.try_select(selected, state, Some(next));
                 if is_selected {
                     return true;
@@ -314,8 +315,9 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Returns the next unexplained answer that depends on the value.
     fn next_goal(&self) -> Option<StateDependentAnswer> {
+        // Hop from goal to goal, past those whose operations are already in the order.
         let mut index = self.current.answered as usize;
-        while let Some(Some(goal)) = self.goals.get(index) {
+        while let Some(goal) = self.goals.get(index).and_then(Option::as_ref) {
             if !self.is_placed[goal.operation as usize] {
                 return Some(*goal);
             }
@@ -348,9 +350,10 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     /// was already called, or if selecting it is useless.
     fn state_after_class(&mut self, class: u32) -> Option<M::State> {
         let EqualUnknownOperations { step, members } = &self.classes[class as usize];
-        let used = self.unknown_sets.count(self.current.used, class) as usize;
-        let next_member = members.get(used)?;
-        if next_member.answers_before_call > self.current.answered {
+        let used_count = self.unknown_sets.count(self.current.used, class) as usize;
+        let next_member = members.get(used_count)?;
+        let is_not_yet_called = next_member.answers_before_call > self.current.answered;
+        if is_not_yet_called {
             return None;
         }
 
@@ -371,12 +374,15 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Selects an operation. Returns false if this leads to a search state that was already
     /// visited, or from which a later answer is unreachable.
+    ///
+    /// `state` is the value after the operation. `next` is the candidate to try if the selection is undone.
     fn try_select(
         &mut self,
         selected: LastOperation,
         state: M::State,
         next: Option<NextCandidateCursor>,
     ) -> bool {
+        // Apply the operation tentatively.
         let before = self.current;
         match selected {
             LastOperation::Known(operation) => self.place(operation),
@@ -388,7 +394,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         self.model.took(step, certainty);
         self.current.state = self.model.settled(state);
 
-        let visited = if self.is_dead_end() {
+        // Keep it only if it leads to a new search state that is no dead end.
+        let new_visit = if self.is_dead_end() {
             None
         } else {
             let transition = Transition {
@@ -398,7 +405,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
             self.memo
                 .visit_if_new(&self.unknown_sets, self.current, &self.open, transition)
         };
-        let Some(visit) = visited else {
+        let Some(visit) = new_visit else {
             self.restore(selected, before);
             return false;
         };
@@ -411,7 +418,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         });
         self.visit = visit;
 
-        if self.memo.answered(self.best) < self.current.answered {
+        let has_progressed = self.current.answered > self.memo.answered(self.best);
+        if has_progressed {
             self.best = visit;
             self.steps_at_last_progress = self.steps;
         }
@@ -439,6 +447,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         self.is_placed[operation as usize] = true;
         self.toggle_open(operation);
 
+        // Move past the answers whose operations are all selected. Each of them stops being open, and the
+        // lookahead moves on by one answer.
         while self.is_placed.get(self.current.answered as usize) == Some(&true) {
             self.toggle_open(self.current.answered);
             if let Some(step) = self.step_entering_lookahead() {
@@ -503,13 +513,16 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Returns the order that led to a visited state, as positions among the calls.
     fn order_to(&self, visit: VisitNumber) -> Vec<usize> {
-        let mut used = vec![0; self.classes.len()];
+        // The members of a class are used in the order of their calls.
+        let mut next_member_of_class = vec![0; self.classes.len()];
         let path = self.memo.path_to(visit).into_iter();
         let call_position = |selected| match selected {
             LastOperation::Known(operation) => self.known[operation as usize].position,
             LastOperation::Unknown(class) => {
-                used[class as usize] += 1;
-                self.classes[class as usize].members[used[class as usize] - 1].position
+                let class = class as usize;
+                let member = next_member_of_class[class];
+                next_member_of_class[class] += 1;
+                self.classes[class].members[member].position
             }
         };
         path.map(call_position).collect()

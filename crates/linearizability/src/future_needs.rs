@@ -14,6 +14,9 @@ use super::model::Certainty;
 /// slows the search down.
 const CHECKED_TEXTS_LIMIT: usize = 64;
 
+/// Counting is too slow if the average step writes a prefix of more texts than this.
+const TEXTS_PER_STEP_LIMIT: usize = 16;
+
 /// Number of future steps that need each relevant text.
 #[derive(Clone, Debug)]
 pub(super) struct FutureValueDemand {
@@ -39,9 +42,10 @@ impl FutureValueDemand {
         unknown: &[&AnsweredKeyOperation<'_>],
     ) -> Option<Self> {
         let all_steps = || known.iter().chain(unknown);
-        let work: usize = all_steps().map(|step| texts_prefixed_by(step).len()).sum();
+        let counter_updates: usize = all_steps().map(|step| texts_prefixed_by(step).len()).sum();
         let has_deletes = all_steps().any(|step| matches!(step, AnsweredKeyOperation::Delete(_)));
-        if has_deletes || work > 16 * (known.len() + unknown.len()) {
+        let step_count = known.len() + unknown.len();
+        if has_deletes || counter_updates > TEXTS_PER_STEP_LIMIT * step_count {
             return None;
         }
 
@@ -75,6 +79,7 @@ impl FutureValueDemand {
             return false;
         };
         match value {
+            // The value is a prefix of exactly the texts `first..end`, so every orphan must be among them.
             AbstractKeyValue::Prefix { first, end, .. } => *lowest < first || *highest >= end,
             AbstractKeyValue::Absent | AbstractKeyValue::Anything => false,
             AbstractKeyValue::Irrelevant => true,
@@ -103,6 +108,7 @@ impl FutureValueDemand {
         }
     }
 
+    /// Adds `delta` to the counter of the text that `step` needs, and to those of the texts that it prefixes.
     fn adjust_counts(&mut self, step: &AnsweredKeyOperation<'_>, certainty: Certainty, delta: i32) {
         let adjust = |count: &mut u32| *count = count.wrapping_add_signed(delta);
         let needs = match certainty {

@@ -234,7 +234,7 @@ impl Failure {
             .iter()
             .filter_map(|checked| checked.uses_answer.then_some(checked.position))
             .collect();
-        let value_after = |order: &Vec<usize>| {
+        let known_value_after = |order: &Vec<usize>| {
             let mut value = KnownValue::initial(history, key, initial_knowledge);
             for position in order {
                 value.apply(
@@ -244,6 +244,7 @@ impl Failure {
             }
             match value {
                 KnownValue::Is(value) => Some(value),
+                // The order never reveals the value, so there is none to list.
                 KnownValue::Anything => None,
             }
         };
@@ -252,7 +253,7 @@ impl Failure {
             key: key.to_owned(),
             operations: operations.len(),
             blamed,
-            values: orders.iter().filter_map(value_after).collect(),
+            values: orders.iter().filter_map(known_value_after).collect(),
             order: orders.into_iter().next().unwrap_or_default(),
         }
     }

@@ -102,11 +102,11 @@ impl<'a> SingleKeyModel<'a> {
         texts.sort_unstable();
         texts.dedup();
 
-        let distinguishes_irrelevant = operations.iter().any(|(operation, uses_answer)| {
-            let is_mismatch = operation.answer() == Some(&Answer::Mismatch);
-            let is_deleted = operation.action == Action::Delete && operation.answer() == Some(&Answer::Done);
-            *uses_answer && (is_mismatch || is_deleted)
-        });
+        let distinguishes_irrelevant = operations
+            .iter()
+            .any(|(operation, uses_answer)| *uses_answer && may_depend_on_irrelevant_value(operation));
+
+        // The initial value and the steps are encoded by the model, so it must exist first.
         let mut model = Self {
             texts,
             pieces: SubstringSet::default(),
@@ -207,6 +207,7 @@ impl<'a> SingleKeyModel<'a> {
         }
     }
 
+    /// Converts an operation to a step of the search. Without `uses_answer`, its outcome counts as unknown.
     fn encode_step(&self, operation: &'a Operation, uses_answer: bool) -> AnsweredKeyOperation<'a> {
         let answer = if uses_answer { operation.answer() } else { None };
         let value = |text: &Option<String>| self.abstract_value(text.as_deref());
@@ -240,6 +241,14 @@ impl<'a> SingleKeyModel<'a> {
             }
         }
     }
+}
+
+/// True if the answer can depend on a value that no client saw: a compare-and-set found some other value, or
+/// a delete found some value.
+fn may_depend_on_irrelevant_value(operation: &Operation) -> bool {
+    let is_mismatch = operation.answer() == Some(&Answer::Mismatch);
+    let is_deleted = operation.action == Action::Delete && operation.answer() == Some(&Answer::Done);
+    is_mismatch || is_deleted
 }
 
 /// Returns the texts that an operation makes relevant.
@@ -305,11 +314,10 @@ impl<'a> Model for SingleKeyModel<'a> {
                 };
                 fits.then_some(after)
             }
-            AnsweredKeyOperation::Delete(answer) => {
+            AnsweredKeyOperation::Delete(found_value) => {
                 let has_value = state != AbstractKeyValue::Absent;
-                answer
-                    .is_none_or(|answer| answer == has_value)
-                    .then_some(AbstractKeyValue::Absent)
+                let fits = found_value.is_none_or(|found_value| found_value == has_value);
+                fits.then_some(AbstractKeyValue::Absent)
             }
             AnsweredKeyOperation::Impossible => None,
         }
@@ -350,6 +358,7 @@ impl<'a> Model for SingleKeyModel<'a> {
                     resets: changes,
                 }
             }
+            // A delete that found no value.
             AnsweredKeyOperation::Delete(Some(false)) => Part {
                 changes: false,
                 depends: false,
@@ -379,11 +388,14 @@ impl<'a> Model for SingleKeyModel<'a> {
             (
                 AbstractKeyValue::Prefix { first, end, length },
                 AbstractKeyValue::Prefix {
-                    first: wanted,
+                    first: wanted_text,
                     length: wanted_length,
                     ..
                 },
-            ) => (first..end).contains(&wanted) && length <= wanted_length,
+            ) => {
+                // Both values are prefixes of the same text, and the current one is not the longer one.
+                (first..end).contains(&wanted_text) && length <= wanted_length
+            }
             (AbstractKeyValue::Prefix { .. } | AbstractKeyValue::Irrelevant, _) => false,
         }
     }
@@ -430,6 +442,7 @@ impl<'a> Model for SingleKeyModel<'a> {
         }
     }
 
+    /// A step with an unknown outcome is useful only if it can produce a value that some answer needs.
     fn is_of_use(&self, step: &AnsweredKeyOperation<'a>) -> bool {
         let is_relevant = |value: AbstractKeyValue| self.settled(value) != AbstractKeyValue::Irrelevant;
         if self.distinguishes_irrelevant {
@@ -456,6 +469,7 @@ impl<'a> Model for SingleKeyModel<'a> {
         }
     }
 
+    /// Finds the appended pieces that occur in a needed text, and counts the steps that need each text.
     fn expect(&mut self, known: &[&AnsweredKeyOperation<'a>], unknown: &[&AnsweredKeyOperation<'a>]) {
         let all_steps = || known.iter().chain(unknown).copied();
         let mut needed: Vec<usize> = all_steps().filter_map(text_needed_by).collect();

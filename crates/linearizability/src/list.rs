@@ -22,6 +22,28 @@ pub(super) fn operation_called_at(node: u32) -> Option<u32> {
     (node != END && node.is_multiple_of(2)).then_some(node / 2)
 }
 
+/// Returns the slot of each operation, and the number of slots. `nodes` must be ordered by time.
+///
+/// An operation holds a slot from its call to its answer. Later operations reuse the slot.
+fn assign_slots(nodes: &[u32]) -> (Vec<u32>, usize) {
+    let mut free_slots = Vec::new();
+    let mut slot_count = 0;
+    let mut slots = vec![0; nodes.len() / 2];
+    for &node in nodes {
+        let operation = node as usize / 2;
+        let is_answer = node % 2 == 1;
+        if is_answer {
+            free_slots.push(slots[operation]);
+        } else if let Some(free_slot) = free_slots.pop() {
+            slots[operation] = free_slot;
+        } else {
+            slots[operation] = slot_count;
+            slot_count += 1;
+        }
+    }
+    (slots, slot_count as usize)
+}
+
 impl EventList {
     /// Creates the list from the answer time and the call position of each answered operation.
     ///
@@ -49,23 +71,8 @@ impl EventList {
             list.previous[pair[1] as usize] = pair[0];
         }
 
-        // An operation holds a slot from its call to its answer. Later operations reuse the slot.
-        let mut free_slots = Vec::new();
-        let mut slot_count = 0;
-        let mut slots = vec![0; answered_calls.len()];
-        for node in nodes {
-            let slot = &mut slots[node as usize / 2];
-            let is_answer = node % 2 == 1;
-            if is_answer {
-                free_slots.push(*slot);
-            } else if let Some(free_slot) = free_slots.pop() {
-                *slot = free_slot;
-            } else {
-                *slot = slot_count;
-                slot_count += 1;
-            }
-        }
-        (list, slots, slot_count as usize)
+        let (slots, slot_count) = assign_slots(&nodes);
+        (list, slots, slot_count)
     }
 
     /// Returns the first node.

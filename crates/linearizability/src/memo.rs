@@ -116,6 +116,7 @@ impl<S: Copy + Eq + Hash> VisitedStates<S> {
     ) -> Option<VisitNumber> {
         let bucket = self.find_bucket(&search_state, open_set);
 
+        // The states in a bucket differ only in the operations of unknown outcome that they have used.
         let mut number = self.table[bucket];
         while number != NO_STATE {
             let visited = &self.states[number as usize];
@@ -210,8 +211,10 @@ impl<S: Copy + Eq + Hash> VisitedStates<S> {
             previous_in_bucket,
         });
 
-        self.used_buckets += usize::from(previous_in_bucket == NO_STATE);
-        if 2 * self.used_buckets > self.table.len() {
+        let was_bucket_free = previous_in_bucket == NO_STATE;
+        self.used_buckets += usize::from(was_bucket_free);
+        let is_over_half_full = 2 * self.used_buckets > self.table.len();
+        if is_over_half_full {
             self.grow();
         }
         VisitNumber(number)

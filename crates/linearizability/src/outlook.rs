@@ -107,8 +107,9 @@ pub(super) fn find_goals<M: Model>(
         let part = model.part(operation.step);
         if part.depends {
             let answered = answer_times[rank];
-            let other_resets =
-                reset_call_times.partition_point(|called| *called <= answered) - usize::from(part.resets);
+            // Any reset that was called by then can precede this operation, except the operation itself.
+            let resets_called = reset_call_times.partition_point(|called| *called <= answered);
+            let other_resets = resets_called - usize::from(part.resets);
             let are_all_resets_known = first_unknown_reset.is_none_or(|called| called > answered);
             next_goal = Some(StateDependentAnswer {
                 operation: u32::try_from(rank).expect("there are fewer answers than 2³²"),

@@ -25,6 +25,14 @@ const TOP: f64 = 92.0;
 const BAR_HEIGHT: f64 = 22.0;
 /// Approximate width of a character.
 const CHARACTER_WIDTH: f64 = 7.4;
+/// Space after the last column.
+const RIGHT_MARGIN: f64 = 160.0;
+/// Minimum width of the picture.
+const MIN_WIDTH: f64 = 760.0;
+/// Space between a label and the next bar in its lane.
+const LABEL_GAP: f64 = 10.0;
+/// Maximum number of values that are listed below the lanes, the latest first.
+const LISTED_VALUES_LIMIT: usize = 8;
 
 /// Draws a stretch as an SVG image, with a lane for each client and a bar for each operation.
 ///
@@ -39,9 +47,9 @@ struct OperationBar {
     position: usize,
     lane: usize,
     /// Horizontal start.
-    from: f64,
+    start_x: f64,
     /// Horizontal end, or `None` if the outcome is unknown.
-    to: Option<f64>,
+    end_x: Option<f64>,
     /// `None` if the operation is not in the order.
     marker: Option<OrderMarker>,
 }
@@ -92,41 +100,30 @@ struct HistoryPicture<'a> {
 }
 
 impl<'a> HistoryPicture<'a> {
+    /// Lays out the picture: a column for each time, a lane for each client, and a bar for each operation.
     fn new(history: &'a History, stretch: &'a Stretch) -> Self {
-        let order = &stretch.failure.order;
-        let mut drawn: BTreeSet<usize> = stretch.kept.iter().copied().collect();
-        drawn.extend(order);
-        let total = drawn.len();
-        let mut by_call: Vec<usize> = drawn.into_iter().collect();
-        by_call.sort_by_key(|position| (history.operations[*position].called, *position));
-        let drawn = by_call.split_off(total.saturating_sub(DRAWN_LIMIT));
+        // Only the latest operations are drawn.
+        let mut operations = drawable_operations(history, stretch);
+        let left_out = operations.len().saturating_sub(DRAWN_LIMIT);
+        let drawn = operations.split_off(left_out);
 
         let columns = column_positions(history, stretch, &drawn);
-        let right = columns.values().next_back().copied().unwrap_or(LEFT);
+        let last_column_x = columns.values().next_back().copied().unwrap_or(LEFT);
 
-        let lane = |position: &usize| BarLane::for_operation(history, stretch, *position);
-        let mut lanes: Vec<BarLane> = drawn.iter().map(lane).collect();
+        let lane_of = |position: &usize| BarLane::for_operation(history, stretch, *position);
+        let mut lanes: Vec<BarLane> = drawn.iter().map(lane_of).collect();
         lanes.sort_unstable();
         lanes.dedup();
 
-        let markers = place_markers(history, order, &columns);
+        let markers = place_markers(history, &stretch.failure.order, &columns);
         let bars = drawn
             .iter()
-            .map(|position| {
-                let operation = &history.operations[*position];
-                let uses_answer = stretch.kept.contains(position);
-                let until = if uses_answer {
-                    operation.answered_at()
-                } else {
-                    None
-                };
-                OperationBar {
-                    position: *position,
-                    lane: lanes.binary_search(&lane(position)).unwrap_or_default(),
-                    from: columns[&operation.called],
-                    to: until.map(|until| columns[&until]),
-                    marker: markers.get(position).copied(),
-                }
+            .map(|position| OperationBar {
+                position: *position,
+                lane: lanes.binary_search(&lane_of(position)).unwrap_or_default(),
+                start_x: columns[&history.operations[*position].called],
+                end_x: bar_end_time(history, stretch, *position).map(|answered| columns[&answered]),
+                marker: markers.get(position).copied(),
             })
             .collect();
 
@@ -136,8 +133,8 @@ impl<'a> HistoryPicture<'a> {
             columns,
             lanes,
             bars,
-            width: (right + 160.0).max(760.0),
-            left_out: total.saturating_sub(DRAWN_LIMIT),
+            width: (last_column_x + RIGHT_MARGIN).max(MIN_WIDTH),
+            left_out,
         }
     }
 
@@ -203,6 +200,7 @@ impl<'a> HistoryPicture<'a> {
             draw_line(svg, (*x, TOP - 6.0), (*x, lanes_bottom), "#eeeeee", "");
         }
 
+        // Only the first and the last column show their time.
         let ends = [self.columns.iter().next(), self.columns.iter().next_back()];
         for (moment, x) in ends.into_iter().flatten() {
             draw_text(
@@ -219,13 +217,17 @@ impl<'a> HistoryPicture<'a> {
         let is_blamed = bar.position == self.stretch.failure.blamed;
         let is_loose = bar.is_loose(self.stretch);
         let middle = TOP + LANE_HEIGHT * to_f64(bar.lane) + LANE_HEIGHT / 2.0;
-        let to = bar.to.unwrap_or(self.width - 24.0);
-        let (fill, edge) = match (is_blamed, bar.marker.is_some()) {
-            (true, _) => ("#ffd9d6", "#c62828"),
-            (false, true) => ("#dcecfb", "#1565c0"),
-            (false, false) => ("#f3f3f3", "#888888"),
+        // Without an answer, the bar extends to the right edge.
+        let end_x = bar.end_x.unwrap_or(self.width - 24.0);
+        let is_in_order = bar.marker.is_some();
+        let (fill, edge) = if is_blamed {
+            ("#ffd9d6", "#c62828") // red
+        } else if is_in_order {
+            ("#dcecfb", "#1565c0") // blue
+        } else {
+            ("#f3f3f3", "#888888") // grey
         };
-        let dash = if is_loose || bar.to.is_none() {
+        let dash = if is_loose || bar.end_x.is_none() {
             " stroke-dasharray=\"5 3\""
         } else {
             ""
@@ -234,14 +236,14 @@ impl<'a> HistoryPicture<'a> {
         writeln!(
             svg,
             "<rect x=\"{:.1}\" y=\"{:.1}\" width=\"{:.1}\" height=\"{BAR_HEIGHT}\" rx=\"4\" fill=\"{fill}\" stroke=\"{edge}\"{dash}/>",
-            bar.from,
+            bar.start_x,
             middle - BAR_HEIGHT / 2.0,
-            (to - bar.from).max(6.0)
+            (end_x - bar.start_x).max(6.0)
         )
         .expect("writing to a string can't fail");
         draw_text(
             svg,
-            (bar.from + 2.0, middle - BAR_HEIGHT / 2.0 - 3.0),
+            (bar.start_x + 2.0, middle - BAR_HEIGHT / 2.0 - 3.0),
             "font-size=\"11\"",
             &label(operation, !is_loose),
         );
@@ -254,7 +256,7 @@ impl<'a> HistoryPicture<'a> {
             }
             None if is_blamed => {
                 let style = "fill=\"#c62828\" font-size=\"15\" font-weight=\"bold\" text-anchor=\"middle\"";
-                draw_text(svg, (f64::midpoint(bar.from, to), middle + 5.0), style, "✗");
+                draw_text(svg, (f64::midpoint(bar.start_x, end_x), middle + 5.0), style, "✗");
             }
             None => {}
         }
@@ -267,7 +269,7 @@ impl<'a> HistoryPicture<'a> {
         let mut values = self.stretch.values(self.history);
         values.dedup();
         let value_texts: Vec<String> = values.iter().map(KnownValue::describe).collect();
-        let omitted = value_texts.len().saturating_sub(8);
+        let omitted = value_texts.len().saturating_sub(LISTED_VALUES_LIMIT);
         let ellipsis = if omitted > 0 { "… → " } else { "" };
         let key = words::quoted(&failure.key);
         let values = format!(
@@ -297,21 +299,55 @@ impl<'a> HistoryPicture<'a> {
     }
 }
 
+/// Returns the history positions of the contradicting operations and of those in the partial order, sorted
+/// by the time of the call.
+fn drawable_operations(history: &History, stretch: &Stretch) -> Vec<usize> {
+    let mut positions: BTreeSet<usize> = stretch.kept.iter().copied().collect();
+    positions.extend(&stretch.failure.order);
+
+    let mut positions: Vec<usize> = positions.into_iter().collect();
+    positions.sort_by_key(|position| (history.operations[*position].called, *position));
+    positions
+}
+
+/// Returns the time of an operation's answer, or `None` if it has none or the stretch ignores it.
+fn bar_end_time(history: &History, stretch: &Stretch, position: usize) -> Option<Moment> {
+    let answered = history.operations[position].answered_at()?;
+    let uses_answer = stretch.kept.contains(&position);
+    uses_answer.then_some(answered)
+}
+
 /// Returns the horizontal position of each time, with enough space for the labels.
 fn column_positions(history: &History, stretch: &Stretch, drawn: &[usize]) -> BTreeMap<Moment, f64> {
-    // At first, the map holds the width of the column that begins at each time.
-    let mut columns: BTreeMap<Moment, f64> = BTreeMap::new();
+    // A column begins wherever a bar begins or ends.
+    let mut widths: BTreeMap<Moment, f64> = BTreeMap::new();
     for position in drawn {
-        let operation = &history.operations[*position];
-        columns.insert(operation.called, COLUMN_WIDTH);
-        if let Some(until) = operation.answered_at()
-            && stretch.kept.contains(position)
-        {
-            columns.insert(until, COLUMN_WIDTH);
+        widths.insert(history.operations[*position].called, COLUMN_WIDTH);
+        if let Some(answered) = bar_end_time(history, stretch, *position) {
+            widths.insert(answered, COLUMN_WIDTH);
         }
     }
+    widen_columns_for_labels(history, stretch, drawn, &mut widths);
 
-    // A label extends up to the next bar in its lane.
+    // Replace each width by the position of its column.
+    let mut columns = widths;
+    let mut x = LEFT;
+    for column in columns.values_mut() {
+        let width = *column;
+        *column = x;
+        x += width;
+    }
+    columns
+}
+
+/// Widens columns so that each label ends before the next bar in its lane. `drawn` must be sorted by the
+/// time of the call.
+fn widen_columns_for_labels(
+    history: &History,
+    stretch: &Stretch,
+    drawn: &[usize],
+    widths: &mut BTreeMap<Moment, f64>,
+) {
     let mut lanes: BTreeMap<BarLane, Vec<usize>> = BTreeMap::new();
     for position in drawn {
         lanes
@@ -319,69 +355,76 @@ fn column_positions(history: &History, stretch: &Stretch, drawn: &[usize]) -> BT
             .or_default()
             .push(*position);
     }
+
     for pair in lanes.values().flat_map(|lane| lane.windows(2)) {
-        let [operation, next] = [pair[0], pair[1]].map(|position| &history.operations[position]);
-        let label_width = to_f64(label(operation, true).chars().count()) * CHARACTER_WIDTH + 10.0;
-        let between: Vec<Moment> = columns
-            .range(operation.called..next.called)
+        let operation = &history.operations[pair[0]];
+        let next_operation = &history.operations[pair[1]];
+        let label_width = to_f64(label(operation, true).chars().count()) * CHARACTER_WIDTH + LABEL_GAP;
+        let columns_between: Vec<Moment> = widths
+            .range(operation.called..next_operation.called)
             .map(|(moment, _)| *moment)
             .collect();
-        let room: f64 = between.iter().map(|moment| columns[moment]).sum();
-        if let Some(first) = between.first()
-            && room < label_width
+        let available_width: f64 = columns_between.iter().map(|moment| widths[moment]).sum();
+        if let Some(first_column) = columns_between.first()
+            && available_width < label_width
         {
-            columns
-                .entry(*first)
-                .and_modify(|width| *width += label_width - room);
+            widths
+                .entry(*first_column)
+                .and_modify(|width| *width += label_width - available_width);
         }
     }
-
-    // Replace each width by the position of its column.
-    let mut x = LEFT;
-    for width in columns.values_mut() {
-        let here = x;
-        x += *width;
-        *width = here;
-    }
-    columns
 }
 
-/// Returns for each operation its position in the order and on the screen: between its call and its
-/// answer, and after the previous one.
+/// Returns the marker of each operation in `order`, by its position in the history. A marker lies between
+/// the operation's call and its answer, and after the previous marker.
 fn place_markers(
     history: &History,
     order: &[usize],
     columns: &BTreeMap<Moment, f64>,
 ) -> BTreeMap<usize, OrderMarker> {
+    const PREFERRED_GAP: f64 = 14.0;
+    const MIN_GAP: f64 = 2.0;
+    const INSET_FROM_CALL: f64 = 11.0;
+
+    let rightmost_x = rightmost_marker_positions(history, order, columns);
     let mut markers = BTreeMap::new();
     let mut previous_x = LEFT;
-
-    // The latest possible positions, computed from the end, so that the earlier operations have
-    // enough space.
-    let mut latest = vec![f64::INFINITY; order.len()];
-    let mut end = f64::INFINITY;
-    for (index, position) in order.iter().enumerate().rev() {
-        let until = history.operations[*position]
-            .answered_at()
-            .and_then(|until| columns.get(&until));
-        end = until.map_or(end, |until| end.min(*until)) - 3.0;
-        latest[index] = end;
-    }
-
     for (index, position) in order.iter().enumerate() {
-        let Some(from) = columns.get(&history.operations[*position].called) else {
+        let Some(call_x) = columns.get(&history.operations[*position].called) else {
+            // The operation is not drawn.
             continue;
         };
-        let x = (previous_x + 14.0)
-            .max(from + 11.0)
-            .min(latest[index])
-            .max(previous_x + 2.0);
+        let preferred_x = (previous_x + PREFERRED_GAP).max(call_x + INSET_FROM_CALL);
+        let x = preferred_x.min(rightmost_x[index]).max(previous_x + MIN_GAP);
         markers.insert(*position, OrderMarker { number: index + 1, x });
         previous_x = x;
     }
     markers
 }
 
+/// Returns how far right the marker of each operation in `order` may be. It must stay before its own answer,
+/// and leave space for the later markers.
+fn rightmost_marker_positions(
+    history: &History,
+    order: &[usize],
+    columns: &BTreeMap<Moment, f64>,
+) -> Vec<f64> {
+    const RESERVED_GAP: f64 = 3.0;
+
+    let mut rightmost_x = vec![f64::INFINITY; order.len()];
+    let mut limit = f64::INFINITY;
+    for (index, position) in order.iter().enumerate().rev() {
+        let answered = history.operations[*position].answered_at();
+        if let Some(answer_x) = answered.and_then(|answered| columns.get(&answered)) {
+            limit = limit.min(*answer_x);
+        }
+        limit -= RESERVED_GAP;
+        rightmost_x[index] = limit;
+    }
+    rightmost_x
+}
+
+/// Returns the text above a bar, for example `get -> 3`.
 fn label(operation: &Operation, uses_answer: bool) -> String {
     let action = match &operation.action {
         Action::Get => "get".to_owned(),

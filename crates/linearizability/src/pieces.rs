@@ -35,21 +35,15 @@ impl SubstringSet {
         let wanted: Vec<&str> = wanted.filter(|piece| !piece.is_empty()).collect();
         let lengths: BTreeSet<usize> = wanted.iter().map(|piece| piece.len()).collect();
 
-        // A text that is a prefix of another one contains no further pieces.
-        let is_prefix_of_next = |index: usize| {
-            texts
-                .get(index + 1)
-                .is_some_and(|next| next.starts_with(texts[index]))
-        };
-        let maximal_texts: Vec<&[u8]> = (0..texts.len())
-            .filter(|index| !is_prefix_of_next(*index))
-            .map(|index| texts[index].as_bytes())
-            .collect();
+        let maximal_texts = without_prefixes(texts);
         let bytes: usize = maximal_texts.iter().map(|text| text.len()).sum();
-        if lengths.len() > LENGTH_COUNT_LIMIT || bytes.saturating_mul(lengths.len()) > SCANNED_BYTES_LIMIT {
+        let bytes_to_scan = bytes.saturating_mul(lengths.len());
+        if lengths.len() > LENGTH_COUNT_LIMIT || bytes_to_scan > SCANNED_BYTES_LIMIT {
+            // Scanning would take too long. With an empty table, `may_contain` is true for every piece.
             return Self::default();
         }
 
+        // Enter the wanted pieces into the table, then mark those that occur.
         let bucket_count = (4 * wanted.len()).next_power_of_two();
         let free_bucket = PieceBucket {
             hash: FREE,
@@ -77,6 +71,7 @@ impl SubstringSet {
         let Some(first_window) = text.get(..length) else {
             return;
         };
+        // The first byte of a window enters its hash with the factor `BASE` to the power of `length - 1`.
         let outgoing_weight = (1..length).fold(1_u64, |power, _| power.wrapping_mul(BASE));
         let mut sum = polynomial_hash(first_window);
         self.mark(finalize_hash(sum));
@@ -113,6 +108,20 @@ impl SubstringSet {
         }
         index
     }
+}
+
+/// Returns the texts that are not a prefix of another one, because a prefix contains no further pieces.
+/// `sorted_texts` must be sorted, so that a prefix comes directly before a text that begins with it.
+fn without_prefixes<'a>(sorted_texts: &[&'a str]) -> Vec<&'a [u8]> {
+    let is_prefix_of_next = |index: usize| {
+        sorted_texts
+            .get(index + 1)
+            .is_some_and(|next| next.starts_with(sorted_texts[index]))
+    };
+    (0..sorted_texts.len())
+        .filter(|index| !is_prefix_of_next(*index))
+        .map(|index| sorted_texts[index].as_bytes())
+        .collect()
 }
 
 /// Adds 1, so that zero bytes change the hash.

@@ -138,31 +138,35 @@ pub fn read_listing_skipped(
         Some(Form::Json) => native::read_json(text),
         #[cfg(not(feature = "json"))]
         Some(Form::Json) => Err(ReadError::NoJson),
-        Some(Form::Jepsen) if text.lines().any(jepsen::is_event) || !text.contains(":process") => {
-            jepsen::read_log(text, skipped)
-        }
+        Some(Form::Jepsen) if is_jepsen_log(text) => jepsen::read_log(text, skipped),
         Some(Form::Jepsen) => jepsen::read_edn(text, skipped),
         Some(Form::Porcupine) => porcupine::read(text),
     }
 }
 
+/// True if a history of Jepsen is a log with an event per line, and not `history.edn`, whose maps have the
+/// field `:process`.
+fn is_jepsen_log(text: &str) -> bool {
+    text.lines().any(jepsen::is_event) || !text.contains(":process")
+}
+
+/// True if the line has an EDN map or an event of Jepsen, and is not a comment of RON.
+fn is_jepsen_line(line: &str) -> bool {
+    if line.trim_start().starts_with("//") {
+        return false;
+    }
+
+    // A value in a history of this project can contain anything, but only after a quotation mark.
+    let before_quote = line.split('"').next();
+    before_quote.is_some_and(|start| start.contains("{:") || jepsen::is_event(start))
+}
+
 /// Selects the format by the beginning of the text.
 fn detect_form(text: &str) -> Option<Form> {
     let trimmed = text.trim_start();
-    // A value in a history of this project can contain anything, but only after a quotation mark.
-    let is_jepsen_line = |line: &str| {
-        line.split('"')
-            .next()
-            .is_some_and(|start| start.contains("{:") || jepsen::is_event(start))
-    };
-    let is_comment = |line: &str| line.trim_start().starts_with("//");
-
     if trimmed.starts_with("{:") && porcupine::matches_every_line(trimmed) {
         Some(Form::Porcupine)
-    } else if trimmed
-        .lines()
-        .any(|line| !is_comment(line) && is_jepsen_line(line))
-    {
+    } else if trimmed.lines().any(is_jepsen_line) {
         Some(Form::Jepsen)
     } else if trimmed.starts_with('{') {
         Some(Form::Json)

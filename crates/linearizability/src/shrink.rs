@@ -97,10 +97,12 @@ impl<'a> HistoryShrinker<'a> {
         answer_times.sort_unstable();
 
         // Try ever longer ranges that end at the impossible answer.
+        let count_limit = answer_times.len().min(RANGE_ANSWERS_LIMIT);
         let mut count = FIRST_RANGE_ANSWERS;
-        while count < answer_times.len().min(RANGE_ANSWERS_LIMIT) {
-            shrinker.select_range(Some(answer_times[answer_times.len() - 1 - count]), end);
-            if shrinker.has_order(&shrinker.kept, &shrinker.loose) == Some(false) {
+        while count < count_limit {
+            let last_answer_before_range = answer_times[answer_times.len() - 1 - count];
+            shrinker.select_range(Some(last_answer_before_range), end);
+            if shrinker.is_contradiction_proven() {
                 return shrinker;
             }
             count *= 4;
@@ -108,14 +110,14 @@ impl<'a> HistoryShrinker<'a> {
 
         // Fall back to everything up to that answer, and then to the whole history of the key.
         shrinker.select_range(None, end);
-        if shrinker.has_order(&shrinker.kept, &shrinker.loose) != Some(false) {
+        if !shrinker.is_contradiction_proven() {
             shrinker.select_range(None, None);
         }
         shrinker
     }
 
-    /// Keeps the operations that were called after `begin` and answered until `end`. Concurrent
-    /// ones that can change the value are loose.
+    /// Keeps the operations that were called after `begin` and answered until `end`. Concurrent ones that
+    /// can change the value are *loose*: their answers are ignored. A bound of `None` means no limit.
     fn select_range(&mut self, begin: Option<Moment>, end: Option<Moment>) {
         let operations = &self.history.operations;
         let is_after_begin = |moment: Moment| begin.is_none_or(|begin| moment > begin);
@@ -126,15 +128,16 @@ impl<'a> HistoryShrinker<'a> {
                 && is_by_end(operation.called)
                 && operation.answered_at().is_none_or(is_after_begin)
         };
-        let is_kept = |position: &usize| {
+        let is_inside_range = |position: &usize| {
             is_after_begin(operations[*position].called)
                 && operations[*position].answered_at().is_some_and(is_by_end)
         };
 
-        let (mut kept, loose): (Vec<_>, Vec<_>) =
-            (0..operations.len()).filter(overlaps_range).partition(is_kept);
+        let (mut kept, partly_inside): (Vec<_>, Vec<_>) = (0..operations.len())
+            .filter(overlaps_range)
+            .partition(is_inside_range);
         kept.sort_by_key(|position| operations[*position].called);
-        let loose = loose
+        let loose = partly_inside
             .into_iter()
             .filter(|position| may_change_value(self.history, *position))
             .collect();
@@ -142,6 +145,11 @@ impl<'a> HistoryShrinker<'a> {
         self.begin = begin;
         self.kept = kept;
         self.loose = loose;
+    }
+
+    /// True if a search shows, within its limits, that the selected operations have no order.
+    fn is_contradiction_proven(&self) -> bool {
+        self.has_order(&self.kept, &self.loose) == Some(false)
     }
 
     /// Returns whether an order exists, or `None` if the attempt reached a limit.
@@ -164,7 +172,12 @@ impl<'a> HistoryShrinker<'a> {
             self.loosen_in_groups(scope, group_size);
             if group_size > 1 {
                 group_size /= 2;
-            } else if self.kept.len() == kept_before || self.work > WORK_LIMIT {
+                continue;
+            }
+
+            // Repeat the pass with single operations as long as it achieves something.
+            let has_loosened_any = self.kept.len() != kept_before;
+            if !has_loosened_any || self.work > WORK_LIMIT {
                 return;
             }
         }
@@ -172,6 +185,7 @@ impl<'a> HistoryShrinker<'a> {
 
     /// Tries to make each group of `group_size` operations loose.
     fn loosen_in_groups(&mut self, scope: ShrinkScope, group_size: usize) {
+        // A loosened group leaves `self.kept`, so only the groups that had to stay are skipped.
         let mut skipped = 0;
         while self.work < WORK_LIMIT {
             let is_in_scope =
@@ -198,12 +212,15 @@ impl<'a> HistoryShrinker<'a> {
     fn try_to_loosen(&mut self, group: &BTreeSet<usize>) -> bool {
         let (loosened, kept): (Vec<usize>, Vec<usize>) =
             self.kept.iter().partition(|position| group.contains(position));
+
+        // An operation that can't change the value is dropped altogether.
         let mut loose = self.loose.clone();
         loose.extend(
             loosened
                 .into_iter()
                 .filter(|position| may_change_value(self.history, *position)),
         );
+
         self.work += kept.len() + loose.len();
         match self.has_order(&kept, &loose) {
             Some(false) => {
@@ -213,12 +230,15 @@ impl<'a> HistoryShrinker<'a> {
             }
             Some(true) => false,
             None => {
+                // The attempt reached its limit, so it counts as its maximum number of steps.
                 self.work += usize::try_from(ATTEMPT_LIMITS.steps).unwrap_or(WORK_LIMIT);
                 false
             }
         }
     }
 
+    /// Returns the stretch, with a failure that describes only the remaining operations. If that search
+    /// reaches its limits, the original failure stays.
     fn finish(mut self) -> Stretch {
         let history = self.history;
         let key = &self.failure.key;

@@ -60,7 +60,7 @@ impl OrderedAnswers {
 pub(super) struct TimeWindow {
     /// Operations that were answered up to this time are left out.
     begin: Option<Moment>,
-    /// The last answer in the window, with the position of its call.
+    /// The last answer in the window: its time, and the position of its call. `None` if the window is empty.
     last: Option<(Moment, usize)>,
 }
 
@@ -69,27 +69,38 @@ impl TimeWindow {
     ///
     /// A call that isn't completely inside the window loses its answer, so its outcome becomes unknown.
     pub(super) fn select_calls<S: Clone>(self, calls: &[Call<S>]) -> (Vec<usize>, Vec<Call<S>>) {
-        let Some(last_answer @ (end, _)) = self.last else {
+        let Some((end, last_position)) = self.last else {
             return (Vec::new(), Vec::new());
         };
 
-        let is_after_begin = |moment: Moment| self.begin.is_none_or(|begin| moment > begin);
-        let overlaps_window = |call: &Call<S>| call.called <= end && call.answered.is_none_or(is_after_begin);
-        calls
-            .iter()
-            .enumerate()
-            .filter(|(_, call)| overlaps_window(call))
-            .map(|(position, call)| {
-                let is_inside =
-                    |answered: &Moment| (*answered, position) <= last_answer && is_after_begin(call.called);
-                let clipped_call = Call {
-                    called: call.called,
-                    answered: call.answered.filter(is_inside),
-                    step: call.step.clone(),
-                };
-                (position, clipped_call)
-            })
-            .unzip()
+        let mut positions = Vec::new();
+        let mut selected_calls = Vec::new();
+        for (position, call) in calls.iter().enumerate() {
+            let was_answered_before_window = call
+                .answered
+                .is_some_and(|answered| !self.is_after_begin(answered));
+            if call.called > end || was_answered_before_window {
+                continue;
+            }
+
+            // Answers at the same time are ordered by the positions of their calls, as in `OrderedAnswers`.
+            let is_answered_by_end = call
+                .answered
+                .is_some_and(|answered| answered < end || (answered == end && position <= last_position));
+            let is_completely_inside = is_answered_by_end && self.is_after_begin(call.called);
+
+            positions.push(position);
+            selected_calls.push(Call {
+                called: call.called,
+                answered: if is_completely_inside { call.answered } else { None },
+                step: call.step.clone(),
+            });
+        }
+        (positions, selected_calls)
+    }
+
+    fn is_after_begin(self, moment: Moment) -> bool {
+        self.begin.is_none_or(|begin| moment > begin)
     }
 }
 
@@ -114,23 +125,17 @@ pub(super) fn find_contradiction<M: Model>(
 where
     M::Step: Clone,
 {
+    // A window in the middle of the history begins with an unknown value, so the model must have a state
+    // for that.
     let anything = model.anything()?;
+
+    // Try ever wider windows.
     let mut radius = FIRST_RADIUS;
     while radius <= LAST_RADIUS {
         let skipped = explained.saturating_sub(radius);
         let state = if skipped > 0 { anything } else { model.initial() };
-        let mut is_refuted = |count: usize| {
-            let (_, calls) = answers.between(skipped, count).select_calls(calls);
-            let mut search = DepthFirstSearch::new(
-                model,
-                state,
-                &calls,
-                usize::MAX,
-                SearchPruningMode::Exhaustive,
-                WINDOW_LIMITS,
-            );
-            search.run(u64::MAX) == DepthFirstOutcome::Exhausted
-        };
+        let mut is_refuted =
+            |count: usize| has_no_order(model, state, calls, answers.between(skipped, count));
 
         let mut low = explained;
         let mut high = (explained + radius + 1).min(answers.count());
@@ -149,4 +154,19 @@ where
         radius *= 4;
     }
     None
+}
+
+/// True if a search from `state` proves that the calls in `window` have no order. False if it finds one, or
+/// reaches its limits.
+fn has_no_order<M: Model>(model: &mut M, state: M::State, calls: &[Call<M::Step>], window: TimeWindow) -> bool
+where
+    M::Step: Clone,
+{
+    const UNLIMITED_LOOKAHEAD: usize = usize::MAX;
+    const UNLIMITED_PATIENCE: u64 = u64::MAX;
+
+    let (_, calls) = window.select_calls(calls);
+    let pruning = SearchPruningMode::Exhaustive;
+    let mut search = DepthFirstSearch::new(model, state, &calls, UNLIMITED_LOOKAHEAD, pruning, WINDOW_LIMITS);
+    search.run(UNLIMITED_PATIENCE) == DepthFirstOutcome::Exhausted
 }

@@ -85,7 +85,9 @@ impl HistoryBuilder {
                 self.history.operations.push(operation.answered(at, answer));
                 Ok(())
             }
+            // A failed operation had no effect, so it is left out of the history.
             LogEventKind::Fail(end) => self.take_pending(process, &end).map(drop),
+            // The operation gets no answer, so its outcome stays unknown.
             LogEventKind::Info(end) => {
                 let operation = self.take_pending(process, &end)?;
                 self.history.operations.push(operation);

@@ -72,6 +72,7 @@ impl JepsenReader {
         self.builder.add_event(at, line.process, function, event)
     }
 
+    /// Parses an `:invoke` event, and remembers its key for the end of the operation.
     fn parse_call(&mut self, function: &str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
         // A pair is a key and a value, as in `:write [0 3]`. But `:cas [3 0]` has a pair of its own, so
         // with a key it is `:cas [0 [3 0]]`.
@@ -85,7 +86,10 @@ impl JepsenReader {
             ));
         }
 
-        let (key, value) = key_and_value.map_or((line.key, line.value), |(key, value)| (Some(key), value));
+        let (key, value) = match key_and_value {
+            Some((key, value)) => (Some(key), value),
+            None => (line.key, line.value),
+        };
         let key = key.map_or(Ok(REGISTER_KEY.to_owned()), scalar_text)?;
         let action = match function {
             "read" | "get" => Action::Get,
@@ -101,6 +105,8 @@ impl JepsenReader {
             }
         };
 
+        // If a :cas expects `nil`, the text "nil" stands for a missing value. An append would extend that
+        // text, and a real "nil" would look the same.
         self.forbids_nil |= function == "append";
         if self.has_nil && self.forbids_nil {
             return Err("a history with nil in a :cas can't have :append or the text \"nil\"".to_owned());
@@ -138,31 +144,26 @@ impl JepsenReader {
                 .operations
                 .iter()
                 .any(|operation| operation.answer() == Some(&Answer::Value(None)));
-            if self.has_nil || has_nil_read {
+            let uses_nil_for_missing = self.has_nil || has_nil_read;
+            if uses_nil_for_missing {
                 clear_reads_before_empty_writes(&mut history);
             } else {
+                // As in Porcupine's stores, a key that was never written reads as `""`.
                 history.unwritten = Some(String::new());
             }
         }
 
         if self.has_nil {
-            history.unwritten = Some(NIL_TEXT.to_owned());
-            for operation in &mut history.operations {
-                if let Outcome::Answered {
-                    answer: Answer::Value(read),
-                    ..
-                } = &mut operation.outcome
-                {
-                    read.get_or_insert_with(|| NIL_TEXT.to_owned());
-                }
-            }
+            replace_missing_values_by_nil(&mut history);
         }
         history
     }
 
+    /// Parses an `:ok`, `:fail` or `:info` event.
     fn parse_end(&mut self, function: &'static str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
-        // After a failure, the value can be the error.
         let PendingKey { mut key, is_pair } = self.pending_keys.remove(&line.process).unwrap_or_default();
+
+        // Only the value of a successful read matters. After a failure, the value can be the error.
         let mut value = None;
         if line.kind == "ok" && ["read", "get"].contains(&function) {
             let mut read = line.value;
@@ -183,6 +184,21 @@ impl JepsenReader {
             "fail" => LogEventKind::Fail(end),
             _info => LogEventKind::Info(end),
         })
+    }
+}
+
+/// Makes [`NIL_TEXT`] the initial value, and the result of each read that found no value. Then a :cas can
+/// expect it like any other value.
+fn replace_missing_values_by_nil(history: &mut History) {
+    history.unwritten = Some(NIL_TEXT.to_owned());
+    for operation in &mut history.operations {
+        if let Outcome::Answered {
+            answer: Answer::Value(read),
+            ..
+        } = &mut operation.outcome
+        {
+            read.get_or_insert_with(|| NIL_TEXT.to_owned());
+        }
     }
 }
 
@@ -246,6 +262,7 @@ fn split_event_line(line: &str) -> Option<(&str, &str, &str)> {
         return None;
     }
 
+    // Look for a type such as `:invoke` that follows a process, as in `… - 0 :invoke :cas [3 0]`.
     line.match_indices(':').find_map(|(colon, _)| {
         let (kind, rest) = line[colon + 1..]
             .split_once(char::is_whitespace)
@@ -292,6 +309,7 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
         let is_unsuccessful_end =
             |function: &str| ["fail", "info"].contains(&kind) && ["read", "write", "cas"].contains(&function);
 
+        // An event without a value counts only if the value can't have been cut off, or is not needed.
         let result = match &function_and_value {
             Ok((Edn::Key(function), value))
                 if value.is_some() || is_complete_line || is_unsuccessful_end(function) =>
@@ -314,11 +332,18 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
         };
         result.map_err(|problem| ReadError::At {
             line: number,
-            column: line[..line.len() - rest.len()].trim_end().chars().count() - kind.len(),
+            column: column_of_event_type(line, kind, rest),
             problem,
         })?;
     }
     Ok(reader.finish())
+}
+
+/// Returns the column, from 1, of the colon in a type such as `:invoke`. `kind` and `rest` must come from
+/// [`split_event_line`].
+fn column_of_event_type(line: &str, kind: &str, rest: &str) -> usize {
+    let up_to_end_of_type = line[..line.len() - rest.len()].trim_end();
+    up_to_end_of_type.chars().count() - kind.len()
 }
 
 /// Reads `history.edn`: a map for each event, all of which can be in a vector.
@@ -341,7 +366,9 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
             column: 1,
             problem,
         };
-        if !start.starts_with(['{', '#']) {
+        let starts_map = start.starts_with(['{', '#']);
+        if !starts_map {
+            // Skip the rest of the line.
             skipped.push(line);
             rest = start.find('\n').map_or("", |end| &start[end..]);
             continue;
@@ -357,6 +384,7 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
             Err(error) => return Err(error_here(format!("this is no map in EDN ({:?})", error.code))),
         };
 
+        // A map can have a tag, as in `#name {…}`.
         let map = if let Edn::Tagged(_, map) = &form {
             map
         } else {
