@@ -37,7 +37,11 @@ const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Returns the limit for connections. It leaves file descriptors for the disk and for other servers.
 pub(crate) fn connections_max() -> usize {
-    let share = (allow_open_files(2 * u64::from(CONNECTIONS_MAX)) / 8 * 5).saturating_sub(32);
+    const RESERVED_FILES: u64 = 32;
+
+    // Connections get five eighths of the files that the process may open, less a fixed reserve.
+    let open_files_limit = allow_open_files(2 * u64::from(CONNECTIONS_MAX));
+    let share = (open_files_limit / 8 * 5).saturating_sub(RESERVED_FILES);
     u16::try_from(share)
         .unwrap_or(u16::MAX)
         .clamp(1, CONNECTIONS_MAX)
@@ -47,6 +51,7 @@ pub(crate) fn connections_max() -> usize {
 /// Listens on the first usable address that `address` resolves to. The backlog is large enough for a whole
 /// lecture hall to connect at once.
 pub fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
+    // `listen_on` sets the backlog with a Tokio socket, which needs a runtime.
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_io()
         .build()?;
@@ -127,11 +132,14 @@ pub async fn serve<A, F, B>(
         let mut stop = stop.clone();
         let mut socket = ClientSocket::new(stream);
         tokio::spawn(async move {
+            // This block drops hyper's connection before the socket is shut down.
             {
                 let mut timed_socket = TimeoutWriter::new(socket.clone());
                 timed_socket.set_timeout(Some(STALLED_MAX));
                 let request_socket = socket.clone();
                 let service = service_fn(move |mut request: Request<Incoming>| {
+                    // A request that waits for a change has a query. It needs the socket to notice that its
+                    // client has left.
                     if request.uri().query().is_some() {
                         request.extensions_mut().insert(request_socket.clone());
                     }
@@ -139,6 +147,8 @@ pub async fn serve<A, F, B>(
                 });
                 let mut connection =
                     pin!(builder.serve_connection(TokioIo::new(Box::pin(timed_socket)), service));
+
+                // Serve until the connection ends. On a stop, finish only the open request.
                 tokio::select! {
                     biased;
                     _ = connection.as_mut() => {}

@@ -140,9 +140,11 @@ fn read_tls(folder: &Path) -> Result<MutualTls, SetupError> {
 
 /// Reads the cluster's secret from a file, without a byte order mark or surrounding white space.
 pub fn read_token(path: &Path) -> Result<String, SetupError> {
+    const SHORTEST_SECRET: usize = 16;
+
     let text = std::fs::read_to_string(path).map_err(|error| file_error(path, error))?;
     let token = text.trim_start_matches('\u{feff}').trim();
-    if token.len() < 16 {
+    if token.len() < SHORTEST_SECRET {
         return Err(SetupError::ShortSecret(path.to_owned()));
     }
     Ok(token.to_owned())
@@ -154,11 +156,13 @@ fn retry<T>(
     must_stop: &AtomicBool,
     mut attempt: impl FnMut() -> Result<T, String>,
 ) -> Result<T, String> {
+    const PAUSE: Duration = Duration::from_millis(100);
+
     let started = Instant::now();
     loop {
         match attempt() {
             Err(_) if started.elapsed() < timeout && !must_stop.load(Ordering::Acquire) => {
-                thread::sleep(Duration::from_millis(100));
+                thread::sleep(PAUSE);
             }
             result => return result,
         }

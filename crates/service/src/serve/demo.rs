@@ -85,6 +85,7 @@ fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Re
     Ok(())
 }
 
+/// Starts the servers with their files in `directory`, watches them, and stops them at the end.
 fn run_in(
     directory: &Path,
     servers: u64,
@@ -104,33 +105,14 @@ fn run_in(
     };
     let (link_addresses, http_addresses) = match usual_addresses {
         Some(usual_addresses) => usual_addresses,
+        // Port 0 means any free port.
         None => choose_addresses(ids.clone().map(|_| 0), ids.clone().map(|_| 0))?,
     };
 
     let cluster = fastrand::u64(1..).to_string();
     let mut members = Vec::new();
     for ((id, listen), http) in ids.zip(&link_addresses).zip(http_addresses) {
-        let folder = directory.join(format!("s{id}"));
-        let mut command = Command::new(std::env::current_exe()?);
-        command.args([
-            "serve",
-            "--supervised",
-            "--log",
-            "error",
-            "--listen",
-            listen,
-            "--http",
-            &http,
-        ]);
-        command.arg("--data-dir").arg(&folder);
-        if !folder.join("service.ron").exists() {
-            command.args(["--found", "--id", &id.to_string(), "--cluster", &cluster]);
-        }
-        for (peer, address) in (1..).zip(&link_addresses).filter(|(peer, _)| *peer != id) {
-            command.arg("--peer").arg(format!("{peer}={address}"));
-        }
-
-        let process = command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
+        let process = spawn_server(directory, id, &cluster, listen, &http, &link_addresses)?;
         members.push(DemoServer {
             id,
             http,
@@ -143,6 +125,42 @@ fn run_in(
     let result = ready.and_then(|()| supervise(&mut members, directory, must_stop, out));
     stop_servers(&mut members);
     result.map(|()| ExitCode::SUCCESS)
+}
+
+/// Starts the process of the server `id`. It founds `cluster`, unless its folder already has a server.
+/// `link_addresses` has the addresses of all servers, that of S1 first.
+fn spawn_server(
+    directory: &Path,
+    id: u64,
+    cluster: &str,
+    listen: &str,
+    http: &str,
+    link_addresses: &[String],
+) -> io::Result<Child> {
+    let folder = directory.join(format!("s{id}"));
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args([
+        "serve",
+        "--supervised",
+        "--log",
+        "error",
+        "--listen",
+        listen,
+        "--http",
+        http,
+    ]);
+    command.arg("--data-dir").arg(&folder);
+
+    let is_first_start = !folder.join("service.ron").exists();
+    if is_first_start {
+        command.args(["--found", "--id", &id.to_string(), "--cluster", cluster]);
+    }
+    for (peer, address) in (1..).zip(link_addresses).filter(|(peer, _)| *peer != id) {
+        command.arg("--peer").arg(format!("{peer}={address}"));
+    }
+
+    // The server exits when this pipe is closed.
+    command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn()
 }
 
 /// Returns loopback addresses for links and for HTTP. Port 0 means any free port.
@@ -181,6 +199,7 @@ fn wait_until_ready(
         let url = format!("http://{}/ready", member.http);
         let ready = retry(READY_TIMEOUT, must_stop, || {
             if let Ok(Some(status)) = member.process.try_wait() {
+                // This also ends the retries.
                 must_stop.store(true, Ordering::Release);
                 return Err(format!("its process ended: {status}"));
             }
@@ -203,6 +222,11 @@ fn wait_until_ready(
         )?;
     }
 
+    print_suggested_commands(members, out)
+}
+
+/// Prints some commands that the user can try on the cluster. `members` must not be empty.
+fn print_suggested_commands(members: &[DemoServer], out: &mut impl Write) -> Result<(), ServeError> {
     let first = &members[0];
     let last = &members[members.len() - 1];
     writeln!(out, "\nTry this in another terminal:")?;

@@ -170,31 +170,21 @@ impl ClusterInfoResponse {
         let result = retry(2 * ANSWER_TIMEOUT, must_stop, || {
             parse_response(agent.get(&url).call())
         });
-        match result {
-            Ok(Ok(cluster)) => {
-                // To find out if reads are private, ask again without the secret. That works
-                // with every release.
-                let answers_without_secret = || {
-                    agent_with_secret(ANSWER_TIMEOUT, None)
-                        .get(&url)
-                        .call()
-                        .is_ok_and(|response| response.status().is_success())
-                };
-                let has_private_reads = secret.is_some() && !answers_without_secret();
-                Ok(Self {
-                    has_private_reads,
-                    ..cluster
-                })
-            }
-            Ok(Err(reason)) => Err(ServerRunError::JoinRefused {
-                member: member.to_owned(),
-                reason,
-            }),
-            Err(reason) => Err(ServerRunError::Unreachable {
-                member: member.to_owned(),
-                reason,
-            }),
-        }
+        let response = result.map_err(|reason| ServerRunError::Unreachable {
+            member: member.to_owned(),
+            reason,
+        })?;
+        let cluster: Self = response.map_err(|reason| ServerRunError::JoinRefused {
+            member: member.to_owned(),
+            reason,
+        })?;
+
+        // To find out if reads are private, ask again without the secret. That works with every release.
+        let has_private_reads = secret.is_some() && !answers_without_secret(&url);
+        Ok(Self {
+            has_private_reads,
+            ..cluster
+        })
     }
 
     /// Returns the folder for a server that joins without `--data-dir`. If this computer has a server
@@ -204,6 +194,7 @@ impl ClusterInfoResponse {
         let Some(home) = servers_folder() else {
             return Err(SetupError::NoFolder.into());
         };
+        // The folder is named after the cluster's number, so the cluster must have one.
         if self.number == 0 {
             return Err(SetupError::NoFolder.into());
         }
@@ -211,10 +202,10 @@ impl ClusterInfoResponse {
         for number in 1.. {
             let folder = home.join(format!("{}-{number}", self.number));
             // A server that was removed can't come back, so this computer gets a new one.
-            let is_usable = StoredOptions::read(&folder)?.is_none_or(|stored| {
-                !stored.has_run || self.members.iter().any(|member| member.id == stored.id.number())
-            });
-            if is_usable && !StoredOptions::is_in_use(&folder) {
+            let stored = StoredOptions::read(&folder)?;
+            let has_removed_server =
+                stored.is_some_and(|stored| stored.has_run && !self.has_member(stored.id));
+            if !has_removed_server && !StoredOptions::is_in_use(&folder) {
                 return Ok(folder);
             }
         }
@@ -240,6 +231,10 @@ impl ClusterInfoResponse {
             stored: stored.cluster,
             asked: self.number,
         })
+    }
+
+    fn has_member(&self, id: NodeId) -> bool {
+        self.members.iter().any(|member| member.id == id.number())
     }
 
     /// True if the member that answered accepts links from other computers.
@@ -290,7 +285,16 @@ impl ClusterInfoResponse {
             }
         }
 
-        // Open a trial link to the member.
+        self.check_link_to_member(draft, credentials)
+    }
+
+    /// Opens a trial link to the member that answered, and checks that the member could link back. Does
+    /// nothing if the member has not told its address.
+    fn check_link_to_member(
+        &self,
+        draft: &StoredOptions,
+        credentials: &Credentials,
+    ) -> Result<(), ServeError> {
         let Some(address) = &self.address else {
             return Ok(());
         };
@@ -307,6 +311,7 @@ impl ClusterInfoResponse {
             .set_read_timeout(Some(ANSWER_TIMEOUT))
             .map_err(link_error)?;
 
+        // A member on another computer can't reach a loopback address of this one.
         let is_remote =
             socket.local_addr().map_err(link_error)?.ip() != socket.peer_addr().map_err(link_error)?.ip();
         if is_remote && self.is_in_network() && is_loopback(draft.announced_address())? {
@@ -329,11 +334,10 @@ impl ClusterInfoResponse {
         draft: &StoredOptions,
         secret: Option<&str>,
     ) -> Result<(), ServeError> {
-        let is_member = |id: NodeId| self.members.iter().any(|member| member.id == id.number());
         let conflict = addresses_known_to(member, secret)?
             .into_iter()
             .find(|(id, address)| {
-                is_member(*id) && is_same_socket(address.text(), draft.announced_address())
+                self.has_member(*id) && is_same_socket(address.text(), draft.announced_address())
             });
         let Some((id, address)) = conflict else {
             return Ok(());
@@ -372,6 +376,12 @@ impl ClusterInfoResponse {
     }
 }
 
+/// True if a `GET` of `url` succeeds without the cluster's secret.
+fn answers_without_secret(url: &str) -> bool {
+    let response = agent_with_secret(ANSWER_TIMEOUT, None).get(url).call();
+    response.is_ok_and(|response| response.status().is_success())
+}
+
 /// Reads the addresses from the journal of a member, because every release has them there.
 fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId, Address)>, ServerRunError> {
     let refused = |reason| ServerRunError::JoinRefused {
@@ -397,6 +407,7 @@ fn ask_for_id(
     directory: &Path,
     must_stop: &AtomicBool,
 ) -> Result<StoredOptions, ServeError> {
+    // Reuse the ticket of an earlier attempt, or store a new one.
     let ticket_text = std::fs::read_to_string(directory.join(TICKET_FILE)).ok();
     let stored_ticket: Option<u64> = ticket_text.and_then(|text| ron::from_str(&text).ok());
     let ticket = stored_ticket.unwrap_or_else(|| fastrand::u64(..));
@@ -405,6 +416,7 @@ fn ask_for_id(
         write_ron_file(directory, TICKET_FILE, &ticket)?;
     }
 
+    // Repeat the request after temporary failures. Warn only when their reason changes.
     let url = format!("{}/members?token={ticket}", base_url(member));
     let agent = agent_with_secret(LEADER_TIMEOUT, token);
     let mut last_failure = None;
@@ -424,7 +436,8 @@ fn ask_for_id(
         reason,
     };
     let response = retry(LEADER_TIMEOUT, must_stop, ask).map_err(refused)?;
-    if response.is_err() && stored_ticket.is_none() && last_failure.is_none() {
+    let is_only_request_with_ticket = stored_ticket.is_none() && last_failure.is_none();
+    if response.is_err() && is_only_request_with_ticket {
         // The only request was refused, so no server has this ticket.
         std::fs::remove_file(directory.join(TICKET_FILE))?;
         if is_new_directory {

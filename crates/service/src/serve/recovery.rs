@@ -23,25 +23,31 @@ fn recovery_error(error: impl std::error::Error + Send + Sync + 'static) -> Serv
 /// Folder for the data during a restore. It is renamed to [`DATA_FOLDER`] only when it is complete.
 const DRAFT_FOLDER: &str = "raft.restoring";
 
+/// True if the data in `directory` belongs to a single founder that has never run. Such a server has answered
+/// no client, and no other server counts on it.
+fn may_replace_data(directory: &Path) -> Result<bool, ServerRunError> {
+    if StoredOptions::is_in_use(directory) {
+        return Ok(false);
+    }
+    let Some(existing) = StoredOptions::read(directory)? else {
+        return Ok(false);
+    };
+    let is_single_founder =
+        matches!(&existing.origin, MemberOrigin::Founded(founders) if founders.len() == 1);
+    Ok(is_single_founder && !existing.has_run)
+}
+
 /// Creates the data of a new cluster's only founder from a backup. Replaces what an interrupted restore has
 /// left behind.
 pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Result<(), ServeError> {
     let draft_folder = directory.join(DRAFT_FOLDER);
     let data_folder = directory.join(DATA_FOLDER);
 
-    // Existing data may be replaced only if it belongs to a single founder that has never run. Such a
-    // server has answered no client, and no other server counts on it.
-    let is_unused = |existing: StoredOptions| {
-        !existing.has_run
-            && matches!(&existing.origin, MemberOrigin::Founded(founders) if founders.len() == 1)
-    };
-    if data_folder.exists()
-        && (StoredOptions::is_in_use(directory) || !StoredOptions::read(directory)?.is_some_and(is_unused))
-    {
+    if data_folder.exists() && !may_replace_data(directory)? {
         return Err(SetupError::FolderInUse(directory.to_owned()).into());
     }
 
-    let (store, index) = read_backup(backup).map_err(|error| file_error(backup, error))?;
+    let (store, backup_index) = read_backup(backup).map_err(|error| file_error(backup, error))?;
     stored.write(directory)?;
     for leftover in [&draft_folder, &data_folder]
         .into_iter()
@@ -52,6 +58,7 @@ pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Resul
         std::fs::remove_dir_all(leftover)?;
     }
 
+    // Found the cluster in the draft folder. Its log begins beyond the indices and ETags of the old one.
     let options = &stored.server_options()?;
     let identity = Identity {
         cluster: options.cluster,
@@ -65,7 +72,7 @@ pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Resul
         )
         .map_err(recovery_error)?;
     Recovery::open(options, &draft_folder)
-        .and_then(|recovery| found_beyond(recovery, store, |store| index.max(store.end_of_tags())))
+        .and_then(|recovery| found_beyond(recovery, store, |store| backup_index.max(store.end_of_tags())))
         .map_err(recovery_error)?;
 
     std::fs::rename(draft_folder, data_folder)?;
@@ -111,6 +118,7 @@ pub fn run(
         return Ok(ExitCode::SUCCESS);
     }
 
+    // Found a new cluster from the data of this server. Its log begins beyond the old ETags.
     found_beyond(recovery, Store::new(watch::Sender::default()), Store::end_of_tags)
         .map_err(recovery_error)?;
     stored.origin = MemberOrigin::Founded(vec![id]);

@@ -123,6 +123,7 @@ fn run_with_links<L: StreamLayer>(
     folder::delete_file(directory, join::TICKET_FILE)?;
     folder::make_private(directory);
 
+    // Start the HTTP service.
     let id = server.id();
     let service_options = ServiceOptions {
         address: stored.http.clone().unwrap_or_default(),
@@ -158,24 +159,10 @@ fn run_with_links<L: StreamLayer>(
     // Without its files, the server can't know what it has acknowledged.
     let data = directory.join(DATA_FOLDER);
     let has_files = || !matches!(data.try_exists(), Ok(false));
-    let started = Instant::now();
-    let mut has_checked_leader = false;
-    while !must_stop.load(Ordering::Acquire) && server.is_running() && has_files() {
-        thread::sleep(Duration::from_millis(50));
-        if started.elapsed() < NO_LEADER_ADVICE_DELAY || has_checked_leader {
-            continue;
-        }
-        has_checked_leader = true;
-        if server.status().is_ok_and(|status| status.leader.is_none()) {
-            writeln!(
-                out,
-                "{id} hears from no leader. The other servers must reach this computer at {own_address}. Its \
-                 firewall must allow connections to this port"
-            )?;
-            out.flush()?;
-        }
-    }
+    let should_keep_running = || !must_stop.load(Ordering::Acquire) && server.is_running() && has_files();
+    wait_while(should_keep_running, &server, own_address, out)?;
 
+    // Shut everything down first, and report the errors afterwards.
     let must_leave = one_time.temporary && server.is_running() && has_files();
     let leave_result = must_leave.then(|| leave_cluster(&server));
     service.stop(STOP_TIMEOUT);
@@ -201,6 +188,37 @@ fn run_with_links<L: StreamLayer>(
     }
     writeln!(out, "{id} has stopped")?;
     Ok(ExitCode::SUCCESS)
+}
+
+/// Blocks as long as `should_keep_running` is true. Prints advice once if the server knows no leader after
+/// [`NO_LEADER_ADVICE_DELAY`].
+fn wait_while(
+    should_keep_running: impl Fn() -> bool,
+    server: &Server,
+    own_address: &Address,
+    out: &mut impl Write,
+) -> std::io::Result<()> {
+    const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+    let id = server.id();
+    let started = Instant::now();
+    let mut has_checked_leader = false;
+    while should_keep_running() {
+        thread::sleep(POLL_INTERVAL);
+        if started.elapsed() < NO_LEADER_ADVICE_DELAY || has_checked_leader {
+            continue;
+        }
+        has_checked_leader = true;
+        if server.status().is_ok_and(|status| status.leader.is_none()) {
+            writeln!(
+                out,
+                "{id} hears from no leader. The other servers must reach this computer at {own_address}. Its \
+                 firewall must allow connections to this port"
+            )?;
+            out.flush()?;
+        }
+    }
+    Ok(())
 }
 
 /// Removes a running server from its cluster, so that the others do not need it any more.
@@ -273,6 +291,7 @@ fn start_server<L: StreamLayer>(
     };
     let directory = directory.join(DATA_FOLDER);
     let store = Store::new(applied.clone());
+    // `connect` is lent to both attempts below, but only one of them calls it.
     let mut links = Some(links);
     let mut connect = |mailbox| links.take().expect("a server connects once").open(mailbox);
 

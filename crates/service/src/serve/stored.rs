@@ -108,6 +108,8 @@ impl StoredOptions {
     /// Converts these options to those of the Raft server.
     pub(crate) fn server_options(&self) -> Result<ServerOptions, SetupError> {
         const MILLION: u64 = 1_000_000;
+        const DEFAULT_ELECTION_TIMEOUT_MS: u64 = 1000;
+
         let mut options = ServerOptions::new(self.id, parse_link_address(self.announced_address())?);
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
@@ -116,7 +118,10 @@ impl StoredOptions {
         options.protections.lease = true;
 
         let (shortest, longest) = ELECTION_TIMEOUTS_MS.into_inner();
-        let timeout = self.election_timeout_ms.unwrap_or(1000).clamp(shortest, longest);
+        let timeout = self
+            .election_timeout_ms
+            .unwrap_or(DEFAULT_ELECTION_TIMEOUT_MS)
+            .clamp(shortest, longest);
         options.election_timeout = Duration::from_millis(timeout);
         options.heartbeat_interval = options.heartbeat_interval.min(options.election_timeout / 10);
 
@@ -142,6 +147,7 @@ impl StoredOptions {
         let listen = self.listen.clone().unwrap_or_default();
         let port = listen.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
 
+        // Prefer the interface that leads to a peer.
         let peer = self.peers.values().next();
         let peer = peer.and_then(|peer| peer.to_socket_addrs().ok()?.next());
         let own_ip = peer.and_then(own_address_for).or_else(own_address);

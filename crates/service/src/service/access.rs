@@ -53,6 +53,7 @@ impl AccessControl {
         let host = header_text(HOST);
         let origin = header_text(ORIGIN);
 
+        // A web page can reach this server under a name of its own (DNS rebinding), even for reads.
         let may_be_local_or_browser = is_local || origin.is_some();
         if may_be_local_or_browser && host.is_some_and(|host| !self.is_trusted_host(host)) {
             return Err("use the IP address of this server. It does not answer to the name in `Host`");
@@ -107,13 +108,20 @@ impl AccessControl {
     }
 }
 
-/// Checks the `Authorization` header. The scheme `Bearer` is case-insensitive (RFC 9110, section 11.1).
+/// Returns the secret in `Authorization: Bearer SECRET`. The scheme is case-insensitive (RFC 9110, section
+/// 11.1).
+fn bearer_token(headers: &HeaderMap) -> Option<&[u8]> {
+    const SCHEME: &[u8] = b"Bearer ";
+
+    let header = headers.get(AUTHORIZATION)?.as_bytes();
+    let (scheme, secret) = header.split_at_checked(SCHEME.len())?;
+    scheme.eq_ignore_ascii_case(SCHEME).then(|| secret.trim_ascii())
+}
+
+/// Fails unless the `Authorization` header has the cluster's secret.
 fn check_token(token: &str, headers: &HeaderMap) -> Result<(), RequestError> {
-    let given = headers
-        .get(AUTHORIZATION)
-        .and_then(|given| given.as_bytes().split_at_checked("Bearer ".len()));
-    let reason = match given.filter(|(scheme, _)| scheme.eq_ignore_ascii_case(b"Bearer ")) {
-        Some((_, given)) if constant_time_eq(given.trim_ascii(), token.as_bytes()) => return Ok(()),
+    let reason = match bearer_token(headers) {
+        Some(given) if constant_time_eq(given, token.as_bytes()) => return Ok(()),
         Some(_) => "this is not the secret of this cluster. Use the --token-file of its servers",
         None => {
             "such requests need the secret of this cluster: --token-file FILE, or the header \

@@ -26,6 +26,8 @@ use super::store::{InternalStoreQuery, Store};
 
 const MAGIC: &str = "raft-play backup ";
 const VERSION: u32 = 1;
+/// Maximum number of bytes that are read as the line with [`MAGIC`] and the version.
+const FIRST_LINE_LIMIT: u64 = 32;
 
 /// A backup on its way to a client. The store keeps its state until this is dropped.
 struct BackupDownload {
@@ -48,6 +50,7 @@ impl BackupDownload {
             .await?
             .answer;
         if part.is_empty() {
+            // The snapshot is complete. `self.checksum` stays `None`, so the next call ends the stream.
             return Ok(Some((Bytes::copy_from_slice(&checksum.to_be_bytes()), self)));
         }
         self.checksum = Some(crc32c::crc32c_append(checksum, &part));
@@ -68,6 +71,7 @@ pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Res
     state.server.read("").await?;
 
     let busy = |_| RequestError::unavailable("this server is sending another backup; try again later");
+    // Create the download first: dropping it ends the backup, also if the next query fails.
     let mut download = BackupDownload {
         server: state.server.clone(),
         checksum: None,
@@ -101,7 +105,10 @@ pub(crate) fn read_backup(path: &Path) -> io::Result<(Store, LogIndex)> {
     let mut content = BufReader::new(&mut checksum_reader);
 
     let mut first_line = Vec::new();
-    content.by_ref().take(32).read_until(b'\n', &mut first_line)?;
+    content
+        .by_ref()
+        .take(FIRST_LINE_LIMIT)
+        .read_until(b'\n', &mut first_line)?;
     let version = String::from_utf8_lossy(&first_line)
         .trim_end()
         .strip_prefix(MAGIC)

@@ -64,6 +64,7 @@ impl ClientCallLog {
     /// Returns the requests from the number `first` on, and the number of the next request. Also records
     /// that an observer is reading.
     pub(super) fn read(&self, first: u64) -> (Vec<ClientCall>, u64) {
+        // The channel only serves as a lock. The closure returns false, because nobody waits for changes.
         let mut result = (Vec::new(), 0);
         self.0.send_if_modified(|recent| {
             recent.last_read = Some(Instant::now());
@@ -108,6 +109,7 @@ impl Drop for PendingClientCall {
 
 /// Returns the beginning of a key or a value as text.
 pub(super) fn shortened_text(bytes: &[u8]) -> String {
+    // A character has at most 4 bytes in UTF-8.
     let text = String::from_utf8_lossy(&bytes[..bytes.len().min(4 * TEXT_MAX)]);
     let mut shortened: String = text.chars().take(TEXT_MAX).collect();
     if shortened.len() < bytes.len() && text.chars().count() > TEXT_MAX {

@@ -26,10 +26,12 @@ impl EtagPreconditions {
         let if_match = parse_header::<IfMatch>(headers)?;
         let if_none_match = parse_header::<IfNoneMatch>(headers)?;
 
+        // Keep the number only if the whole header is exactly that tag, such as `"17"`.
+        let is_whole_header = |number: &u64| if_match == Some(parse_etag(&format!("\"{number}\"")).into());
         let number = headers
             .get(IF_MATCH)
             .and_then(|value| value.to_str().ok()?.trim_matches('"').parse().ok())
-            .filter(|number| if_match == Some(parse_etag(&format!("\"{number}\"")).into()));
+            .filter(is_whole_header);
         Ok(Self {
             if_match,
             if_none_match,
@@ -43,7 +45,11 @@ impl EtagPreconditions {
             (None, None) => Some(Condition::None),
             (None, Some(if_none_match)) if *if_none_match == IfNoneMatch::any() => Some(Condition::Missing),
             (Some(if_match), None) if if_match.is_any() => Some(Condition::Exists),
-            (Some(_), None) => Some(Condition::Written(etags.index_for_number(self.number?))),
+            (Some(_), None) => {
+                // The store can compare with one index, but not with a list of tags.
+                let single_tag = self.number?;
+                Some(Condition::Written(etags.index_for_number(single_tag)))
+            }
             (_, Some(_)) => None,
         }
     }
@@ -51,12 +57,11 @@ impl EtagPreconditions {
     /// True if the value written at `written` meets `If-Match`. The header can name its `ETag` or its plain
     /// log index. A program may use the index, but a cache never does.
     pub(super) fn passes_if_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
+        // The default mapping gives the plain log index.
         let accepted_tags = [etags, EtagMapping::default()].map(|etags| parse_etag(&etags.etag(written)));
-        self.if_match.as_ref().is_none_or(|if_match| {
-            accepted_tags
-                .iter()
-                .any(|name| if_match.precondition_passes(name))
-        })
+        self.if_match
+            .as_ref()
+            .is_none_or(|if_match| accepted_tags.iter().any(|tag| if_match.precondition_passes(tag)))
     }
 
     pub(super) fn passes_if_none_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
@@ -66,33 +71,43 @@ impl EtagPreconditions {
     }
 
     /// True if a key may be changed. `written` is `None` if it has no value.
-    fn allow_change(&self, etags: EtagMapping, written: Option<LogIndex>) -> bool {
+    fn allows_change(&self, etags: EtagMapping, written: Option<LogIndex>) -> bool {
         let Some(written) = written else {
             return self.if_match.is_none();
         };
         self.passes_if_match(etags, written) && self.passes_if_none_match(etags, written)
     }
 
-    /// Returns the equivalent condition of the store, given the index of the key's current value.
+    /// Translates the headers into a condition of the store, after the key was read. `written` is the index
+    /// of the entry that wrote its current value, or `None` if it has no value.
     ///
     /// `written` must be from a linearizable read after the request has arrived. Each later value gets a new
     /// tag, which the client can't have named.
     pub(super) fn to_condition_after_read(&self, etags: EtagMapping, written: Option<LogIndex>) -> Condition {
-        if !self.allow_change(etags, written) {
-            // No value has this index, so the store refuses the change.
-            return Condition::Written(LogIndex::GENESIS);
+        /// No value is written at this index, so the store refuses the change.
+        const NEVER_MET: Condition = Condition::Written(LogIndex::GENESIS);
+
+        if !self.allows_change(etags, written) {
+            return NEVER_MET;
         }
 
-        match self.if_match.as_ref().zip(written) {
-            None => Condition::None,
-            Some((tags, _)) if tags.is_any() => Condition::Exists,
-            Some((_, written)) => Condition::Written(written),
+        // The headers hold now, but the key can change before the command is applied. A new value has none of
+        // the tags that the client named, so only `If-Match` is checked again.
+        let Some(if_match) = &self.if_match else {
+            return Condition::None;
+        };
+        match written {
+            Some(_) if if_match.is_any() => Condition::Exists,
+            Some(written) => Condition::Written(written),
+            // `allows_change` has ruled this out: `If-Match` fails for a key without a value.
+            None => NEVER_MET,
         }
     }
 }
 
 /// True for a list of at least one tag, such as `"1", W/"2"`. A tag can contain commas.
 fn is_list_of_tags(value: &[u8]) -> bool {
+    // Split at the commas outside of quotes.
     let mut is_quoted = false;
     let items = value.split(|byte| {
         is_quoted ^= *byte == b'"';

@@ -25,7 +25,7 @@ const OTHER_BYTES_MAX: usize = 32 << 20;
 
 pub(super) struct DownloadMemoryLimiter {
     server: Client,
-    kept: watch::Sender<ValuesBeingDownloaded>,
+    cache: watch::Sender<ValuesBeingDownloaded>,
     /// One permit for each byte in other long responses.
     other_bytes: Arc<Semaphore>,
 }
@@ -40,8 +40,10 @@ struct ValuesBeingDownloaded {
 }
 
 impl ValuesBeingDownloaded {
+    /// Counts one more reader of a value, and caches the value. Evicts the oldest values beyond the limit.
     fn add_reader(&mut self, value: Value) {
         *self.readers.entry(value.written).or_default() += 1;
+        // If the value is cached already, its bytes must not count twice.
         self.evict(value.written);
         self.bytes += value.bytes.len();
         self.values.insert(value.written, value.bytes);
@@ -53,6 +55,7 @@ impl ValuesBeingDownloaded {
         }
     }
 
+    /// Counts one reader less, and evicts the value after its last reader.
     fn remove_reader(&mut self, written: LogIndex) {
         if let Some(count @ 2..) = self.readers.get_mut(&written) {
             *count -= 1;
@@ -70,7 +73,7 @@ impl ValuesBeingDownloaded {
 /// A long value on its way to a client.
 struct ValueDownload {
     server: Client,
-    kept: watch::Sender<ValuesBeingDownloaded>,
+    cache: watch::Sender<ValuesBeingDownloaded>,
     key: Bytes,
     written: LogIndex,
     /// The number of bytes that are not sent yet.
@@ -94,8 +97,8 @@ impl ValueDownload {
     /// Returns the whole value. Fails if it was evicted and the store no longer has it, which closes the
     /// connection.
     async fn load_value(&self) -> io::Result<Bytes> {
-        let kept = self.kept.borrow().values.get(&self.written).cloned();
-        if let Some(value) = kept {
+        let cached = self.cache.borrow().values.get(&self.written).cloned();
+        if let Some(value) = cached {
             return Ok(value);
         }
 
@@ -113,7 +116,7 @@ impl ValueDownload {
 
 impl Drop for ValueDownload {
     fn drop(&mut self) {
-        self.kept.send_modify(|kept| kept.remove_reader(self.written));
+        self.cache.send_modify(|cache| cache.remove_reader(self.written));
     }
 }
 
@@ -133,7 +136,7 @@ impl DownloadMemoryLimiter {
     pub(super) fn new(server: Client) -> Self {
         Self {
             server,
-            kept: watch::Sender::default(),
+            cache: watch::Sender::default(),
             other_bytes: Arc::new(Semaphore::new(OTHER_BYTES_MAX)),
         }
     }
@@ -146,12 +149,12 @@ impl DownloadMemoryLimiter {
 
         let download = ValueDownload {
             server: self.server.clone(),
-            kept: self.kept.clone(),
+            cache: self.cache.clone(),
             key,
             written: value.written,
             remaining: value.bytes.len(),
         };
-        self.kept.send_modify(|kept| kept.add_reader(value));
+        self.cache.send_modify(|cache| cache.add_reader(value));
         Body::from_stream(stream::try_unfold(download, ValueDownload::next_part))
     }
 

@@ -40,6 +40,10 @@ use crate::http_server;
 const SESSIONS_MAX: usize = 10_000;
 /// The most bytes in all values that clients are writing at once.
 const UPLOAD_BYTES_MAX: usize = 256 << 20;
+/// The timeout of a session whose client names none.
+const DEFAULT_SESSION_SECONDS: u64 = 600;
+/// The longest timeout of a session: one day.
+const LONGEST_SESSION_SECONDS: u64 = 86_400;
 /// The default limit for the size of the store.
 const DEFAULT_STORE_MIB: u64 = 2048;
 /// A server that needs longer to catch up with its leader is not ready.
@@ -315,7 +319,10 @@ async fn open_session(
         )));
     }
 
-    let timeout = options.timeout.unwrap_or(600).clamp(1, 86_400);
+    let timeout = options
+        .timeout
+        .unwrap_or(DEFAULT_SESSION_SECONDS)
+        .clamp(1, LONGEST_SESSION_SECONDS);
     let etags = state.etag_mapping_for_write().await?;
     let session = state.server.open_session(Duration::from_secs(timeout)).await?;
     Ok(Json(
@@ -437,13 +444,14 @@ async fn check_ready(state: &HandlerState) -> Result<(), RequestError> {
         return Err(RequestError::unavailable("the server knows no leader"));
     }
 
+    // A linearizable read of any key succeeds only after this server has caught up with its leader.
     let Ok(Ok(_)) = tokio::time::timeout(READY_TIMEOUT, state.server.read("")).await else {
         return Err(RequestError::unavailable(
             "the server is behind its leader, or can't reach it",
         ));
     };
 
-    // Wait until the entries that are in the log now are on disk.
+    // Wait until the entries that are in the log now are on disk. The log can become shorter meanwhile.
     let last = state.server.status()?.last;
     let watch = state.server.watch();
     let flushed = watch.until(|status| status.durable >= last.min(status.last));

@@ -38,21 +38,7 @@ pub(super) async fn journal(
     for step in &mut journal.steps {
         let entries = step.write.iter_mut().flat_map(|write| &mut write.append);
         entries.for_each(make_entry_readable);
-        for event in &mut step.events {
-            if let Event::PassedOn { request, .. } = event {
-                match request {
-                    ClientRequest::Propose(command)
-                    | ClientRequest::ProposeIn(SessionCommand { command, .. }) => {
-                        *command = describe_command(command);
-                    }
-                    ClientRequest::OpenSession { .. }
-                    | ClientRequest::CloseSession(_)
-                    | ClientRequest::Read(_)
-                    | ClientRequest::Reconfigure(_)
-                    | ClientRequest::Transfer(_) => {}
-                }
-            }
-        }
+        step.events.iter_mut().for_each(make_event_readable);
     }
 
     let (calls, next_call) = handler_state.calls.read(cursor.calls);
@@ -67,9 +53,26 @@ pub(super) async fn journal(
     })
 }
 
+/// Replaces the bytes of a forwarded command by text such as `x=1`.
+fn make_event_readable(event: &mut Event) {
+    let Event::PassedOn { request, .. } = event else {
+        return;
+    };
+    match request {
+        ClientRequest::Propose(command) | ClientRequest::ProposeIn(SessionCommand { command, .. }) => {
+            *command = describe_command(command);
+        }
+        ClientRequest::OpenSession { .. }
+        | ClientRequest::CloseSession(_)
+        | ClientRequest::Read(_)
+        | ClientRequest::Reconfigure(_)
+        | ClientRequest::Transfer(_) => {}
+    }
+}
+
 /// Replaces the bytes of a command by text such as `x=1`.
 fn make_entry_readable(entry: &mut Entry) {
-    // Show the write of the base as a no-op: no client sent it, and no client can see its key.
+    // The service itself writes `BASE_KEY`, and no client can see that key. So show the write as a no-op.
     if let Payload::Command(command) = &entry.payload
         && Change::decode(command).is_some_and(|change| change.key == BASE_KEY)
     {

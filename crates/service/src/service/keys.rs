@@ -42,6 +42,9 @@ const WAIT_MAX: Duration = Duration::from_secs(300);
 /// The longest time that a client may take to send a value.
 const UPLOAD_TIME_MAX: Duration = Duration::from_secs(120);
 
+/// The time that a client waits for a change if it names none.
+const DEFAULT_WAIT_SECONDS: u64 = 60;
+
 /// The most keys on a page of a list.
 const PAGE_MAX: usize = 1000;
 
@@ -197,12 +200,13 @@ async fn handle_read(
 ) -> Result<Response, RequestError> {
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
     let conditions = EtagPreconditions::from_headers(&head.headers)?;
-    let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
+    let wait = Duration::from_secs(options.wait.unwrap_or(DEFAULT_WAIT_SECONDS)).min(WAIT_MAX);
     let after = match options.after {
         Some(after) => state.index_to_wait_after(after, options.read).await?,
         None => None,
     };
     let Some(after) = after else {
+        // The client did not ask to wait, or its `after` is an ETag of another cluster.
         let (applied, value) = read_now(state, key.clone(), options.read).await?;
         return read_response(state, key, applied, value, &conditions).await;
     };
@@ -257,7 +261,8 @@ async fn read_response(
         return Ok(([applied], error).into_response());
     };
 
-    // This server has applied the value, and so also a base that was drawn before it.
+    // A local read is enough: this server has applied the value, and so also any earlier entry that
+    // decides its ETag.
     let etags = state.etag_mapping(ReadConsistencyLevel::Local).await?;
     let tag = (ETAG, etags.etag(value.written));
     if !conditions.passes_if_match(etags, value.written) {
@@ -327,13 +332,15 @@ async fn receive_value(
 /// space is reserved for deletions.
 ///
 /// The state machine must not decide this, because servers can have different limits.
-async fn has_room(state: &HandlerState, key: &Bytes, value: &Bytes) -> Result<bool, RequestError> {
+async fn has_space_for_write(state: &HandlerState, key: &Bytes, value: &Bytes) -> Result<bool, RequestError> {
+    const BYTES_PER_MIB: u64 = 1 << 20;
+
     if is_disk_short(state) {
         return Ok(false);
     }
 
     let size = accounted_size(key, value);
-    let fits = |total: u64| total.div_ceil(1 << 20) <= state.store_mib_max;
+    let fits = |total: u64| total.div_ceil(BYTES_PER_MIB) <= state.store_mib_max;
     let estimate = state.store_bytes.fetch_add(size, Ordering::Relaxed) + size;
     if fits(estimate) {
         return Ok(true);
@@ -353,7 +360,7 @@ fn is_disk_short(state: &HandlerState) -> bool {
     state.server.health().shortage == Some(Shortage::Disk)
 }
 
-fn no_room_error(state: &HandlerState) -> RequestError {
+fn no_space_error(state: &HandlerState) -> RequestError {
     if is_disk_short(state) {
         let reason = format!(
             "at {}, {}; if that lasts, enlarge it or delete keys",
@@ -385,15 +392,17 @@ async fn handle_change(
     let conditions = EtagPreconditions::from_headers(headers)?;
     let session = parse_session_headers(headers)?;
 
-    let has_room = match &value {
-        Some(value) => has_room(state, &key, value).await?,
+    let has_space = match &value {
+        Some(value) => has_space_for_write(state, &key, value).await?,
         None => true,
     };
-    if !has_room && session.is_none() {
-        return Err(no_room_error(state));
+    // In a session, this can be the retry of a write that succeeded. So it is proposed anyway, as `NO_ROOM`.
+    if !has_space && session.is_none() {
+        return Err(no_space_error(state));
     }
 
-    let etags = if is_write && has_room {
+    // Translate `If-Match` and `If-None-Match` into a condition that the store checks atomically.
+    let etags = if is_write && has_space {
         state.etag_mapping_for_write().await?
     } else {
         state.etag_mapping(ReadConsistencyLevel::Linearizable).await?
@@ -414,7 +423,11 @@ async fn handle_change(
         None => CallAction::Delete,
     });
 
-    let command = if has_room { change.encode() } else { NO_ROOM.into() };
+    let command = if has_space {
+        change.encode()
+    } else {
+        NO_ROOM.into()
+    };
     // The command has a copy of the value, and can wait for seconds.
     drop(change);
     let done = propose(state, command, session, etags).await;
@@ -427,18 +440,30 @@ async fn handle_change(
     }
     let done = done?;
 
-    // If the store was empty, a server of 0.1.6 can have drawn a base just before this write.
+    // Get the mapping again. If the store was empty, a server of release 0.1.6 can have chosen a base for
+    // the ETags just before this write (see `tags`).
     let etags = state
         .etag_mapping(ReadConsistencyLevel::Linearizable)
         .await
         .unwrap_or(etags);
+    change_response(state, &done.answer, etags, is_write, session.is_some())
+}
+
+/// Converts the store's answer to a write or a deletion into the HTTP response.
+fn change_response(
+    state: &HandlerState,
+    answer: &[u8],
+    etags: EtagMapping,
+    is_write: bool,
+    is_in_session: bool,
+) -> Result<Response, RequestError> {
     let written_index = if is_write {
-        Outcome::decode_index(&done.answer)
+        Outcome::decode_index(answer)
     } else {
         None
     };
     let etag_header = written_index.map(|index| (ETAG, etags.etag(index)));
-    match Outcome::decode(&done.answer) {
+    match Outcome::decode(answer) {
         Outcome::Changed { existed } if is_write || existed => {
             let status = if existed {
                 StatusCode::NO_CONTENT
@@ -447,9 +472,11 @@ async fn handle_change(
             };
             Ok((status, axum::response::AppendHeaders(etag_header)).into_response())
         }
+        // The deletion of a key without a value.
         Outcome::Changed { .. } => Err(RequestError::new(StatusCode::NOT_FOUND, "the key has no value")),
         Outcome::Refused(written) => Err(precondition_failed(written)),
-        Outcome::Malformed if session.is_some() => Err(no_room_error(state)),
+        // This is the answer to `NO_ROOM`, from this attempt or an earlier one.
+        Outcome::Malformed if is_in_session => Err(no_space_error(state)),
         Outcome::Malformed => {
             let reason = "the servers of this cluster have different versions";
             Err(RequestError::new(StatusCode::INTERNAL_SERVER_ERROR, reason))
@@ -503,29 +530,34 @@ struct SessionNumbers {
     acknowledged: SerialNumber,
 }
 
+/// Returns the number in a header, or `None` if the header is missing. Repetitions must have the same value.
+fn parse_number_header(headers: &HeaderMap, name: &str) -> Result<Option<u64>, RequestError> {
+    let Some(value) = headers.get(name) else {
+        return Ok(None);
+    };
+    if headers.get_all(name).iter().any(|other| other != value) {
+        return Err(RequestError::bad_request(format!(
+            "the header `{name}` has two different values"
+        )));
+    }
+
+    match value.to_str().ok().and_then(|text| text.trim().parse().ok()) {
+        Some(number) => Ok(Some(number)),
+        None => Err(RequestError::bad_request(format!(
+            "the header `{name}` must be a number"
+        ))),
+    }
+}
+
 /// Returns `None` if the request is not in a session.
 fn parse_session_headers(headers: &HeaderMap) -> Result<Option<SessionNumbers>, RequestError> {
-    let header_number = |name: &str| {
-        let Some(value) = headers.get(name) else {
-            return Ok(None);
-        };
-        if headers.get_all(name).iter().any(|other| other != value) {
-            return Err(RequestError::bad_request(format!(
-                "the header `{name}` has two different values"
-            )));
-        }
-        let number = value
-            .to_str()
-            .ok()
-            .and_then(|value| value.trim().parse::<u64>().ok());
-        let not_a_number = || RequestError::bad_request(format!("the header `{name}` must be a number"));
-        number.ok_or_else(not_a_number).map(Some)
-    };
-
-    match (header_number(SESSION)?, header_number(SERIAL)?) {
+    let session = parse_number_header(headers, SESSION)?;
+    let serial = parse_number_header(headers, SERIAL)?;
+    match (session, serial) {
         (None, None) if !headers.contains_key(ACKNOWLEDGED) => Ok(None),
         (Some(session), Some(serial @ 1..)) => {
-            let acknowledged = header_number(ACKNOWLEDGED)?.unwrap_or(1);
+            // Without the header, the client may lack all answers.
+            let acknowledged = parse_number_header(headers, ACKNOWLEDGED)?.unwrap_or(1);
             Ok(Some(SessionNumbers {
                 session,
                 serial: SerialNumber::new(serial),

@@ -55,14 +55,16 @@ pub(super) async fn add_member(
 
     let token = JoinToken::new(options.token);
     let configuration = state.server.status()?.configuration;
-    if configuration.members().len() >= MEMBERS_MAX && !configuration.joined.contains_key(&token) {
+    let is_full = configuration.members().len() >= MEMBERS_MAX;
+    let has_joined_before = configuration.joined.contains_key(&token);
+    if is_full && !has_joined_before {
         return Err(RequestError::new(
             StatusCode::CONFLICT,
             format!("a cluster has at most {MEMBERS_MAX} members; remove one first"),
         ));
     }
 
-    // Only the answer to a repeated request contains the ID.
+    // The first proposal adds the learner, but only the answer to a repeated one contains its ID.
     loop {
         let changed = state.server.add_learner(token).await?;
         if let Changed::JoinedBefore(id) = changed {
@@ -92,6 +94,7 @@ async fn remove_or_demote(
     change: fn(NodeId) -> MembershipChange,
     is_forced: bool,
 ) -> Result<StatusCode, RequestError> {
+    // Try the safe change first. Only these two refusals can be overridden.
     let changed = state.server.reconfigure(change(id)).await;
     let (server, problem) = match changed {
         Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { server, .. })) => {
@@ -110,13 +113,14 @@ async fn remove_or_demote(
         return Err(RequestError::new(StatusCode::CONFLICT, reason));
     }
 
-    // After a read, this server knows the current members.
+    // Force the change by replacing the whole configuration. After a read, this server knows the current one.
     state.server.read("").await?;
     let configuration = state.server.status()?.configuration;
     let mut voters = configuration.voters.clone();
     let mut learners = configuration.learners.clone();
     let was_voter = voters.remove(&id);
-    if was_voter && change(id) == MembershipChange::Demote(id) {
+    let is_demotion = change(id) == MembershipChange::Demote(id);
+    if was_voter && is_demotion {
         learners.insert(id);
     }
     state

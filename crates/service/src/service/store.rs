@@ -89,6 +89,7 @@ impl Change {
 
     /// Decodes a command. Returns `None` if it is not a change.
     pub fn decode(mut command: &[u8]) -> Option<Self> {
+        // See `encode` for the layout.
         let kind = command.try_get_u8().ok()?;
         let index = LogIndex::new(command.try_get_u64().ok()?);
         let key_length = usize::try_from(command.try_get_u32().ok()?).ok()?;
@@ -169,10 +170,13 @@ const INDEX_BYTES: usize = 8;
 
 /// Returns the bytes that a key and its value add to the size of the store, including the map's overhead.
 pub(super) fn accounted_size(key: &[u8], value: &[u8]) -> u64 {
+    const OVERHEAD_PER_KEY: usize = 128;
+
+    // The service's own key does not count against the limit.
     if key == BASE_KEY {
         return 0;
     }
-    (128 + key.len() + value.len()) as u64
+    (OVERHEAD_PER_KEY + key.len() + value.len()) as u64
 }
 
 /// The service's state machine: an in-memory map from keys to values, which can contain any bytes.
@@ -215,6 +219,7 @@ impl Store {
         self.etags().unwrap_or_default().end_of_tags()
     }
 
+    /// Applies the change in the entry at `index`, if its condition is met.
     fn apply_change(&mut self, index: LogIndex, change: Change) -> Outcome {
         let old_value = self.values.get(&change.key).cloned().and_then(Value::decode);
         let written = old_value.as_ref().map(|value| value.written);
@@ -281,6 +286,7 @@ impl StateMachine for Store {
             .sum();
         self.recent.record_restore();
 
+        // The store does not learn the index of the snapshot, so it reports that of the latest value.
         let last_written = self
             .values
             .values()
@@ -320,8 +326,10 @@ impl SnapshotRecordEncoder {
         }
     }
 
-    /// Encodes the next records.
+    /// Replaces `encoded` by the next batch of records, which is empty after the last key.
     fn refill(&mut self) -> io::Result<()> {
+        const BATCH_BYTES: usize = 64 << 10;
+
         let mut records = Vec::new();
         let mut last_key = None;
         let start = self.last_key.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
@@ -331,10 +339,11 @@ impl SnapshotRecordEncoder {
             records.put_slice(key);
             records.put_slice(value);
             last_key = Some(key);
-            if records.len() >= 64 << 10 {
+            if records.len() >= BATCH_BYTES {
                 break;
             }
         }
+        // After an empty batch, keep the old key. `None` would start again from the first one.
         self.last_key = last_key.or(self.last_key.as_ref()).cloned();
         self.encoded = Cursor::new(records);
         Ok(())

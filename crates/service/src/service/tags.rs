@@ -75,6 +75,7 @@ impl EtagMapping {
             BASES.contains(&base).then_some(EtagOffset { base, since })
         };
 
+        // Release 0.1.6 wrote the base without a prefix, and also added it to the ETags of values.
         Some(match value.bytes.strip_prefix(ONLY_SESSIONS) {
             Some(base) => Self {
                 of_values: EtagOffset::default(),
@@ -133,7 +134,8 @@ impl EtagMappingCache {
     pub(super) fn new(server: &Client) -> Self {
         let may_draw = server.status().is_ok_and(|status| {
             let is_alone = status.configuration.members().len() == 1;
-            status.configuration.is_voter(status.id) && (is_alone || status.last == LogIndex::GENESIS)
+            let has_empty_log = status.last == LogIndex::GENESIS;
+            status.configuration.is_voter(status.id) && (is_alone || has_empty_log)
         });
         Self {
             may_draw,
@@ -179,8 +181,10 @@ impl HandlerState {
         Ok(self.etag_cache.get().unwrap_or_default())
     }
 
-    /// Like [`etag_mapping`](Self::etag_mapping), but first draws the base if the cluster still needs one.
+    /// Like [`etag_mapping`](Self::etag_mapping), but first draws the base if the cluster still needs one:
+    /// it writes a random offset for session numbers to [`BASE_KEY`].
     pub(super) async fn etag_mapping_for_write(&self) -> Result<EtagMapping, RequestError> {
+        // Fill the cache, which `must_draw` reads.
         self.etag_mapping(ReadConsistencyLevel::Linearizable).await?;
         if self.etag_cache.must_draw() {
             let base = fastrand::u64(BASES).to_be_bytes();
@@ -203,14 +207,20 @@ impl HandlerState {
         after: u64,
         level: ReadConsistencyLevel,
     ) -> Result<Option<LogIndex>, RequestError> {
-        if !(BASES.start..BASES.end + INDEX_END).contains(&after) {
+        /// No server lags this many entries behind its cluster.
+        const IMPOSSIBLE_LAG: u64 = 1 << 32;
+
+        let may_include_base = (BASES.start..BASES.end + INDEX_END).contains(&after);
+        if !may_include_base {
             return Ok(Some(LogIndex::new(after)));
         }
 
-        // The tags of two clusters can have overlapping ranges, but no server lags this far behind.
+        // The tags of two clusters can have overlapping ranges, so an index far beyond this server's log is
+        // from another cluster.
         let last = self.server.status()?.last;
         let index = self.etag_mapping(level).await?.index_for_number(after);
-        Ok((index.since(last) < 1 << 32).then_some(index))
+        let is_of_this_cluster = index.since(last) < IMPOSSIBLE_LAG;
+        Ok(is_of_this_cluster.then_some(index))
     }
 
     /// Asks the store for the base, unless it is cached. "No base" is not final: a cluster can still get one
@@ -227,6 +237,7 @@ impl HandlerState {
         match etags {
             Some(etags) => drop(cache.with_base.set(etags)),
             None if has_values => cache.is_without_base.store(true, Ordering::Relaxed),
+            // An empty store can still get a base, so there is nothing to cache.
             None => {}
         }
         Ok(())

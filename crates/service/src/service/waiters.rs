@@ -49,16 +49,19 @@ pub(super) async fn wake_waiters_on_changes(
     state: Arc<HandlerState>,
     mut applied: watch::Receiver<LogIndex>,
 ) {
-    let mut seen = 0;
+    let mut seen_changes = 0;
     while state.server.ended().is_none() {
         let changes = state
-            .query_store(InternalStoreQuery::News { seen }, ReadConsistencyLevel::Local)
+            .query_store(
+                InternalStoreQuery::News { seen: seen_changes },
+                ReadConsistencyLevel::Local,
+            )
             .await;
         let Ok((_, (size, ChangedKeyBuckets { count, buckets }))) = changes else {
             sleep(QUERY_INTERVAL).await;
             continue;
         };
-        seen = count;
+        seen_changes = count;
 
         // If this fails, the next request asks again.
         drop(state.refresh_etag_cache(ReadConsistencyLevel::Local).await);
@@ -70,6 +73,7 @@ pub(super) async fn wake_waiters_on_changes(
                     state.waiters.buckets[bucket].notify_waiters();
                 }
             }
+            // Any key may have changed.
             None => state.waiters.wake_all(),
         }
 
@@ -107,7 +111,7 @@ pub(super) async fn wait_for_change(
         .map_err(|_| RequestError::unavailable("too many requests wait; try again later"))?;
     let status = state.server.status()?;
     if !status.configuration.is_member(status.id) {
-        // A removed server must not keep the client waiting.
+        // A removed server must not keep the client waiting. Only the error of this read matters.
         state.read_key(key, level).await?;
     }
 
@@ -150,8 +154,9 @@ async fn watch_key(
     end_of_wait: impl Future<Output = ()>,
 ) -> Result<KeyWaitResult, RequestError> {
     let mut end_of_wait = pin!(end_of_wait);
-    let mut existed = false;
+    let mut has_seen_value = false;
     let mut is_last_read = false;
+    // True once the leader has confirmed that the cluster has not reached the index `after`.
     let mut is_after_beyond_cluster = false;
     loop {
         // Subscribe before the read, so that no change after the read is missed.
@@ -168,14 +173,16 @@ async fn watch_key(
         }
         let is_missing = value.is_none();
 
-        // A client of the old cluster can have seen a later value than that of the backup.
+        // After a restore, the client can have seen a later value in the old cluster than that of the backup.
+        // So an older value counts as a change then.
         let is_restored = applied.since(after) >= RESTORE_GAP;
-        let is_seen = |written| written == after || (written < after && !is_restored);
+        let is_known_to_client = |written| written == after || (written < after && !is_restored);
         match value {
             // The client has seen a later state than this one.
             _ if applied < after => {}
-            Some(value) if is_seen(value.written) => existed = true,
-            None if !existed && !may_be_deleted(state, key, after).await? => {}
+            Some(value) if is_known_to_client(value.written) => has_seen_value = true,
+            // The key was missing all along.
+            None if !has_seen_value && !may_be_deleted(state, key, after).await? => {}
             value => return Ok(KeyWaitResult::Changed(applied, value)),
         }
 

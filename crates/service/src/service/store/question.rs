@@ -61,23 +61,7 @@ impl InternalStoreQuery {
             Self::News { seen } => to_json(&(store.size, store.recent.changes_since(seen))),
             Self::Tags => to_json(&(store.etags(), !store.values.is_empty())),
             Self::Deletion(key) => to_json(&store.recent.last_deletion(&key)),
-            Self::List { prefix, start, count } => {
-                let pairs = store.values.range(Bytes::from(start.max(prefix.clone()))..);
-                let pairs = pairs
-                    .take_while(|(key, _)| key.starts_with(prefix.as_bytes()))
-                    .filter(|(key, _)| **key != BASE_KEY)
-                    .take(count);
-                let etags = store.etags().unwrap_or_default();
-                let listed = pairs.filter_map(|(key, value)| {
-                    let value = Value::decode(value.clone())?;
-                    Some(ListedKey {
-                        key: String::from_utf8_lossy(key).into_owned(),
-                        etag: etags.etag(value.written),
-                        bytes: value.bytes.len(),
-                    })
-                });
-                to_json(&listed.collect::<Vec<_>>())
-            }
+            Self::List { prefix, start, count } => to_json(&list_keys(store, &prefix, start, count)),
             Self::BeginBackup => {
                 store
                     .backup
@@ -100,6 +84,29 @@ impl InternalStoreQuery {
             }
         }
     }
+}
+
+/// Returns up to `count` keys with this prefix, in ascending order from `start` on. Hides [`BASE_KEY`].
+fn list_keys(store: &Store, prefix: &str, start: String, count: usize) -> Vec<ListedKey> {
+    // No key with the prefix sorts before the prefix itself.
+    let first_key = Bytes::from(start.max(prefix.to_owned()));
+    let pairs = store
+        .values
+        .range(first_key..)
+        .take_while(|(key, _)| key.starts_with(prefix.as_bytes()))
+        .filter(|(key, _)| **key != BASE_KEY)
+        .take(count);
+
+    let etags = store.etags().unwrap_or_default();
+    let listed = pairs.filter_map(|(key, value)| {
+        let value = Value::decode(value.clone())?;
+        Some(ListedKey {
+            key: String::from_utf8_lossy(key).into_owned(),
+            etag: etags.etag(value.written),
+            bytes: value.bytes.len(),
+        })
+    });
+    listed.collect()
 }
 
 fn to_json(value: &impl Serialize) -> Bytes {

@@ -56,6 +56,7 @@ pub(in crate::service) enum LastDeletion {
 impl RecentKeyChanges {
     pub(super) fn record_change(&mut self, index: LogIndex, key: &[u8]) {
         self.count += 1;
+        // A restored snapshot ends before any entry that is applied after it.
         self.restored = self.restored.min(index.previous());
         if self.buckets.len() == REMEMBERED {
             self.buckets.pop_front();
@@ -83,12 +84,13 @@ impl RecentKeyChanges {
     pub(super) fn record_restore(&mut self) {
         *self = Self {
             count: self.count + 1,
+            // The snapshot's index is unknown. The next change lowers this bound.
             restored: LogIndex::new(u64::MAX),
             ..Self::default()
         };
     }
 
-    /// Returns the changes after the first `seen_count`.
+    /// Returns the changes after the first `seen_count`, without buckets if some of them are forgotten.
     pub(super) fn changes_since(&self, seen_count: u64) -> ChangedKeyBuckets {
         let new_count = usize::try_from(self.count.saturating_sub(seen_count)).ok();
         let first = new_count.and_then(|new_count| self.buckets.len().checked_sub(new_count));
