@@ -10,7 +10,7 @@ use raft_consensus::durable::Outbound;
 use raft_consensus::types::{ClusterId, Envelope, MessageKind, NodeId, VirtualTime};
 
 use self::in_flight::InFlightMessages;
-use super::cluster_view::MessageId;
+use super::cluster_view::{MessageId, Whereabouts};
 use super::program::RawProgramMessage;
 use super::random::{RandomPurpose, RandomSource};
 use super::record::Loss;
@@ -72,6 +72,15 @@ impl MessageInFlight {
     /// Returns the link that the message uses.
     pub(super) fn link(&self) -> LinkId {
         (self.envelope.from, self.envelope.to)
+    }
+
+    /// Returns whether the message is held, is scheduled to arrive, or waits in a frozen node's backlog.
+    pub(super) fn whereabouts(&self) -> Whereabouts {
+        match (self.held, self.order) {
+            (Some(since), _) => Whereabouts::Held { since },
+            (None, Some(_)) => Whereabouts::OnTheWire,
+            (None, None) => Whereabouts::Arrived,
+        }
     }
 }
 
@@ -149,16 +158,17 @@ impl SimulatedNetwork {
             // Adds a delay of twice a random latency, so that later messages overtake this one.
             due = due.after(random.duration(RandomPurpose::HoldUp, &key, settings.latency) * 2);
         } else {
+            // Otherwise, a link keeps its messages in order.
             due = due.max(link.last_due);
         }
 
         let is_lost = random.happens(RandomPurpose::Loss, &key, settings.loss_ppm);
         let is_duplicated = random.happens(RandomPurpose::Duplication, &key, settings.duplication_ppm);
-        let fate = match (reachability, is_blocked, is_lost) {
-            (Err(loss), ..) => Err(loss),
-            (Ok(()), true, _) => Err(Loss::Cut),
-            (Ok(()), false, true) => Err(Loss::Chance),
-            (Ok(()), false, false) => Ok(due),
+        let fate = match reachability {
+            Err(loss) => Err(loss),
+            Ok(()) if is_blocked => Err(Loss::Cut),
+            Ok(()) if is_lost => Err(Loss::Chance),
+            Ok(()) => Ok(due),
         };
         // Later messages wait neither for a lost message nor for a delayed one.
         if fate.is_ok() && !is_delayed {
@@ -166,11 +176,20 @@ impl SimulatedNetwork {
         }
 
         let outcome = self.add_in_flight(now, envelope, fate);
-        let duplicate = (is_duplicated && !is_blocked && reachability.is_ok()).then(|| {
+
+        // A duplicate arrives even if the original is lost by chance.
+        let can_reach_receiver = !is_blocked && reachability.is_ok();
+        let duplicate = (is_duplicated && can_reach_receiver).then(|| {
             let latency = random.duration(RandomPurpose::CopyLatency, &key, settings.latency) * 2;
             self.add_in_flight(now, envelope, Ok(now.after(latency)))
         });
         (outcome, duplicate)
+    }
+
+    fn new_message_id(&mut self) -> MessageId {
+        let id = MessageId(self.next_message);
+        self.next_message += 1;
+        id
     }
 
     /// Gives a message its number, and puts it in flight unless it is lost.
@@ -180,8 +199,7 @@ impl SimulatedNetwork {
         envelope: &Envelope,
         fate: Result<VirtualTime, Loss>,
     ) -> MessageSendOutcome {
-        let id = MessageId(self.next_message);
-        self.next_message += 1;
+        let id = self.new_message_id();
         if let Ok(due) = fate {
             self.in_flight.push(
                 id,
@@ -202,8 +220,7 @@ impl SimulatedNetwork {
     /// Duplicates a message in flight and returns the number of the copy. The copy is not scheduled
     /// yet.
     pub(super) fn duplicate(&mut self, message: &MessageInFlight) -> MessageId {
-        let id = MessageId(self.next_message);
-        self.next_message += 1;
+        let id = self.new_message_id();
         let copy = MessageInFlight {
             order: None,
             ..message.clone()
@@ -221,8 +238,7 @@ impl SimulatedNetwork {
         (due, order): (Option<VirtualTime>, Option<u64>),
         original: Option<Arc<RawProgramMessage>>,
     ) -> MessageId {
-        let id = MessageId(self.next_message);
-        self.next_message += 1;
+        let id = self.new_message_id();
         if let Some(due) = due {
             let message = MessageInFlight {
                 envelope: envelope.clone(),
@@ -258,7 +274,7 @@ impl SimulatedNetwork {
 
         let pairs = ids.iter().flat_map(|&from| ids.iter().map(move |&to| (from, to)));
         pairs
-            .filter(|link| link.0 != link.1 && self.is_blocked(*link))
+            .filter(|&(from, to)| from != to && self.is_blocked((from, to)))
             .collect()
     }
 

@@ -159,7 +159,13 @@ pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<Stat
 
     // If a rule of Raft is off, that is the likelier cause.
     let has_all_rules = world.settings.rules.broken().next().is_none();
-    let find_again = || has_all_rules.then(|| world.reference_machine.find_again(&violation))?;
+    let find_again = || {
+        if has_all_rules {
+            world.reference_machine.find_again(&violation)
+        } else {
+            None
+        }
+    };
     world.checks.finding_of(&violation, find_again)
 }
 

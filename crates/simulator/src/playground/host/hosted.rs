@@ -202,10 +202,13 @@ impl<M: Inspect + Default> HostedNode<M> {
             waits_due,
         } = &mut self.effects;
 
-        effects.write = write.take().map(|(write, pending)| {
+        // The world gets the write. Its sync waits here until the world completes it.
+        effects.write = None;
+        if let Some((write, pending)) = write.take() {
             self.syncs.insert(pending.sequence(), pending);
-            write
-        });
+            effects.write = Some(write);
+        }
+
         std::mem::swap(&mut effects.sent, sent);
         std::mem::swap(&mut effects.routes, routes);
         std::mem::swap(&mut effects.applied, applied);
@@ -226,6 +229,7 @@ impl<M: Inspect + Default> HostedNode<M> {
     /// Executes a request. A panic stops the node, not the world.
     pub(super) fn serve(&mut self, request: HostRequest) -> HostResponse {
         catch_panic(|| self.execute(request)).unwrap_or_else(|panic| {
+            // A panic in a user's state machine, which has a name, is reported with its entry.
             if M::machine_name().is_some()
                 && let Some((index, payload)) = self.entry_that_panicked()
             {
@@ -331,6 +335,8 @@ impl<M: Inspect + Default> HostedNode<M> {
 
     fn begin_mirroring(&mut self, mut mirror: DiskFileMirror) -> Option<String> {
         let disk = self.node.disk_mut();
+
+        // The mirror gets later changes from the journal. Discard the earlier ones, which the copy includes.
         disk.enable_journal();
         disk.drain_journal();
         let mirror_error = mirror.write_all(&disk.contents());

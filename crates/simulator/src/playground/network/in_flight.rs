@@ -27,7 +27,7 @@ pub(in crate::playground) struct InFlightMessages {
 impl InFlightMessages {
     /// Adds a message. Its number must be greater than all before it.
     pub(super) fn push(&mut self, id: MessageId, message: MessageInFlight) {
-        // A save can leave out any number of messages.
+        // The numbers in a save can have gaps of any size. Empty the queue instead of filling a large gap.
         while !self.queue.is_empty() && id.0.saturating_sub(self.end()) > SPARSE_MOST as u64 {
             self.move_first_to_older();
         }
@@ -35,7 +35,7 @@ impl InFlightMessages {
             self.first_number = id.0;
         }
 
-        // A message that was lost at once has a number, but is not in flight.
+        // Add empty slots for messages that were lost at once: they have a number, but are not in flight.
         while self.end() < id.0 {
             self.queue.push_back(None);
         }
@@ -43,9 +43,14 @@ impl InFlightMessages {
         self.queue.push_back(Some(message));
         self.used_slots += 1;
 
-        while self.queue.len() > SPARSE_MOST && self.queue.len() / 4 > self.used_slots {
+        while self.is_queue_sparse() {
             self.move_first_to_older();
         }
+    }
+
+    /// True if the queue is long, and less than a quarter of its slots is in use.
+    fn is_queue_sparse(&self) -> bool {
+        self.queue.len() > SPARSE_MOST && self.queue.len() / 4 > self.used_slots
     }
 
     pub(in crate::playground) fn len(&self) -> usize {
@@ -72,6 +77,8 @@ impl InFlightMessages {
         };
         let message = self.queue.get_mut(position)?.take()?;
         self.used_slots -= 1;
+
+        // Drop the empty slots at the front.
         while self.queue.front().is_some_and(Option::is_none) {
             self.queue.pop_front();
             self.first_number += 1;

@@ -127,13 +127,6 @@ impl ClientAnswerAudit {
 
     /// True if the entries that are committed so far justify this answer to `request`.
     fn justifies(&self, request: Option<&ClientRequest>, answer: &ClientAnswer) -> bool {
-        let is_committed_at = |index: u64| {
-            let position = usize::try_from(index).ok().and_then(|index| index.checked_sub(1));
-            let entry = position.and_then(|position| self.committed.get(position));
-            entry
-                .zip(request)
-                .is_some_and(|(entry, request)| is_entry_for(request, entry))
-        };
         let change = match request {
             Some(ClientRequest::Reconfigure(change)) => Some(change),
             _ => None,
@@ -142,9 +135,10 @@ impl ClientAnswerAudit {
         let mut configurations = self.configurations.iter();
         match answer {
             ClientAnswer::Done { index, .. } | ClientAnswer::SessionRefused { index, .. } => {
-                is_committed_at(index.number())
+                self.is_committed_at(request, index.number())
             }
-            ClientAnswer::SessionOpened(session) => is_committed_at(session.number()),
+            // The ID of a session is the index of the entry that opened it.
+            ClientAnswer::SessionOpened(session) => self.is_committed_at(request, session.number()),
             ClientAnswer::SessionClosed(session) => {
                 request == Some(&ClientRequest::CloseSession(*session))
                     && self.committed.contains(&Payload::CloseSession(*session))
@@ -154,17 +148,29 @@ impl ClientAnswerAudit {
                 let Some(MembershipChange::Join(token)) = change else {
                     return false;
                 };
-                configurations.any(|members| members.joined.get(token) == Some(node))
+                configurations.any(|configuration| configuration.joined.get(token) == Some(node))
             }
             // A leader that does not know of its successor answers from an earlier configuration.
-            ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => change
-                .is_some_and(|change| configurations.any(|members| is_change_in_effect(change, members))),
+            ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => change.is_some_and(|change| {
+                configurations.any(|configuration| is_change_in_effect(change, configuration))
+            }),
             ClientAnswer::TransferStarted | ClientAnswer::TransferRefused(_) => {
                 matches!(request, Some(ClientRequest::Transfer(_)))
             }
             ClientAnswer::ChangeRefused(_) => change.is_some(),
             // The property `RefusedHasNoEffect` covers these answers.
             ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } | ClientAnswer::Unknown => true,
+        }
+    }
+
+    /// True if the request is known, and its entry is committed at `index`.
+    fn is_committed_at(&self, request: Option<&ClientRequest>, index: u64) -> bool {
+        // Log indices begin at 1.
+        let position = usize::try_from(index).ok().and_then(|index| index.checked_sub(1));
+        let entry = position.and_then(|position| self.committed.get(position));
+        match (request, entry) {
+            (Some(request), Some(entry)) => is_entry_for(request, entry),
+            (None, _) | (_, None) => false,
         }
     }
 }
@@ -185,15 +191,22 @@ fn is_entry_for(request: &ClientRequest, entry: &Payload) -> bool {
     }
 }
 
-/// True if `members` already reflects `change`. A joint configuration counts by its new voters.
-fn is_change_in_effect(change: &MembershipChange, members: &Configuration) -> bool {
+/// True if `configuration` is already as `change` requests.
+///
+/// During a joint consensus, only the new voters count, which are those in `voters`. A replacement is judged
+/// by its voters alone.
+fn is_change_in_effect(change: &MembershipChange, configuration: &Configuration) -> bool {
     match change {
-        MembershipChange::Join(token) => members.joined.contains_key(token),
-        MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => members.voters.contains(id),
-        MembershipChange::Demote(id) => !members.voters.contains(id),
-        MembershipChange::Remove(id) => !members.voters.contains(id) && !members.learners.contains(id),
+        MembershipChange::Join(token) => configuration.joined.contains_key(token),
+        MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => {
+            configuration.voters.contains(id)
+        }
+        MembershipChange::Demote(id) => !configuration.voters.contains(id),
+        MembershipChange::Remove(id) => {
+            !configuration.voters.contains(id) && !configuration.learners.contains(id)
+        }
         MembershipChange::Replace { voters, .. } | MembershipChange::ForceReplace { voters, .. } => {
-            members.voters == *voters
+            configuration.voters == *voters
         }
     }
 }

@@ -15,7 +15,7 @@ use raft_consensus::types::{
 use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
-use super::super::cluster_view::{MessageView, NodeView};
+use super::super::cluster_view::{ClusterView, MessageView, NodeView};
 use super::super::command::CommandError;
 use super::{FrozenNodeEvent, World};
 
@@ -218,11 +218,14 @@ impl Calls {
         }
 
         // In a session that is older than the recording, an unknown command may have used this number.
-        let is_older_session = place.0.number() <= self.last_index_at_start.number();
+        // The ID of a session is the index of the entry that opened it.
+        let (session, _) = place;
+        let is_older_session = session.number() <= self.last_index_at_start.number();
         let mut call = Call::new(asked, at);
         call.place = Some(place);
         call.is_serial_reused = previous.is_some() || is_older_session;
         if let Some(previous_call) = previous.and_then(|position| self.calls.get_mut(position)) {
+            // An answer that came before the reuse still belongs to the previous command.
             previous_call.is_serial_reused |= previous_call.answer.is_none();
         }
 
@@ -280,7 +283,25 @@ impl<M: Inspect + Default> World<M> {
             ));
         }
 
-        // Collect the commands that can still take effect: those in logs, in messages and in backlogs.
+        let earlier = self.unapplied_commands(&view, applied);
+        let last = view.nodes.iter().map(|node| node.log.last_index()).max();
+        self.calls = Some(Calls {
+            contents: most_advanced
+                .map(|node| node.contents.as_slice().into())
+                .unwrap_or_default(),
+            earlier,
+            inherited: self.waiting_commands(),
+            since: self.now,
+            last_index_at_start: last.unwrap_or_default(),
+            ..Calls::default()
+        });
+        Ok(())
+    }
+
+    /// Returns the commands that can still take effect after `applied`: those in logs, in messages and in the
+    /// backlogs of frozen nodes.
+    fn unapplied_commands(&self, view: &ClusterView, applied: LogIndex) -> Vec<Bytes> {
+        // Keyed by position, so that all copies of an entry count once.
         let mut entries: BTreeMap<LogPosition, Payload> = BTreeMap::new();
         let mut add_if_unapplied = |index: LogIndex, entry: &Entry| {
             if index > applied {
@@ -292,6 +313,7 @@ impl<M: Inspect + Default> World<M> {
                 .iter()
                 .for_each(|(index, entry)| add_if_unapplied(index, entry));
         }
+
         let mut forwarded = Vec::new();
         for message in &view.messages {
             let message = &message.envelope.message;
@@ -305,6 +327,7 @@ impl<M: Inspect + Default> World<M> {
                 forwarded.extend(command_in_request(request));
             }
         }
+
         let backlog = self.nodes.values().flat_map(|server| &server.backlog);
         let in_backlogs = backlog.filter_map(|event| match event {
             FrozenNodeEvent::Proposal(_, command) => Some(command.clone()),
@@ -314,20 +337,7 @@ impl<M: Inspect + Default> World<M> {
             | FrozenNodeEvent::Snapshot(_) => None,
         });
         let logged = entries.values().filter_map(Payload::command).cloned();
-        let earlier = logged.chain(forwarded).chain(in_backlogs).collect();
-
-        let last = view.nodes.iter().map(|node| node.log.last_index()).max();
-        self.calls = Some(Calls {
-            contents: most_advanced
-                .map(|node| node.contents.as_slice().into())
-                .unwrap_or_default(),
-            earlier,
-            inherited: self.waiting_commands(),
-            since: self.now,
-            last_index_at_start: last.unwrap_or_default(),
-            ..Calls::default()
-        });
-        Ok(())
+        logged.chain(forwarded).chain(in_backlogs).collect()
     }
 
     /// Returns the commands in the logs for which a client waits.
@@ -344,6 +354,7 @@ impl<M: Inspect + Default> World<M> {
                 continue;
             };
             for &(index, term, id) in &memory.proposals {
+                // If the entry has another term, the proposal was overwritten.
                 let entry = memory.state.persistent.log.entry(index);
                 if let Some(command) = entry
                     .filter(|entry| entry.term == term)

@@ -72,6 +72,7 @@ impl<M: Inspect + Default> World<M> {
     #[inline(never)]
     pub fn return_to(&mut self, checkpoint: &Checkpoint) -> Result<(), ImageError> {
         let image = checkpoint.image.clone();
+        // Programs appear in the image as stopped nodes, even if they run, so such an image is not validated.
         let mut restored = match checkpoint.programs {
             Some(_) => Self::from_trusted_image(image, self.host_kind)?,
             None => Self::from_image(image, self.host_kind)?,

@@ -73,12 +73,15 @@ impl SafetyChecks {
         for (index, payload) in covered {
             self.snapshot_replay.record_applied(index, &payload);
         }
-        self.snapshot_replay.data_through::<M>(last).unwrap_or_else(|| {
-            let data = SnapshotReplayChecker::new().data_through::<M>(LogIndex::GENESIS);
-            let data = data.unwrap_or_default();
-            self.snapshot_replay.trust_data(last, data.clone());
-            data
-        })
+        if let Some(data) = self.snapshot_replay.data_through::<M>(last) {
+            return data;
+        }
+
+        // Entries are missing. Use the snapshot of an empty state, and let later replays begin from it.
+        let empty_state = SnapshotReplayChecker::new().data_through::<M>(LogIndex::GENESIS);
+        let empty_state = empty_state.unwrap_or_default();
+        self.snapshot_replay.trust_data(last, empty_state.clone());
+        empty_state
     }
 
     /// Returns the entries that any server ever committed.
@@ -106,6 +109,7 @@ impl SafetyChecks {
         if !violations.is_empty() {
             self.checker.record_earlier_violation();
         }
+        // Only the last one counts as having stopped time.
         self.earlier_count = violations.len().saturating_sub(1);
         self.violations = violations;
     }
@@ -231,6 +235,7 @@ impl SafetyChecks {
         violation: &Violation,
         find: impl FnOnce() -> Option<Box<StateMachineFinding>>,
     ) -> Option<Arc<StateMachineFinding>> {
+        // Discard a cached finding of another violation.
         self.finding
             .take_if(|(cached_violation, _)| cached_violation != violation);
         let (_, finding) = self
@@ -268,39 +273,9 @@ impl SafetyChecks {
             return;
         }
         self.check_confirmations(node, events);
-        if let Some(Write {
-            sequence,
-            metadata,
-            snapshot,
-            compact,
-            truncate,
-            append,
-        }) = write
-        {
-            // Replay first: `normalized` compares the snapshot with the replayed state.
-            let snapshot = snapshot.as_ref();
-            let replayed =
-                snapshot.and_then(|snapshot| self.snapshot_replay.data_through::<M>(snapshot.last.index));
-            let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalized::<M>(snapshot));
-            if let Some(first) = self.snapshot_replay.first_state_index() {
-                self.checker.forget_states_before(first);
-            }
-
-            let kept = |snapshot| Kept {
-                snapshot,
-                replayed: replayed.as_deref(),
-            };
-            self.observe(&Fact::Wrote {
-                node,
-                sequence: *sequence,
-                ballot: metadata.map(ballot),
-                snapshot: snapshot.as_ref().map(kept),
-                compact: *compact,
-                truncate: *truncate,
-                append,
-            });
+        if let Some(write) = write {
+            self.check_write::<M>(node, write);
         }
-
         if role == RoleName::Leader {
             self.observe(&Fact::Led { node, term });
         }
@@ -318,6 +293,43 @@ impl SafetyChecks {
         }
     }
 
+    /// Checks a write that a node has begun. A snapshot in it is compared with a replay of the committed entries.
+    fn check_write<M: Inspect + Default>(&mut self, node: NodeId, write: &Write) {
+        let Write {
+            sequence,
+            metadata,
+            snapshot,
+            compact,
+            truncate,
+            append,
+        } = write;
+
+        // Replay first: `normalized` compares the snapshot with the replayed state.
+        let snapshot = snapshot.as_ref();
+        let replayed =
+            snapshot.and_then(|snapshot| self.snapshot_replay.data_through::<M>(snapshot.last.index));
+        let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalized::<M>(snapshot));
+        if let Some(first) = self.snapshot_replay.first_state_index() {
+            self.checker.forget_states_before(first);
+        }
+
+        let snapshot_with_replay = snapshot.as_ref().map(|snapshot| Kept {
+            snapshot,
+            replayed: replayed.as_deref(),
+        });
+        self.observe(&Fact::Wrote {
+            node,
+            sequence: *sequence,
+            ballot: metadata.map(ballot),
+            snapshot: snapshot_with_replay,
+            compact: *compact,
+            truncate: *truncate,
+            append,
+        });
+    }
+
+    /// Checks each round that a node has confirmed in one step. If the step appended a configuration before
+    /// the confirmation, the check gets that configuration.
     fn check_confirmations(&mut self, node: NodeId, events: &[Event]) {
         let mut appended_configuration = None;
         for event in events {
@@ -403,28 +415,23 @@ impl SafetyChecks {
             payload,
         });
 
-        let execution = match &applied.execution {
-            Execution::Executed(answer) => Some((Effect::First, &answer[..])),
-            Execution::Repeated(answer) => Some((Effect::Repeat, &answer[..])),
-            Execution::Refused(_) => Some((Effect::Refused, &[][..])),
-            Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) => None,
-        };
-
-        if let Payload::CloseSession(session) = applied.payload {
+        if let Payload::CloseSession(session) = *payload {
             let is_closed = matches!(applied.execution, Execution::Closed(_));
             let effect = if is_closed { Effect::First } else { Effect::Refused };
             self.observe(&Fact::SessionClosed {
                 node,
-                index: applied.position.index,
+                index: position.index,
                 session,
                 effect,
             });
         }
-        if let (Payload::SessionCommand(guarded), Some((effect, answer))) = (&applied.payload, execution) {
+        if let Payload::SessionCommand(session_command) = payload
+            && let Some((effect, answer)) = command_effect_and_answer(&applied.execution)
+        {
             self.observe(&Fact::Executed {
                 node,
-                index: applied.position.index,
-                guarded,
+                index: position.index,
+                guarded: session_command,
                 effect,
                 answer,
             });
@@ -441,6 +448,16 @@ impl SafetyChecks {
         {
             self.report(violation);
         }
+    }
+}
+
+/// Returns what became of a command in a session, and its answer. `None` if the entry was no command.
+fn command_effect_and_answer(execution: &Execution) -> Option<(Effect, &[u8])> {
+    match execution {
+        Execution::Executed(answer) => Some((Effect::First, &answer[..])),
+        Execution::Repeated(answer) => Some((Effect::Repeat, &answer[..])),
+        Execution::Refused(_) => Some((Effect::Refused, &[][..])),
+        Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) => None,
     }
 }
 

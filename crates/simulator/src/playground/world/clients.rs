@@ -107,6 +107,7 @@ impl Clients {
         let client = self.sessions.entry(session).or_default();
         client.open.insert(serial);
         client.next = client.next.max(serial.next());
+        // The client has the answers to all commands before its oldest open one.
         let acknowledged = client.open.first().copied().unwrap_or(serial);
 
         self.asked.insert(id, (session, serial));

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use raft_consensus::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, WriteSequence};
+use raft_consensus::RoleName;
+use raft_consensus::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, Term, WriteSequence};
 use raft_server::machine::Inspect;
 use raft_server::node::{Applied, ClientAnswer, Sent};
 
@@ -28,12 +29,7 @@ impl<M: Inspect + Default> World<M> {
             self.reference_machine.skip_to_snapshot(snapshot);
         }
 
-        let server = self.server(id);
-        if server.term != effects.term {
-            server.election_attempts = 0;
-        }
-        server.term = effects.term;
-        server.role = effects.role;
+        self.update_term_and_role(id, effects.term, effects.role);
 
         for event in effects.events.drain(..) {
             self.record(TraceEvent::Node { node: id, event });
@@ -72,12 +68,23 @@ impl<M: Inspect + Default> World<M> {
         }
         self.track_pending_snapshot(id, effects.taking);
 
+        // These run steps of other nodes, so they come after all effects of this step.
         if let Some(newest_configuration) = newest_configuration {
             self.start_joined_servers(&newest_configuration, id);
         }
         for (proposal, leader) in redirected_joins {
             self.ask_leader_to_join(id, proposal, leader);
         }
+    }
+
+    /// Remembers a server's term and role after a step. Election attempts are counted per term.
+    pub(super) fn update_term_and_role(&mut self, id: NodeId, term: Term, role: RoleName) {
+        let server = self.server(id);
+        if server.term != term {
+            server.election_attempts = 0;
+        }
+        server.term = term;
+        server.role = role;
     }
 
     /// Updates the snapshot that a node is taking, which ends at the index `taking`. Cancels the completion
@@ -210,6 +217,8 @@ impl<M: Inspect + Default> World<M> {
     /// Records a sent message, and either its loss or its scheduled delivery.
     pub(super) fn record_and_schedule_message(&mut self, outcome: MessageSendOutcome, envelope: Envelope) {
         let MessageSendOutcome { id, fate } = outcome;
+
+        // The loss is recorded second, but built first, because `Sent` takes the envelope.
         let lost = fate.err().map(|reason| TraceEvent::Lost {
             message: id,
             envelope: envelope.clone(),

@@ -227,6 +227,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         if self.entry_count < self.next_restart {
             return Ok(());
         }
+        // Restarts use real files, so they are tried less and less often.
         self.next_restart = 2 * self.entry_count;
 
         let entries = &*self.recent_entries.make_contiguous();
@@ -258,7 +259,8 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
     /// also checks the states, the invariant and the snapshots.
     fn apply_and_compare(&mut self, entry: &StateMachineInputEntry) -> Result<(), StateMachineMistake> {
         self.check_counts.commands += u64::from(entry.payload.command().is_some());
-        if self.entry_count < self.next_comparison {
+        let is_state_comparison_due = self.entry_count >= self.next_comparison;
+        if !is_state_comparison_due {
             let answer = entry.apply_to(&mut self.first)?;
             let other_answer = entry.apply_to(&mut self.second)?;
             return StateDifference::compare_answers([(&self.first, &answer), (&self.second, &other_answer)])
@@ -293,7 +295,9 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
         let Some(snapshot_after) = take_machine_snapshot(&mut self.first, entry.index)? else {
             return Ok(());
         };
-        self.next_comparison = self.entry_count + 1 + snapshot_after.len() / BYTES_PER_COMMAND;
+        // The larger the state, the less often it is compared.
+        let entries_to_skip = snapshot_after.len() / BYTES_PER_COMMAND;
+        self.next_comparison = self.entry_count + 1 + entries_to_skip;
 
         // The snapshot must contain the whole state.
         compare(&restore_machine(Some(&snapshot_after))?).map_err(StateMachineMistake::Lacking)?;

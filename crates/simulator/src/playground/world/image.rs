@@ -181,6 +181,13 @@ pub struct WriteImage {
     pub due: Option<(VirtualTime, u64)>,
 }
 
+impl WriteImage {
+    /// True if the write is durable, but its frozen node has not learned that yet.
+    fn is_completed(&self) -> bool {
+        self.due.is_none()
+    }
+}
+
 /// A running timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimerImage {

@@ -88,6 +88,8 @@ impl<M: Inspect + Default> World<M> {
         let ordinal = self.workload.requests_scheduled;
         let draw = |purpose| self.random.word(purpose, &[ordinal]);
         let happens = |purpose, percent: u32| draw(purpose) % 100 < u64::from(percent);
+
+        // A skewed workload sends a share of its requests to the first key.
         let key = if happens(RandomPurpose::LoadSkew, load.skew) {
             0
         } else {

@@ -108,7 +108,8 @@ impl<M: Inspect + Default> World<M> {
         let Some(sleep) = self.program(id).state().time_until_wake_up() else {
             return self.cancel_timer(id, Timer::Heartbeat);
         };
-        // A clock with drift rounds, and the protocol has whole microseconds.
+        // Add a microsecond so that the program does not wake too early: a clock with drift rounds, and the
+        // protocol has whole microseconds.
         let duration = self.clock(id).lasting(sleep) + Duration::from_micros(1);
         self.set_timer(id, Timer::Heartbeat, self.now.after(duration), duration);
     }
@@ -190,13 +191,7 @@ impl<M: Inspect + Default> World<M> {
             Ok(step) => {
                 self.process_program_step(id, step);
                 if self.network.in_flight.len() > IN_FLIGHT_MAX {
-                    let reason = format!(
-                        "{id} sends a message while more than {IN_FLIGHT_MAX} are on their way. Links can \
-                         duplicate messages. If each response leads to a new request, there are more and \
-                         more. Ignore responses that say nothing new"
-                    );
-                    let printed = Vec::new();
-                    self.fail_program(id, ProgramFailure { reason, printed });
+                    self.fail_program(id, too_many_messages(id));
                 }
             }
             Err(failure) => {
@@ -260,9 +255,10 @@ impl<M: Inspect + Default> World<M> {
             self.checks.on_flushed(id, through);
         }
 
-        // The checks also read the match index from events. A program may report it later, so they
-        // get none.
+        // A program whose term is unknown is not checked as a leader.
         let known_role = if is_term_known { role } else { RoleName::Follower };
+        // The checks would read match indices from the events. A program may report those late, so the checks
+        // get no events.
         self.checks
             .on_step::<M>(id, term, known_role, step.change.as_ref(), step.commit, &[]);
         let snapshot = step.change.as_ref().and_then(|change| change.snapshot.as_ref());
@@ -270,12 +266,7 @@ impl<M: Inspect + Default> World<M> {
             self.reference_machine.skip_to_snapshot(snapshot);
         }
 
-        let server = self.server(id);
-        if server.term != term {
-            server.election_attempts = 0;
-        }
-        server.term = term;
-        server.role = role;
+        self.update_term_and_role(id, term, role);
 
         for event in step.events {
             self.record(TraceEvent::Node { node: id, event });
@@ -287,19 +278,8 @@ impl<M: Inspect + Default> World<M> {
             self.begin_sync(id, sequence);
         }
 
-        for (timer, change) in [
-            (Timer::Election, step.election),
-            (Timer::Heartbeat, step.heartbeat),
-        ] {
-            match change {
-                Some(TimerChange::Stop) => self.cancel_timer(id, timer),
-                Some(TimerChange::Restart) => {
-                    let duration = self.timer_duration(id, timer);
-                    self.set_timer(id, timer, self.now.after(duration), duration);
-                }
-                None => {}
-            }
-        }
+        self.change_program_timer(id, Timer::Election, step.election);
+        self.change_program_timer(id, Timer::Heartbeat, step.heartbeat);
         if self.program(id).state().has_clock() {
             self.set_alarm(id);
         }
@@ -320,8 +300,18 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    fn change_program_timer(&mut self, id: NodeId, timer: Timer, change: Option<TimerChange>) {
+        match change {
+            Some(TimerChange::Stop) => self.cancel_timer(id, timer),
+            Some(TimerChange::Restart) => self.restart_timer(id, timer),
+            None => {}
+        }
+    }
+
+    /// Like [`send_message`](Self::send_message), for a program. The message keeps its original text.
     fn send_program_message(&mut self, from: NodeId, outgoing: OutgoingMessage) {
         let OutgoingMessage { envelope, original } = outgoing;
+        // The routes of a program are always in `stopped`, even while it runs.
         let routes = self.nodes[&from].stopped.as_ref().map(|stopped| &stopped.routes);
         let address = routes.and_then(|routes| routes.address_of(envelope.to));
         let Some(receiver) = self.nodes.get(&envelope.to) else {
@@ -392,6 +382,19 @@ impl<M: Inspect + Default> World<M> {
             _ => return Ok(()),
         };
         Err(CommandError::Setting(problem))
+    }
+}
+
+/// Describes the mistake of a program that sends a message while too many are in flight.
+fn too_many_messages(id: NodeId) -> ProgramFailure {
+    let reason = format!(
+        "{id} sends a message while more than {IN_FLIGHT_MAX} are on their way. Links can \
+         duplicate messages. If each response leads to a new request, there are more and \
+         more. Ignore responses that say nothing new"
+    );
+    ProgramFailure {
+        reason,
+        printed: Vec::new(),
     }
 }
 

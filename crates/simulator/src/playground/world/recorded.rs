@@ -55,6 +55,8 @@ impl RecordingReplay {
             .sent
             .iter()
             .filter(|message| message.from == id && message.rpc.term() == term);
+
+        // Each message proves the term. `Some` means that it also proves a vote for that server.
         let votes = sent.map(|message| match message.rpc {
             Rpc::RequestVote { .. } => Some(id),
             Rpc::RequestVoteResponse {
@@ -64,7 +66,8 @@ impl RecordingReplay {
         });
 
         // A leader has voted for itself.
-        for vote in votes.chain(leads.then_some(Some(id))) {
+        let vote_as_leader = leads.then_some(Some(id));
+        for vote in votes.chain(vote_as_leader) {
             let saved = self.saved_votes.entry(id).or_default();
             let earlier_vote = if saved.term == term { saved.vote } else { None };
             *saved = Metadata {
@@ -98,6 +101,7 @@ impl RecordingReplay {
                 format!("{id} restarted without its vote for {vote} in term {term}"),
             )
         } else {
+            // Nothing was lost, so the next restart must have them, too.
             self.saved_votes.insert(id, Metadata { term, vote });
             return None;
         };
@@ -144,7 +148,7 @@ impl<M: Inspect + Default> World<M> {
     /// Continues a recording from a checkpoint.
     pub(super) fn restore_replay(&mut self, replay: Option<RecordingReplay>) {
         if replay.is_some() {
-            // The log delivers the messages.
+            // Drop the deliveries that the checkpoint has scheduled, because the log delivers the messages.
             self.queue = super::event_queue::EventQueue::default();
         }
         if let Some(slot) = replay.as_ref().and_then(|replay| replay.slot) {
@@ -227,6 +231,8 @@ impl<M: Inspect + Default> World<M> {
     /// picture, because the log says which messages arrive.
     fn show_network(&mut self, reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) {
         self.network.heal();
+
+        // It is a partition if all servers that a server reaches reach the same group.
         let is_partition = reached
             .values()
             .all(|group| group.iter().all(|id| reached.get(id) == Some(group)));
@@ -266,36 +272,63 @@ impl<M: Inspect + Default> World<M> {
             return Ok(());
         }
 
-        // Leader Completeness compares a commit with the logs of all leaders, so it needs all of those logs.
-        let mut others = self.host.programs.iter().filter(|(other, _)| **other != id);
-        let is_leader_log_unknown = others.any(|(_, program)| program.state().leads_without_log());
-        self.checks.select_properties(|property| {
-            recording.checks(property, step)
-                && !(is_leader_log_unknown && property == Property::LeaderCompleteness)
-        });
+        self.select_checkable_properties(recording, step);
 
+        // A start of a server that is up means that it has crashed, although the log does not say so.
         let is_start = matches!(step.cause, Cause::Start);
         if !is_first && is_up && is_start {
             self.stop(id, |_| Stop::Crash { unsynced_from: None });
         }
         self.give_snapshots(step);
         let is_down = self.nodes[&id].condition == Condition::Down;
-        if let Some(replay) = &mut self.replay {
-            let violation = if is_down {
-                replay.check_saved_vote(step)
-            } else {
-                None
-            };
-            replay.record_saved_vote(step);
-            if let Some(violation) = violation {
-                self.checks.report(violation);
-            }
-        }
+        self.track_saved_vote(step, is_down);
 
         if is_first || is_down {
             return self.adopt_server(step, !is_first);
         }
 
+        self.play_step_of_running_server(recording, step)
+    }
+
+    /// Limits the checks to the properties that the log has enough information for at this step.
+    fn select_checkable_properties(&mut self, recording: &Recording, step: &RecordedStep) {
+        // Leader Completeness compares a commit with the logs of all leaders, so it needs all of those logs.
+        let mut others = self
+            .host
+            .programs
+            .iter()
+            .filter(|(other, _)| **other != step.node);
+        let is_leader_log_unknown = others.any(|(_, program)| program.state().leads_without_log());
+        self.checks.select_properties(|property| {
+            recording.checks(property, step)
+                && !(is_leader_log_unknown && property == Property::LeaderCompleteness)
+        });
+    }
+
+    /// Records the term and the vote that a server must have saved. At a restart, first reports a violation
+    /// if it has lost the earlier ones.
+    fn track_saved_vote(&mut self, step: &RecordedStep, is_restart: bool) {
+        let Some(replay) = &mut self.replay else { return };
+        let violation = if is_restart {
+            replay.check_saved_vote(step)
+        } else {
+            None
+        };
+        replay.record_saved_vote(step);
+        if let Some(violation) = violation {
+            self.checks.report(violation);
+        }
+    }
+
+    /// Plays a step of a server that is up, and whose earlier state is known.
+    fn play_step_of_running_server(
+        &mut self,
+        recording: &Recording,
+        step: &RecordedStep,
+    ) -> Result<(), String> {
+        let id = step.node;
+
+        // First send the messages that only this server has logged, as their receiver.
         for message in step.sent.iter().filter(|message| message.from != id) {
             if let Some(outgoing) = self.program(message.from).unlogged_message(message) {
                 self.send_recorded_message(outgoing, message);
@@ -313,7 +346,7 @@ impl<M: Inspect + Default> World<M> {
             step: mut effects,
             sent,
         } = self.program(id).replay(step, received)?;
-        // The log contains all timeouts.
+        // Start no timers, because the log contains all timeouts.
         effects.election = None;
         effects.heartbeat = None;
         if step.unknown.log {
@@ -327,6 +360,7 @@ impl<M: Inspect + Default> World<M> {
             }));
             for event in &mut effects.events {
                 if let Event::Proposed { proposal, .. } = event {
+                    // The line in the log serves as the ID of the request.
                     *proposal = Some(ProposalId::new(step.line as u64));
                 }
             }
@@ -341,6 +375,7 @@ impl<M: Inspect + Default> World<M> {
                 .for_each(|event| forget_missing_counts(event, is_single_server_log));
         }
 
+        // The write is durable at once, but the checks must see it begin first.
         let durable = effects.durable.take();
         self.process_program_step(id, effects);
         if let Some(through) = durable {

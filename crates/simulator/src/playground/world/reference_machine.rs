@@ -177,6 +177,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         match &persistent.snapshot {
             Some(snapshot) => self.skip_to_snapshot(snapshot),
             None if persistent.log.base().index == LogIndex::GENESIS => {}
+            // The log was compacted, and no snapshot replaces its beginning.
             None => return,
         }
 
@@ -234,8 +235,11 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             self.forget_old_entries();
         }
 
-        self.examiner.as_ref()?;
-        self.latest.last_machine_input(payload, &execution)
+        if self.examiner.is_some() {
+            self.latest.last_machine_input(payload, &execution)
+        } else {
+            None
+        }
     }
 
     /// Replays an entry that a node has applied, if it is new. Returns a mistake of the state machine.
@@ -251,6 +255,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let is_new = index == self.latest.applied.next();
         match self.replay(index, &applied.payload) {
             Some(entry) => self.run_examiner(|examiner| examiner.examine(node, &entry)),
+            // A state machine without a name may have no examiner, but its invariant is still checked.
             None if is_new && M::machine_name().is_none() => self.check_invariant(node, applied),
             None => None,
         }
@@ -293,24 +298,32 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     /// There are two reasons why a violation can lack its finding. A save has only the violation, without the
     /// two states. And the examiner's copies can have agreed by chance, although a node differs.
     pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<StateMachineFinding>> {
+        // Only a state machine with a name is searched.
         M::machine_name()?;
         let node = *violation.nodes.first()?;
-        let count = self.position_of(*violation.indices.first()?)? + 1;
+        let entry_count = self.position_of(*violation.indices.first()?)? + 1;
 
-        let attempt = || {
-            let mut replay = MachineReplay::<M>::from_base(&self.base)?;
-            let mut examiner = match &self.base.data {
-                Some(data) => StateMachineExaminer::<M>::from_snapshot(self.base.index, data),
-                None => StateMachineExaminer::new(),
-            }?;
-            self.entries.iter().take(count).find_map(|replayed| {
-                let execution = replay.apply(&replayed.payload);
-                let input = replay.last_machine_input(&replayed.payload, &execution)?;
-                examiner.examine(node, &input).err()
-            })
+        // The mistake can depend on chance, so try several times. An attempt that panics finds nothing.
+        let attempts = (ATTEMPTED_ENTRIES_MAX / entry_count).clamp(1, ATTEMPTS_MAX);
+        (0..attempts).find_map(|_| {
+            catch_panic(|| self.examine_from_base(node, entry_count))
+                .ok()
+                .flatten()
+        })
+    }
+
+    /// Passes the first `entry_count` entries after the base to a new examiner, and returns its first finding.
+    fn examine_from_base(&self, node: NodeId, entry_count: usize) -> Option<Box<StateMachineFinding>> {
+        let mut replay = MachineReplay::<M>::from_base(&self.base)?;
+        let mut examiner = match &self.base.data {
+            Some(data) => StateMachineExaminer::<M>::from_snapshot(self.base.index, data)?,
+            None => StateMachineExaminer::new()?,
         };
-        let attempts = (ATTEMPTED_ENTRIES_MAX / count).clamp(1, ATTEMPTS_MAX);
-        (0..attempts).find_map(|_| catch_panic(attempt).ok()?)
+        self.entries.iter().take(entry_count).find_map(|replayed| {
+            let execution = replay.apply(&replayed.payload);
+            let input = replay.last_machine_input(&replayed.payload, &execution)?;
+            examiner.examine(node, &input).err()
+        })
     }
 
     /// Moves the base to the snapshot from the last call, drops the entries that it covers, and takes the
@@ -390,6 +403,8 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         if index < self.base.index || index > self.latest.applied {
             return None;
         }
+
+        // A replay can only go forward. If the node's replay is past `index`, begin again from the base.
         let reusable = self
             .lagging_replays
             .remove(&node)
@@ -448,6 +463,8 @@ fn quote_near_difference(bytes: &[u8], other: &[u8]) -> String {
     if common_prefix_length < CHARACTERS_SHOWN {
         return quote(bytes);
     }
+
+    // Begin so that the difference is in the middle of the quote, and mark the omission with `…`.
     let rest: String = text
         .chars()
         .skip(common_prefix_length - CHARACTERS_SHOWN / 2)

@@ -58,6 +58,7 @@ impl SnapshotReplayChecker {
     /// Returns the data that a snapshot through `index` must contain, or `None` if earlier entries
     /// were not seen.
     pub(super) fn data_through<M: StateMachine + Default>(&mut self, index: LogIndex) -> Option<Bytes> {
+        // Begin at the latest known state up to `index`, or else at the empty state.
         let mut machine = Sessions::around(M::default());
         let mut next = LogIndex::GENESIS.next();
         if let Some((&base_index, data)) = self.states.range(..=index).next_back() {
@@ -137,6 +138,8 @@ fn is_same_state<M: Inspect + Default>(index: LogIndex, one: &Bytes, other: &Byt
         let again = restore_machine::<M>(data).and_then(|mut machine| take_snapshot(&mut machine, index));
         again.is_some_and(|again| again != *data)
     };
+
+    // Equal contents can hide a difference. So also require proof that one state has several encodings.
     first.table() == second.table()
         && contents(&first) == contents(&second)
         && (0..SNAPSHOT_ATTEMPTS).any(|_| encodes_differently(one) || encodes_differently(other))

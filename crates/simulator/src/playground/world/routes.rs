@@ -35,7 +35,7 @@ pub(super) fn address_of(id: NodeId, moves: u64) -> Address {
 }
 
 /// Returns the routes of a node in a new cluster. It knows the addresses of all nodes, as from a
-/// configuration file.
+/// configuration file. `nodes` has each node with its number of address changes.
 pub(super) fn usual_routes(
     owner: NodeId,
     incarnation: Incarnation,
@@ -205,7 +205,9 @@ impl<M: Inspect + Default> World<M> {
             return None;
         };
         let seed = self.joining.get(&JoinToken::new(proposal.number()))?;
-        leader.filter(|leader| *seed == responder && *leader != responder)
+        let leader = (*leader)?;
+        let is_first_redirect = *seed == responder;
+        (is_first_redirect && leader != responder).then_some(leader)
     }
 
     /// Sends the join request to the leader. The same token ensures that the server gets only one

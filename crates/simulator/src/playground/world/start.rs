@@ -141,19 +141,9 @@ impl<M: Inspect + Default> World<M> {
         world.machine_vtable = vtable;
         for id in first_nodes(nodes) {
             let (disk, mirror) = open_files(data_dir.as_ref(), id, founding)?;
-            let stopped = StoppedNode {
-                disk,
-                mirror,
-                open_proposals: Vec::new(),
-                routes: usual_routes(
-                    id,
-                    Incarnation::default(),
-                    first_nodes(nodes).map(|other| (other, 0)),
-                ),
-            };
-            let server =
-                SimulatedServerState::stopped(world.node_settings(id, Incarnation::default()), stopped);
-            world.nodes.insert(id, server);
+            let unmoved_nodes = first_nodes(nodes).map(|other| (other, 0));
+            let routes = usual_routes(id, Incarnation::default(), unmoved_nodes);
+            world.add_stopped_server(id, disk, mirror, routes);
         }
 
         world.add_programs(programs);
@@ -168,15 +158,7 @@ impl<M: Inspect + Default> World<M> {
         }
 
         if !founding.is_founding {
-            // The requests of earlier runs are unknown, so the checks must not count their entries.
-            let last_indices = world
-                .snapshot()
-                .nodes
-                .into_iter()
-                .map(|node| node.log.last_index());
-            world
-                .checks
-                .count_requests_after(last_indices.max().unwrap_or_default());
+            world.exempt_entries_of_earlier_runs();
         }
         world.begin_replay();
 
@@ -193,26 +175,49 @@ impl<M: Inspect + Default> World<M> {
         Ok(world)
     }
 
+    /// Adds a server that has not started yet.
+    fn add_stopped_server(
+        &mut self,
+        id: NodeId,
+        disk: SimulatedDisk,
+        mirror: Option<DiskFileMirror>,
+        routes: Routes,
+    ) {
+        let stopped = StoppedNode {
+            disk,
+            mirror,
+            open_proposals: Vec::new(),
+            routes,
+        };
+        let settings = self.node_settings(id, Incarnation::default());
+        self.nodes
+            .insert(id, SimulatedServerState::stopped(settings, stopped));
+    }
+
+    /// Tells the checks not to count the entries that the logs already have, because the requests of earlier
+    /// runs are unknown.
+    fn exempt_entries_of_earlier_runs(&mut self) {
+        let nodes = self.snapshot().nodes;
+        let last_index = nodes.into_iter().map(|node| node.log.last_index()).max();
+        self.checks.count_requests_after(last_index.unwrap_or_default());
+    }
+
     /// Starts all joined servers up to the last ID in the configuration `newest`. Each has an empty
     /// disk and the founding configuration, and learns everything else from the leader.
     pub(super) fn start_joined_servers(&mut self, newest: &Configuration, committed_by: NodeId) {
-        let first = self.nodes.len() as u64 + 1;
-        for id in (first..=newest.last_id.number().min(NODES_MAX)).map(NodeId::new) {
+        let first_new_id = self.nodes.len() as u64 + 1;
+        let last_new_id = newest.last_id.number().min(NODES_MAX);
+        for id in (first_new_id..=last_new_id).map(NodeId::new) {
+            // The seed is the node that the server asked to join, if it asked one.
             let mut tokens = newest.joined.iter().filter(|(_, joined)| **joined == id);
             let seed = tokens.next().and_then(|(token, _)| self.joining.remove(token));
 
             let (disk, mirror) = self.create_disk_and_mirror(id);
             let has_files = mirror.is_some();
-            let stopped = StoppedNode {
-                disk,
-                mirror,
-                open_proposals: Vec::new(),
-                routes: self.introduce(id, seed, committed_by),
-            };
+            let routes = self.introduce(id, seed, committed_by);
             self.network.isolate_if_partitioned(id);
-            let server =
-                SimulatedServerState::stopped(self.node_settings(id, Incarnation::default()), stopped);
-            self.nodes.insert(id, server);
+            self.add_stopped_server(id, disk, mirror, routes);
+
             if let Err(error) = self.start_node(id) {
                 self.mirror_errors.push(error.to_string());
             }
@@ -347,6 +352,8 @@ impl<M: Inspect + Default> World<M> {
             .stopped
             .take()
             .expect("the world keeps the disk of a stopped node");
+
+        // `Node::start` consumes the disk, even if it fails.
         let original_disk = disk.clone();
         settings.routes = routes;
         let (node, effects, torn_tail) = match Node::<M, _>::start(settings.clone(), disk, M::default()) {
@@ -367,6 +374,7 @@ impl<M: Inspect + Default> World<M> {
         let state = node.state();
         let metadata = state.persistent.metadata;
         let last = state.persistent.log.last_position();
+        // A node that has just started knows only its snapshot to be committed.
         let snapshot_index = state.volatile.commit;
         self.checks.on_started::<M>(id, &state.persistent);
         self.reference_machine
@@ -379,6 +387,7 @@ impl<M: Inspect + Default> World<M> {
         let mut step_effects = hosted.start_effects(effects);
         self.host.start(id, hosted);
         let server = self.server(id);
+        // A running node keeps its routes itself.
         settings.routes = Routes::default();
         server.settings = settings;
         server.term = metadata.term;
@@ -456,17 +465,20 @@ fn open_files(
     Ok((disk, Some(mirror)))
 }
 
-/// Writes a node's disk to files, and returns the mirror.
+/// Copies a node's simulated disk to real files in `folder`. Returns the mirror that keeps the files up to date.
 pub(super) fn write_disk_files(
     folder: &DataDir,
     id: NodeId,
     disk: &mut SimulatedDisk,
 ) -> Result<DiskFileMirror, WorldError> {
-    let real = open_folder(folder, id)?;
-    let path = real.directory().to_owned();
-    let mirror = DiskFileMirror::begin(real, &disk.contents());
+    let real_disk = open_folder(folder, id)?;
+    let path = real_disk.directory().to_owned();
+    let mirror = DiskFileMirror::begin(real_disk, &disk.contents());
+
+    // The mirror gets later changes from the disk's journal. Discard the earlier ones, which the copy includes.
     disk.enable_journal();
     disk.drain_journal();
+
     mirror.map_err(|source| WorldError::Files { path, source })
 }
 

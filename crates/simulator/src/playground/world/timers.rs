@@ -27,10 +27,15 @@ impl<M: Inspect + Default> World<M> {
         }
         for (timer, change) in [(Timer::Election, election), (Timer::Heartbeat, heartbeat)] {
             if change == Some(TimerChange::Restart) {
-                let duration = self.timer_duration(id, timer);
-                self.set_timer(id, timer, self.now.after(duration), duration);
+                self.restart_timer(id, timer);
             }
         }
+    }
+
+    /// Starts a timer anew, with its full duration.
+    pub(super) fn restart_timer(&mut self, id: NodeId, timer: Timer) {
+        let duration = self.timer_duration(id, timer);
+        self.set_timer(id, timer, self.now.after(duration), duration);
     }
 
     /// Returns a node's clock. A node that does not exist yet has a clock without drift.

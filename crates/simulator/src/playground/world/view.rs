@@ -6,7 +6,7 @@ use raft_server::machine::{Inspect, SessionTable};
 use raft_server::node;
 
 use super::super::cluster_view::{
-    ClusterView, Condition, DiskView, MessageView, NodeView, RoleView, SnapshotView, TimerView, Whereabouts,
+    ClusterView, Condition, DiskView, MessageView, NodeView, RoleView, SnapshotView, TimerView,
 };
 use super::super::disk_writes::{DiskRecords, LISTED};
 use super::super::host::{HostRequest, HostResponse};
@@ -25,11 +25,7 @@ impl<M: Inspect + Default> World<M> {
             envelope: message.envelope.clone(),
             sent: message.sent,
             due: message.due,
-            whereabouts: match (message.held, message.order) {
-                (Some(since), _) => Whereabouts::Held { since },
-                (None, Some(_)) => Whereabouts::OnTheWire,
-                (None, None) => Whereabouts::Arrived,
-            },
+            whereabouts: message.whereabouts(),
         });
         ClusterView {
             now: self.now,
@@ -61,6 +57,7 @@ impl<M: Inspect + Default> World<M> {
         let is_program = self.host.is_program(id);
         let server = self.server(id);
         if server.condition == Condition::Down && !is_program {
+            // Reading a disk is slow, so the view of a stopped node is cached.
             let view = server
                 .stopped_view
                 .take()
@@ -81,6 +78,7 @@ impl<M: Inspect + Default> World<M> {
             }
         };
 
+        // Add what only the world knows.
         let server = &self.nodes[&id];
         view.condition = server.condition;
         view.writes = server
@@ -91,6 +89,7 @@ impl<M: Inspect + Default> World<M> {
         view.taking = server
             .pending_snapshot
             .map(|snapshot| (snapshot.index, snapshot.slot.map(|slot| slot.at)));
+        // A program can run both timers. Prefer the one of its role.
         let timer = server.running_timer(Timer::of(server.role)).or(server.timer);
         view.timer = timer.map(|running| TimerView {
             deadline: running.slot.at,
@@ -177,6 +176,7 @@ fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
         .expect("the world keeps the disk of a stopped node");
     let recovered = node::inspect(&server.settings, &stopped.disk);
 
+    // An entry is durable if it would survive a power failure.
     let mut after_power_cut = stopped.disk.clone();
     after_power_cut.power_cut_losing_everything();
     let durable = node::inspect(&server.settings, &after_power_cut);

@@ -7,7 +7,7 @@ use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 
 use crate::playground::clock::Clock;
-use crate::playground::cluster_view::{Condition, MessageId};
+use crate::playground::cluster_view::{Condition, MessageId, Whereabouts};
 use crate::playground::command::{Command, CommandError, milliseconds};
 use crate::playground::network::MessageInFlight;
 use crate::playground::settings::{LinkSettings, Span};
@@ -199,6 +199,7 @@ impl<M: Inspect + Default> World<M> {
     /// exist, or a value is out of range. Everything else depends on the moment.
     #[inline(never)]
     pub fn never_possible(&self, command: &Command) -> Option<CommandError> {
+        // Without a leader, only a command that names the leader fails to resolve. Check it with S1 as leader.
         let names_leader = command.clone().resolve_leader(None).is_err();
         let command = command.clone().resolve_leader(Some(NodeId::new(1))).ok()?;
         let error = self.check(&command).err()?;
@@ -296,10 +297,10 @@ impl<M: Inspect + Default> World<M> {
         result_if_held: Result<(), CommandError>,
     ) -> Result<(), CommandError> {
         let message = self.check_in_flight(id)?;
-        match (message.held, message.order) {
-            (Some(_), _) => result_if_held,
-            (None, Some(_)) => Ok(()),
-            (None, None) => Err(CommandError::Arrived(id, message.envelope.to)),
+        match message.whereabouts() {
+            Whereabouts::Held { .. } => result_if_held,
+            Whereabouts::OnTheWire => Ok(()),
+            Whereabouts::Arrived => Err(CommandError::Arrived(id, message.envelope.to)),
         }
     }
 

@@ -6,7 +6,7 @@
 
 use raft_server::machine::Inspect;
 
-use crate::playground::cluster_view::MessageId;
+use crate::playground::cluster_view::{MessageId, Whereabouts};
 use crate::playground::network::MessageInFlight;
 use crate::playground::record::{Handling, Loss, TraceEvent};
 use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, World};
@@ -65,10 +65,10 @@ impl<M: Inspect + Default> World<M> {
         });
 
         // The copy is in the same state as the original: held, scheduled, or in a frozen node's backlog.
-        match (original.held, original.order) {
-            (Some(_), _) => {}
-            (None, Some(_)) => self.schedule_delivery(copy, original.due),
-            (None, None) => {
+        match original.whereabouts() {
+            Whereabouts::Held { .. } => {}
+            Whereabouts::OnTheWire => self.schedule_delivery(copy, original.due),
+            Whereabouts::Arrived => {
                 let backlog = &mut self.server(original.envelope.to).backlog;
                 backlog.push_back(FrozenNodeEvent::Delivery(copy));
             }
@@ -89,16 +89,14 @@ impl<M: Inspect + Default> World<M> {
         id: MessageId,
         message: &MessageInFlight,
     ) {
-        match (message.order, message.held) {
-            (Some(order), _) => {
-                let at = message.due;
-                self.queue.remove(&EventQueueSlot { at, order });
-            }
-            (None, Some(_)) => {}
-            (None, None) => {
-                let backlog = &mut self.server(message.envelope.to).backlog;
-                backlog.retain(|event| *event != FrozenNodeEvent::Delivery(id));
-            }
+        if let Some(order) = message.order {
+            self.queue.remove(&EventQueueSlot {
+                at: message.due,
+                order,
+            });
+        } else if matches!(message.whereabouts(), Whereabouts::Arrived) {
+            let backlog = &mut self.server(message.envelope.to).backlog;
+            backlog.retain(|event| *event != FrozenNodeEvent::Delivery(id));
         }
     }
 

@@ -9,7 +9,9 @@ use crate::playground::cluster_view::Condition;
 use crate::playground::host::{HostInput, HostRequest};
 use crate::playground::record::{Loss, Stop, TraceEvent};
 use crate::playground::settings::DiskFault;
-use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, PendingSnapshot, ScheduledEvent, World};
+use crate::playground::world::{
+    EventQueueSlot, FrozenNodeEvent, PendingSnapshot, ScheduledEvent, SimulatedServerState, World,
+};
 
 /// Effect of a power failure on unsynced writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,6 +20,24 @@ pub(super) enum PowerLossEffect {
     LosingEverything,
     /// A random part of them is lost.
     Torn,
+}
+
+impl SimulatedServerState {
+    /// Forgets the server's syncs, timers and other scheduled events, and returns their slots in the queue.
+    fn take_scheduled_slots(&mut self) -> Vec<EventQueueSlot> {
+        let slots = self
+            .syncs
+            .values()
+            .copied()
+            .chain(self.timer.take().map(|running| running.slot))
+            .chain(self.other_timer.take().map(|running| running.slot))
+            .chain(self.next_gossip.take())
+            .chain(self.wait_deadline.take())
+            .chain(self.pending_snapshot.take().and_then(|snapshot| snapshot.slot))
+            .collect();
+        self.syncs.clear();
+        slots
+    }
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -41,17 +61,31 @@ impl<M: Inspect + Default> World<M> {
         }
 
         let last_before = self.last_on_disk(id);
+        self.lose_unsynced_writes(id, effect);
+        let last_after = self.last_on_disk(id);
+        let lost = (last_after < last_before).then(|| (last_after.next(), last_before));
+        self.record(TraceEvent::Stopped {
+            node: id,
+            how: Stop::PowerCut { lost },
+        });
+    }
+
+    /// Applies a power failure to the disk of a stopped server, and to the files that mirror it.
+    fn lose_unsynced_writes(&mut self, id: NodeId, effect: PowerLossEffect) {
         let random = self.random;
         let syncs_begun = self.server(id).syncs_begun;
+        let draw_survivors =
+            |ordinal, changes| random.survivors(&[id.number(), syncs_begun, ordinal], changes);
         self.server(id).stopped_view = None;
+
+        // A program has a disk of its own, which needs only one draw.
         if let Some(program) = self.host.programs.get_mut(&id) {
             let disk = program.disk_mut();
-            disk.cut_power(match effect {
+            let surviving_writes = match effect {
                 PowerLossEffect::LosingEverything => 0,
-                PowerLossEffect::Torn => {
-                    random.survivors(&[id.number(), syncs_begun, 1], disk.pending_count())
-                }
-            });
+                PowerLossEffect::Torn => draw_survivors(1, disk.pending_count()),
+            };
+            disk.cut_power(surviving_writes);
         }
 
         let stopped = self
@@ -65,7 +99,7 @@ impl<M: Inspect + Default> World<M> {
                 let mut ordinal = 0;
                 stopped.disk.power_cut(&mut |_, changes| {
                     ordinal += 1;
-                    random.survivors(&[id.number(), syncs_begun, ordinal], changes)
+                    draw_survivors(ordinal, changes)
                 });
             }
         }
@@ -76,13 +110,6 @@ impl<M: Inspect + Default> World<M> {
             .as_mut()
             .and_then(|mirror| mirror.apply_changes(journal));
         self.mirror_errors.extend(mirror_error);
-
-        let last_after = self.last_on_disk(id);
-        let lost = (last_after < last_before).then(|| (last_after.next(), last_before));
-        self.record(TraceEvent::Stopped {
-            node: id,
-            how: Stop::PowerCut { lost },
-        });
     }
 
     /// Restarts a node. If it fails to start, it stays stopped, and the trace contains the reason.
@@ -129,17 +156,7 @@ impl<M: Inspect + Default> World<M> {
         let server = self.server(id);
         server.condition = Condition::Down;
         server.role = RoleName::Follower;
-        let slots = server
-            .syncs
-            .values()
-            .copied()
-            .chain(server.timer.take().map(|running| running.slot))
-            .chain(server.other_timer.take().map(|running| running.slot))
-            .chain(server.next_gossip.take())
-            .chain(server.wait_deadline.take())
-            .chain(server.pending_snapshot.take().and_then(|snapshot| snapshot.slot));
-        let slots: Vec<EventQueueSlot> = slots.collect();
-        server.syncs.clear();
+        let slots = server.take_scheduled_slots();
         server.last_sync_due = VirtualTime::default();
         let backlog = std::mem::take(&mut server.backlog);
         for slot in slots {

@@ -22,8 +22,7 @@ impl<M: Inspect + Default> World<M> {
         let just_started = self.timers_started_now();
         change(self);
         for (id, timer) in just_started {
-            let duration = self.timer_duration(id, timer);
-            self.set_timer(id, timer, self.now.after(duration), duration);
+            self.restart_timer(id, timer);
         }
     }
 
@@ -74,9 +73,11 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn spread_timers(&mut self) {
         let timers = self.election_timers(&[]);
         let span = self.settings.election_timeout;
-        let gaps = u32::try_from(timers.len().saturating_sub(1).max(1)).unwrap_or(u32::MAX);
+        // There is one gap fewer than timers, but at least one, to avoid a division by zero.
+        let gap_count = u32::try_from(timers.len().saturating_sub(1).max(1)).unwrap_or(u32::MAX);
+        let gap = span.max().saturating_sub(span.min()) / gap_count;
         for (rank, (id, _)) in (0..).zip(timers) {
-            let duration = span.min() + span.max().saturating_sub(span.min()) / gaps * rank;
+            let duration = span.min() + gap * rank;
             self.set_timer(id, Timer::Election, self.now.after(duration), duration);
         }
     }

@@ -48,7 +48,8 @@ impl StateDifference {
 
     /// Compares the answers that two copies have given.
     pub(super) fn compare_answers<M: Inspect>(copies: [(&M, &[u8]); 2]) -> Result<(), Self> {
-        if copies[0].1 == copies[1].1 {
+        let [(_, answer), (_, other_answer)] = copies;
+        if answer == other_answer {
             return Ok(());
         }
 
@@ -76,37 +77,43 @@ impl StateDifference {
             .take_while(|(one, other)| one == other)
             .count();
 
-        let shorten = |text: &str| {
-            let length = text.chars().count();
-            if length == 0 {
-                return "nothing".to_owned();
-            }
-            if length <= CHARACTERS_SHOWN + CONTEXT_CHARACTERS {
-                return text.to_owned();
-            }
-
-            // The name comes first, and the difference can come long after it.
-            let skipped = if common_prefix_length + CONTEXT_CHARACTERS > CHARACTERS_SHOWN {
-                common_prefix_length - 2 * CONTEXT_CHARACTERS
-            } else {
-                0
-            };
-            let mut shown: String = text.chars().take(CONTEXT_CHARACTERS).collect();
-            if skipped > 0 {
-                shown.push('…');
-            }
-            shown.extend(
-                text.chars()
-                    .skip(CONTEXT_CHARACTERS + skipped)
-                    .take(CHARACTERS_SHOWN - CONTEXT_CHARACTERS),
-            );
-            if length > CHARACTERS_SHOWN + skipped {
-                shown.push('…');
-            }
-            shown
-        };
-        [shorten(one), shorten(other)]
+        [
+            shorten(one, common_prefix_length),
+            shorten(other, common_prefix_length),
+        ]
     }
+}
+
+/// Shortens a long text to its beginning, which has the name, and the part around the character at
+/// `difference_at`.
+fn shorten(text: &str, difference_at: usize) -> String {
+    let length = text.chars().count();
+    if length == 0 {
+        return "nothing".to_owned();
+    }
+    if length <= CHARACTERS_SHOWN + CONTEXT_CHARACTERS {
+        return text.to_owned();
+    }
+
+    // If the difference comes late, skip what is between the beginning and the context before the difference.
+    let beginning_length = CONTEXT_CHARACTERS;
+    let is_difference_late = difference_at + CONTEXT_CHARACTERS > CHARACTERS_SHOWN;
+    let skipped = if is_difference_late {
+        difference_at - CONTEXT_CHARACTERS - beginning_length
+    } else {
+        0
+    };
+
+    let mut shown: String = text.chars().take(beginning_length).collect();
+    if skipped > 0 {
+        shown.push('…');
+    }
+    let rest = text.chars().skip(beginning_length + skipped);
+    shown.extend(rest.take(CHARACTERS_SHOWN - beginning_length));
+    if length > CHARACTERS_SHOWN + skipped {
+        shown.push('…');
+    }
+    shown
 }
 
 impl fmt::Display for StateDifference {

@@ -11,9 +11,15 @@ use raft_consensus::types::LogIndex;
 use raft_server::machine::Inspect;
 use tempfile::TempDir;
 
-use super::difference::StateDifference;
+use super::difference::{StateContents, StateDifference};
 use super::{StateMachineInputEntry, StateMachineMistake, restore_machine, take_machine_snapshot};
 use crate::playground::panics::catch_panic;
+
+/// Number of restarts in one call of [`check_recovery`].
+const RESTARTS_PER_RECOVERY_CHECK: u64 = 2;
+
+/// The last index that a snapshot covers, and the snapshot's data.
+type IndexedSnapshot = (LogIndex, Bytes);
 
 /// A sequence of crashes and restarts after which the state machine had a wrong state.
 #[derive(Clone, Copy, Debug)]
@@ -89,6 +95,7 @@ pub(super) fn check_all_scenarios<M: Inspect + Default>(
 ) -> Result<u64, StateMachineMistake> {
     let folder = match TempDir::new() {
         Ok(folder) => folder,
+        // A state machine in memory must work without a temporary folder.
         Err(_) if !has_disk::<M>() => return Ok(0),
         Err(error) => return Err(error.into()),
     };
@@ -96,52 +103,76 @@ pub(super) fn check_all_scenarios<M: Inspect + Default>(
         return Ok(0);
     };
 
-    // A copy that never crashes provides the expected state, and a snapshot at the middle entry.
-    let mut reference = M::default();
-    let mut snapshot = None;
-    for (position, entry) in entries.iter().enumerate() {
-        entry.apply_to(&mut reference)?;
-        if position == (entries.len() - 1) / 2 {
-            snapshot = take_machine_snapshot(&mut reference, entry.index)?.map(|state| (entry.index, state));
-        }
-    }
-    let expected = reference.contents();
+    let (expected, middle_snapshot) = run_without_crash::<M>(entries)?;
 
-    // The simplest scenario comes first, because it is the one that is reported.
-    let mut crashed = vec![(LogIndex::GENESIS, running.crash()?)];
+    // Keep what a crash would leave on the disk, before the first entry and after each one.
+    let mut crash_states = vec![(LogIndex::GENESIS, running.open_copy()?)];
     for entry in entries {
         entry.apply_to(&mut running.machine)?;
-        crashed.push((entry.index, running.crash()?));
+        crash_states.push((entry.index, running.open_copy()?));
     }
 
+    // Only the first failure is reported, so begin with the simplest scenario: no snapshot, and all entries
+    // on the disk.
     let mut restarts = 0;
-    for snapshot in [None].into_iter().chain(snapshot.iter().map(Some)) {
-        for (stored, after_crash) in crashed.iter().rev() {
-            let check = |machine: &M, next_step| {
-                let scenario = FailedRestartScenario {
-                    stored: *stored,
-                    snapshot: snapshot.map(|(last, _)| *last),
-                    next_step,
-                };
-                let compared = StateDifference::compare_states(&expected, &machine.contents());
-                compared.map_err(|difference| StateMachineMistake::Restart(scenario, difference))
-            };
-
-            let restarted_once = after_crash.crash()?.start(snapshot, entries)?;
-            check(&restarted_once.machine, StepAfterRestart::None)?;
-
-            let mut restarted_twice = restarted_once.crash()?.start(snapshot, entries)?;
-            check(&restarted_twice.machine, StepAfterRestart::SecondCrash)?;
-            restarts += 2;
-
-            if let Some(state) =
-                take_machine_snapshot(&mut restarted_twice.machine, entries[entries.len() - 1].index)?
-            {
-                check(&restore_machine(Some(&state))?, StepAfterRestart::OwnSnapshot)?;
-            }
+    for snapshot in [None].into_iter().chain(middle_snapshot.iter().map(Some)) {
+        for (stored, crash_state) in crash_states.iter().rev() {
+            check_recovery(crash_state, *stored, snapshot, entries, &expected)?;
+            restarts += RESTARTS_PER_RECOVERY_CHECK;
         }
     }
     Ok(restarts)
+}
+
+/// Applies the entries to a new state machine. Returns its final state, and a snapshot at the middle entry
+/// unless the state machine refuses to take one.
+fn run_without_crash<M: Inspect + Default>(
+    entries: &[StateMachineInputEntry],
+) -> Result<(StateContents, Option<IndexedSnapshot>), StateMachineMistake> {
+    let mut machine = M::default();
+    let mut snapshot = None;
+    for (position, entry) in entries.iter().enumerate() {
+        entry.apply_to(&mut machine)?;
+        let is_middle_entry = position == (entries.len() - 1) / 2;
+        if is_middle_entry {
+            snapshot = take_machine_snapshot(&mut machine, entry.index)?.map(|state| (entry.index, state));
+        }
+    }
+    Ok((machine.contents(), snapshot))
+}
+
+/// Checks that a state machine recovers the `expected` state from a crash that left the entries through
+/// `stored` on its disk. `entries` must not be empty.
+fn check_recovery<M: Inspect + Default>(
+    crash_state: &MachineOnDisk<M>,
+    stored: LogIndex,
+    snapshot: Option<&IndexedSnapshot>,
+    entries: &[StateMachineInputEntry],
+    expected: &StateContents,
+) -> Result<(), StateMachineMistake> {
+    let check_state = |machine: &M, next_step| {
+        let scenario = FailedRestartScenario {
+            stored,
+            snapshot: snapshot.map(|(last, _)| *last),
+            next_step,
+        };
+        StateDifference::compare_states(expected, &machine.contents())
+            .map_err(|difference| StateMachineMistake::Restart(scenario, difference))
+    };
+
+    let restarted_once = crash_state.open_copy()?.recover(snapshot, entries)?;
+    check_state(&restarted_once.machine, StepAfterRestart::None)?;
+
+    // What the recovery has written must survive another crash.
+    let mut restarted_twice = restarted_once.open_copy()?.recover(snapshot, entries)?;
+    check_state(&restarted_twice.machine, StepAfterRestart::SecondCrash)?;
+
+    // A snapshot of the recovered state must be complete.
+    let last_index = entries[entries.len() - 1].index;
+    if let Some(state) = take_machine_snapshot(&mut restarted_twice.machine, last_index)? {
+        check_state(&restore_machine(Some(&state))?, StepAfterRestart::OwnSnapshot)?;
+    }
+    Ok(())
 }
 
 impl<M: Inspect> MachineOnDisk<M> {
@@ -150,8 +181,8 @@ impl<M: Inspect> MachineOnDisk<M> {
         Ok(machine.map(|machine| Self { machine, folder }))
     }
 
-    /// Returns the state machine that a new process would find.
-    fn crash(&self) -> io::Result<Self> {
+    /// Copies the folder and opens the copy. The result is what a new process would find after a crash now.
+    fn open_copy(&self) -> io::Result<Self> {
         let folder = TempDir::new()?;
         copy_folder(self.folder.path(), folder.path())?;
         Self::open(folder)?.ok_or_else(|| io::Error::other("`open_in` has returned `None` at a restart"))
@@ -159,9 +190,9 @@ impl<M: Inspect> MachineOnDisk<M> {
 
     /// Recovers as a server does: restores the snapshot if it is newer than the state on disk, and then
     /// applies the entries after the snapshot.
-    fn start(
+    fn recover(
         mut self,
-        snapshot: Option<&(LogIndex, Bytes)>,
+        snapshot: Option<&IndexedSnapshot>,
         entries: &[StateMachineInputEntry],
     ) -> Result<Self, StateMachineMistake> {
         let mut first_to_apply = LogIndex::GENESIS;

@@ -158,6 +158,7 @@ impl<M: Inspect + Default> World<M> {
                 continue;
             }
 
+            // A running node owns its disk, so its host writes the files.
             let mirror = DiskFileMirror::unwritten(open_folder(folder, id)?);
             if let HostResponse::Done(Some(mirror_error)) =
                 self.host.call(id, HostRequest::BeginMirror(mirror))
@@ -268,27 +269,33 @@ impl<M: Inspect + Default> World<M> {
             gossip.map(|(at, order)| self.restore_event(at, order, ScheduledEvent::Gossip(id)));
 
         match process {
-            None => {
-                let stopped = server
-                    .stopped
-                    .as_ref()
-                    .expect("the server was created as stopped");
-                // A power failure can still lose unsynced writes, so the checks must not treat them
-                // as durable.
-                let mut durable = stopped.disk.clone();
-                durable.power_cut_losing_everything();
-                if let Ok(recovered) = node::inspect(&settings, &durable) {
-                    let persistent = node::recovered_state(&settings, recovered);
-                    self.checks.on_started::<M>(id, &persistent);
-                    self.reference_machine
-                        .catch_up_with_node(&persistent, persistent.log.base().index);
-                    self.checks.on_stopped(id);
-                }
-            }
+            None => self.register_stopped_node(id, &server, &settings),
             Some(process) => self.restore_process(id, &mut server, process)?,
         }
         self.nodes.insert(id, server);
         Ok(())
+    }
+
+    /// Tells the checks and the reference machine what a stopped node has on its disk.
+    fn register_stopped_node(&mut self, id: NodeId, server: &SimulatedServerState, settings: &NodeSettings) {
+        let stopped = server
+            .stopped
+            .as_ref()
+            .expect("the server was created as stopped");
+
+        // A power failure can still lose unsynced writes, so the checks must not treat them as durable.
+        let mut durable_disk = stopped.disk.clone();
+        durable_disk.power_cut_losing_everything();
+        let Ok(recovered) = node::inspect(settings, &durable_disk) else {
+            return;
+        };
+
+        // The checks learn a node's state when it starts, so report a start and a stop.
+        let persistent = node::recovered_state(settings, recovered);
+        self.checks.on_started::<M>(id, &persistent);
+        self.reference_machine
+            .catch_up_with_node(&persistent, persistent.log.base().index);
+        self.checks.on_stopped(id);
     }
 
     /// Restores a running node: checks its memory against its pending events, and schedules those again.
@@ -339,9 +346,12 @@ impl<M: Inspect + Default> World<M> {
         server.role = state.role.name();
         check_timer(id, server.role, timer.as_ref(), backlog)?;
 
+        // Requests that wait at this node count as asked, because their answers will be counted.
         let is_proposal = |event: &&BacklogImage| matches!(event, BacklogImage::Proposal(..));
         let pending_requests = node.open_proposals().count() + backlog.iter().filter(is_proposal).count();
         self.requests.asked += pending_requests as u64;
+
+        // Put the node's scheduled events back into the queue.
         server.wait_deadline =
             waits_due.map(|(at, order)| self.restore_event(at, order, ScheduledEvent::EndWaits(id)));
 

@@ -38,9 +38,10 @@ impl WorldImage {
         let link_exists = |(from, to): &LinkId| exists(from) && exists(to) && from != to;
         self.settings.check().map_err(ImageError::World)?;
         let workload_receiver = self.settings.load.and_then(|load| load.at);
+        let is_request_scheduled = self.asking.next.is_some();
+        let has_workload = self.settings.load.is_some();
         ensure(
-            self.asking.next.is_some() == self.settings.load.is_some()
-                && workload_receiver.iter().all(exists),
+            is_request_scheduled == has_workload && workload_receiver.iter().all(exists),
             "clients wait to ask where none do, or do not where they do; or they ask a node that there is not",
         )?;
         ensure(
@@ -57,7 +58,8 @@ impl WorldImage {
         self.validate_routes(exists)?;
         self.validate_queue_slots()?;
 
-        let counter_limit = if self.trace_hash == 0 {
+        let has_empty_trace = self.trace_hash == 0;
+        let counter_limit = if has_empty_trace {
             FIRST_COUNT_MAX
         } else {
             COUNT_MAX
@@ -72,35 +74,8 @@ impl WorldImage {
     /// joining server gets its ID before it starts.
     fn validate_node_ids(&self) -> Result<(), ImageError> {
         let mut states = self.processes().map(|(_, process)| &process.memory.state);
-        let is_possible = |id: &NodeId| (1..=NODES_MAX).contains(&id.number());
-        let has_possible_ids = |state: &State| {
-            let configurations = state.persistent.log.configurations().iter();
-            let in_snapshot = state
-                .persistent
-                .snapshot
-                .iter()
-                .map(|snapshot| &snapshot.configuration);
-            let configurations = configurations.map(|(_, configuration)| configuration);
-            let members = configurations
-                .chain(in_snapshot)
-                .flat_map(|configuration| configuration.members());
-
-            let ids_in_role = match &state.role {
-                Role::Follower(follower) => {
-                    let incoming = follower.incoming.iter();
-                    let members = incoming.flat_map(|incoming| incoming.configuration.members());
-                    members.chain(follower.leader).collect()
-                }
-                Role::PreCandidate(candidate) => &candidate.granted | &candidate.refused,
-                Role::Candidate(candidate) => &candidate.granted | &candidate.refused,
-                Role::Leader(leader) => leader.peers.keys().copied().collect(),
-            };
-
-            let vote = state.persistent.metadata.vote;
-            members.chain(ids_in_role).chain(vote).all(|id| is_possible(&id))
-        };
         ensure(
-            states.all(has_possible_ids),
+            states.all(names_only_possible_nodes),
             "a node speaks of one that can't exist",
         )
     }
@@ -135,8 +110,11 @@ impl WorldImage {
         )?;
 
         let has_valid_hold = |message: &MessageImage| {
-            let since = message.held;
-            since.is_none_or(|since| message.order.is_none() && since <= message.due.min(self.now))
+            let Some(held_since) = message.held else {
+                return true;
+            };
+            let is_scheduled = message.order.is_some();
+            !is_scheduled && held_since <= message.due && held_since <= self.now
         };
         ensure(
             self.messages.iter().all(has_valid_hold),
@@ -149,9 +127,10 @@ impl WorldImage {
             "a message travels from or to a node that does not exist",
         )?;
 
-        let held = || self.processes().flat_map(|(_, process)| &process.memory.held);
+        // Messages that their senders keep back until a write is durable.
+        let unsent = || self.processes().flat_map(|(_, process)| &process.memory.held);
         ensure(
-            held().all(|(_, envelope)| (1..=NODES_MAX).contains(&envelope.to.number())),
+            unsent().all(|(_, envelope)| is_possible_node(envelope.to)),
             "a message waits for a write that is to a node that does not exist",
         )?;
 
@@ -162,7 +141,7 @@ impl WorldImage {
         };
         ensure(
             envelopes()
-                .chain(held().map(|(_, envelope)| envelope))
+                .chain(unsent().map(|(_, envelope)| envelope))
                 .all(has_valid_indices),
             "the entries of a message do not follow the one before them, or a piece of a snapshot is longer than that",
         )
@@ -182,9 +161,13 @@ impl WorldImage {
             "a node's routes are not its own, or it gossips where nodes do not",
         )?;
 
-        let held = self.processes().flat_map(|(_, process)| &process.memory.held);
-        let held = held.map(|(_, envelope)| envelope);
-        let envelopes = self.messages.iter().map(|message| &message.envelope).chain(held);
+        let unsent = self.processes().flat_map(|(_, process)| &process.memory.held);
+        let unsent = unsent.map(|(_, envelope)| envelope);
+        let envelopes = self
+            .messages
+            .iter()
+            .map(|message| &message.envelope)
+            .chain(unsent);
         let gossiped_news = envelopes.flat_map(|envelope| match &envelope.message {
             Message::Gossip(gossip) => gossip.news(),
             _ => &[],
@@ -192,7 +175,7 @@ impl WorldImage {
         let known_ids = self.nodes.iter().flat_map(|node| node.routes.known().keys());
         let mut named_ids = known_ids.copied().chain(gossiped_news.map(|news| news.node));
         ensure(
-            named_ids.all(|id| (1..=NODES_MAX).contains(&id.number())) && self.joining.values().all(exists),
+            named_ids.all(is_possible_node) && self.joining.values().all(exists),
             "a route leads to a node that can't exist, or a new server has asked such a node",
         )
     }
@@ -200,6 +183,7 @@ impl WorldImage {
     /// Checks that each message that has arrived is exactly once in the backlog of its frozen
     /// receiver.
     fn validate_backlogs(&self) -> Result<(), ImageError> {
+        // A message that is neither scheduled nor held has arrived.
         let has_arrived = |message: &&MessageImage| message.order.is_none() && message.held.is_none();
         let arrived = self.messages.iter().filter(has_arrived);
         let expected: BTreeMap<MessageId, NodeId> =
@@ -226,6 +210,7 @@ impl WorldImage {
 
     /// Checks that each scheduled event has its own order, below `next_order`, and is not in the past.
     fn validate_queue_slots(&self) -> Result<(), ImageError> {
+        // The order comes first in each pair, so that sorting puts equal orders next to each other.
         let messages = self.messages.iter();
         let mut slots: Vec<(u64, VirtualTime)> = messages
             .filter_map(|message| Some((message.order?, message.due)))
@@ -298,6 +283,39 @@ impl WorldImage {
     }
 }
 
+/// True if a world can have a node with this ID, now or later.
+fn is_possible_node(id: NodeId) -> bool {
+    (1..=NODES_MAX).contains(&id.number())
+}
+
+/// True if all IDs in a node's configurations, its role and its vote are [possible](is_possible_node).
+fn names_only_possible_nodes(state: &State) -> bool {
+    let persistent = &state.persistent;
+    let in_log = persistent
+        .log
+        .configurations()
+        .iter()
+        .map(|(_, configuration)| configuration);
+    let in_snapshot = persistent.snapshot.iter().map(|snapshot| &snapshot.configuration);
+    let members = in_log
+        .chain(in_snapshot)
+        .flat_map(|configuration| configuration.members());
+
+    let ids_in_role = match &state.role {
+        Role::Follower(follower) => {
+            let incoming = follower.incoming.iter();
+            let members = incoming.flat_map(|incoming| incoming.configuration.members());
+            members.chain(follower.leader).collect()
+        }
+        Role::PreCandidate(candidate) => &candidate.granted | &candidate.refused,
+        Role::Candidate(candidate) => &candidate.granted | &candidate.refused,
+        Role::Leader(leader) => leader.peers.keys().copied().collect(),
+    };
+
+    let vote = persistent.metadata.vote;
+    members.chain(ids_in_role).chain(vote).all(is_possible_node)
+}
+
 fn ensure(condition: bool, problem: &'static str) -> Result<(), ImageError> {
     if condition {
         Ok(())
@@ -306,20 +324,26 @@ fn ensure(condition: bool, problem: &'static str) -> Result<(), ImageError> {
     }
 }
 
-/// Checks that the pending writes are those that the algorithm waits for, in order. Completed writes in
-/// the backlog of a frozen node come first.
+/// Checks that a node's saved writes agree with its Raft state and, if it is frozen, with its backlog.
 pub(super) fn check_writes(
     node: NodeId,
     state: &raft_consensus::State,
     writes: &[WriteImage],
     backlog: &[BacklogImage],
 ) -> Result<(), ImageError> {
+    // The writes must be exactly those that the algorithm waits for.
     let under_way = &state.volatile.durability.under_way;
     let awaited = under_way.iter().map(|(sequence, _)| *sequence);
-    let is_awaited = writes.iter().map(|write| write.sequence).eq(awaited);
+    let matches_raft_state = writes.iter().map(|write| write.sequence).eq(awaited);
+
+    // They must complete in order. Completed writes have no due time, so they sort first.
     let is_in_order = writes.is_sorted_by_key(|write| write.due);
 
-    let completed = writes.iter().filter(|write| write.due.is_none());
+    // The backlog must report exactly the completed writes.
+    let completed = writes
+        .iter()
+        .filter(|write| write.is_completed())
+        .map(|write| write.sequence);
     let in_backlog = backlog.iter().filter_map(|event| match event {
         BacklogImage::Write(sequence) => Some(*sequence),
         BacklogImage::Message(_)
@@ -327,7 +351,8 @@ pub(super) fn check_writes(
         | BacklogImage::Snapshot(_)
         | BacklogImage::Proposal(..) => None,
     });
-    if is_awaited && is_in_order && completed.map(|write| write.sequence).eq(in_backlog) {
+
+    if matches_raft_state && is_in_order && completed.eq(in_backlog) {
         Ok(())
     } else {
         Err(ImageError::Node {
@@ -345,12 +370,18 @@ pub(super) fn check_snapshot(
     due: Option<(VirtualTime, u64)>,
     backlog: &[BacklogImage],
 ) -> Result<(), ImageError> {
-    let in_backlog = backlog.iter().filter_map(|event| match event {
+    let mut in_backlog = backlog.iter().filter_map(|event| match event {
         BacklogImage::Snapshot(index) => Some(*index),
         _ => None,
     });
-    let completions = in_backlog.map(Some).chain(due.map(|_| taking));
-    if completions.eq(taking.map(Some)) {
+    let is_scheduled = due.is_some();
+    let is_consistent = match taking {
+        None => !is_scheduled && in_backlog.next().is_none(),
+        Some(_) if is_scheduled => in_backlog.next().is_none(),
+        Some(index) => in_backlog.eq([index]),
+    };
+
+    if is_consistent {
         Ok(())
     } else {
         let problem = "the snapshot that it takes is never finished, or twice";

@@ -50,8 +50,14 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             MachineReplay::from_base(&self.base).map(|replay| StateChangeReplay { replay, change: None })
         })?;
 
-        let pending = self.position_of(tracker.replay.applied.next())?..self.position_of(applied.next())?;
-        let payloads: Vec<&Payload> = self.entries.range(pending).map(|entry| &entry.payload).collect();
+        // Apply the entries that the node has applied since the last call.
+        let start = self.position_of(tracker.replay.applied.next())?;
+        let end = self.position_of(applied.next())?;
+        let payloads: Vec<&Payload> = self
+            .entries
+            .range(start..end)
+            .map(|entry| &entry.payload)
+            .collect();
         catch_panic(|| tracker.apply_and_track_change(&payloads)).ok()?;
 
         let tracker = self.change_replays.entry(node).or_insert(tracker);
