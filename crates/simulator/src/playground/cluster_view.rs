@@ -104,12 +104,15 @@ impl ClusterView {
     pub fn holders(&self, node: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
         let term = node.log.term_at(index);
         // A snapshot covers the committed entries. A stale log can have others at their indices.
-        let is_replaced = self
+        let is_other_entry_committed = self
             .committed
             .term_at(index)
             .is_some_and(|committed| Some(committed) != term);
         let has_entry = |holder: &NodeView| match holder.log.term_at(index) {
-            None => holder.log.base().index > index && !is_replaced,
+            None => {
+                let is_in_snapshot = holder.log.base().index > index;
+                is_in_snapshot && !is_other_entry_committed
+            }
             holder_term => holder_term == term,
         };
         let has_durable_entry =

@@ -208,7 +208,7 @@ fn parse_cluster_file(vtable: &MachineVtable, path: &Path, text: &str) -> Result
     struct Head {
         version: u32,
     }
-    // A later version can have other fields.
+    // Read only the version first: a later version can have fields that the full parse would reject.
     if let Ok(Head { version: found }) = ron::from_str(text)
         && !(KEY_VALUE_VERSION..=VERSION).contains(&found)
     {
@@ -273,18 +273,21 @@ pub(super) fn check_vacant(data_dir: &DataDir) -> Result<(), DataDirError> {
 /// Durably removes the description of the cluster while the nodes' files are written.
 pub(super) fn mark_incomplete(data_dir: &DataDir) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
-    let remove_cluster_file = || {
-        fs::create_dir_all(folder)?;
-        match fs::remove_file(folder.join(CLUSTER_FILE)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            Ok(()) | Err(_) => {}
-        }
-        data_dir.syncing.folder(folder).map(drop)
-    };
-    remove_cluster_file().map_err(|source| DataDirError::Io {
+    remove_cluster_file(data_dir).map_err(|source| DataDirError::Io {
         path: folder.to_owned(),
         source,
     })
+}
+
+/// Removes the cluster file if there is one, and syncs the folder. Creates the folder if it is missing.
+fn remove_cluster_file(data_dir: &DataDir) -> io::Result<()> {
+    let folder = &data_dir.path;
+    fs::create_dir_all(folder)?;
+    match fs::remove_file(folder.join(CLUSTER_FILE)) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        Ok(()) | Err(_) => {}
+    }
+    data_dir.syncing.folder(folder).map(drop)
 }
 
 /// Atomically writes the description of a complete cluster.
@@ -296,7 +299,7 @@ pub(super) fn mark_complete(data_dir: &DataDir, nodes: u64, founders: u64) -> Re
     write_cluster_file(data_dir, nodes, founding)
 }
 
-/// Replaces the cluster file atomically: it syncs a temporary file, renames it, and syncs the folder.
+/// Atomically writes the description of a cluster. Creates the folder if it is missing.
 fn write_cluster_file(
     data_dir: &DataDir,
     nodes: u64,
@@ -326,14 +329,17 @@ fn write_cluster_file(
     })
     .expect("a note of numbers can be serialized");
 
-    let write = || {
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        file.write_all(text.as_bytes())?;
-        data_dir.syncing.file(file.as_file())?;
-        file.persist(folder.join(CLUSTER_FILE))?;
-        data_dir.syncing.folder(folder).map(drop)
-    };
-    write().map_err(io_error)
+    replace_cluster_file(data_dir, &text).map_err(io_error)
+}
+
+/// Replaces the cluster file atomically: it syncs a temporary file, renames it, and syncs the folder.
+fn replace_cluster_file(data_dir: &DataDir, text: &str) -> io::Result<()> {
+    let folder = &data_dir.path;
+    let mut file = tempfile::NamedTempFile::new_in(folder)?;
+    file.write_all(text.as_bytes())?;
+    data_dir.syncing.file(file.as_file())?;
+    file.persist(folder.join(CLUSTER_FILE))?;
+    data_dir.syncing.folder(folder).map(drop)
 }
 
 #[cfg(test)]

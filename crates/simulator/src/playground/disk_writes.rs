@@ -56,6 +56,13 @@ pub enum Fate {
     },
 }
 
+/// Returns the number of the write that is `distance` writes before `last_begun`. Numbers begin at 1 with each
+/// start of the node, so a write from before the start has none.
+fn sequence_before(last_begun: WriteSequence, distance: u64) -> Option<WriteSequence> {
+    let number = last_begun.number().checked_sub(distance)?;
+    (number > 0).then(|| WriteSequence::new(number))
+}
+
 impl DiskRecords {
     /// Creates the list of writes. `last_begun` is the number of the last write if the node is running.
     pub(super) fn from_listing(
@@ -64,12 +71,10 @@ impl DiskRecords {
         listing: Listing,
         last_begun: Option<WriteSequence>,
     ) -> Self {
-        // The newest write has the number `last_begun`. Counting back gives none to writes before the start.
         let count = listing.batches.len() as u64;
-        let sequences = (1..=count).map(|place| {
-            let number = last_begun?.number().checked_sub(count - place)?;
-            (number > 0).then(|| WriteSequence::new(number))
-        });
+        let sequences = (0..count)
+            .rev()
+            .map(|newer_writes| sequence_before(last_begun?, newer_writes));
 
         let batches = listing.batches.into_iter().zip(sequences);
         let writes = batches.map(|(batch, sequence)| {

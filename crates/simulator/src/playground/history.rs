@@ -10,6 +10,8 @@ use super::world::{Asked, Call, Calls, RequestOutcome, World};
 
 /// Response of the key-value store for a missing key.
 const NONE: &str = "none";
+/// Client number of an operation until [`assign_clients`] gives it one.
+const UNASSIGNED_CLIENT: u64 = 0;
 
 /// Returns the history of the clients of any world. It has only the operations of the key-value store.
 pub fn history_in<M: Inspect + Default>(world: &World<M>) -> Option<History> {
@@ -40,8 +42,10 @@ pub(super) fn history_of(calls: &Calls) -> History {
         .iter()
         .filter_map(|call| Some((call, parse_operation(call)?)));
     for (call, mut operation) in requests {
-        match call.told() {
+        let outcome_for_client = call.told();
+        match outcome_for_client {
             RequestOutcome::NoEffect => continue,
+            // The outcome is unknown, so the operation stays without an answer.
             RequestOutcome::Nothing => {}
             RequestOutcome::Answer { at, answer } => {
                 let answer = parse_answer(&operation.action, &String::from_utf8_lossy(answer));
@@ -72,7 +76,9 @@ fn parse_operation(call: &Call) -> Option<Operation> {
             let text = String::from_utf8_lossy(query);
             let words: Vec<&str> = text.split_whitespace().collect();
             match words[..] {
-                ["get", key] | [key] => Some(Operation::of(0, key, Action::Get).called(call.called.nanos())),
+                ["get", key] | [key] => {
+                    Some(Operation::of(UNASSIGNED_CLIENT, key, Action::Get).called(call.called.nanos()))
+                }
                 _ => None,
             }
         }
@@ -89,7 +95,7 @@ fn command_operation(command: KeyValueCommand, at: VirtualTime) -> Operation {
         }
         KeyValueCommand::Append(key, value) => (key, Action::Append(value)),
     };
-    Operation::of(0, key, action).called(at.nanos())
+    Operation::of(UNASSIGNED_CLIENT, key, action).called(at.nanos())
 }
 
 /// Parses a response of the store.
@@ -99,6 +105,7 @@ fn parse_answer(action: &Action, answer: &str) -> Answer {
         (Action::Get | Action::Delete | Action::CompareAndSet { .. }, NONE) => Answer::Value(None),
         (Action::Get | Action::Append(_), text) => value(text),
         (Action::Set(_) | Action::Delete, _) => Answer::Done,
+        // A failed comparison answers `is VALUE`.
         (Action::CompareAndSet { .. }, text) => text.strip_prefix("is ").map_or(Answer::Done, value),
     }
 }
@@ -106,6 +113,17 @@ fn parse_answer(action: &Action, answer: &str) -> Answer {
 /// Ignores ambiguous answers. The store returns `none` for a missing key, and for a key with the
 /// value `none`. If a client could have written that value, such an answer proves nothing.
 fn ignore_ambiguous_answers(calls: &Calls, operations: &mut [Operation]) {
+    let ambiguous_keys = keys_that_may_hold_none(calls, operations);
+    for operation in operations {
+        let reads_none = operation.action == Action::Get && operation.answer() == Some(&Answer::Value(None));
+        if reads_none && ambiguous_keys.contains(&operation.key) {
+            operation.outcome = Outcome::Unknown;
+        }
+    }
+}
+
+/// Returns the keys whose value may be the text `none`, from the initial contents or from a write.
+fn keys_that_may_hold_none(calls: &Calls, operations: &[Operation]) -> BTreeSet<String> {
     // A prefix such as `no` counts, too, because appends can complete it.
     let may_become_none = |value: &String| !value.is_empty() && NONE.starts_with(value.as_str());
     let mut ambiguous_keys: BTreeSet<String> = calls
@@ -120,13 +138,7 @@ fn ignore_ambiguous_answers(calls: &Calls, operations: &mut [Operation]) {
     };
     let writes = operations.iter().filter(|operation| may_write_none(operation));
     ambiguous_keys.extend(writes.map(|operation| operation.key.clone()));
-
-    for operation in operations {
-        let reads_none = operation.action == Action::Get && operation.answer() == Some(&Answer::Value(None));
-        if reads_none && ambiguous_keys.contains(&operation.key) {
-            operation.outcome = Outcome::Unknown;
-        }
-    }
+    ambiguous_keys
 }
 
 /// Assigns the operations to clients that send one request at a time. A client whose request gets
@@ -138,6 +150,7 @@ fn assign_clients(operations: &mut [Operation]) {
     let mut busy: BTreeSet<(Moment, u64)> = BTreeSet::new();
     let mut client_count = 0;
     for operation in operations {
+        // Clients that got their answer before this call are idle again.
         while let Some(&(busy_until, client)) = busy.first()
             && busy_until < operation.called
         {

@@ -37,6 +37,7 @@ impl Recording {
         // Some checks need only the state of this step, and others the states of all servers.
         let unknown_here = step.unknown;
         let unknown_anywhere = self.unknown;
+        // One flag for each fact that the check needs: true if the log lacks it.
         let is_missing: &[bool] = match property {
             Property::ElectionSafety => &[unknown_here.role, unknown_here.term],
             Property::VoteUnique => &[unknown_here.term, unknown_here.vote],

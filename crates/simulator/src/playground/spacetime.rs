@@ -215,6 +215,7 @@ impl Spacetime {
         let from = self.from;
         let to = self.to;
         for spans in self.lanes.values_mut() {
+            // Drop the spans that ended before the diagram begins.
             spans.retain(|span| span.to >= from);
             // A full diagram ends earlier than planned.
             if let Some(last) = spans.last_mut() {
@@ -222,23 +223,29 @@ impl Spacetime {
             }
         }
 
-        // Messages that are still in flight get an arrow, too.
-        let under_way = self
+        let under_way = self.arrows_in_flight();
+        self.arrows.extend(under_way);
+        draw::DiagramCanvas::new(&self, title).draw()
+    }
+
+    /// Returns an arrow for each message that is still in flight at the end of the diagram. A message without
+    /// a time of arrival gets none.
+    fn arrows_in_flight(&self) -> Vec<MessageArrow> {
+        let in_flight = self
             .messages
             .values()
-            .filter(|sent_message| !sent_message.has_ended && sent_message.sent <= to);
-        let under_way = under_way.filter_map(|sent_message| {
+            .filter(|sent_message| !sent_message.has_ended && sent_message.sent <= self.to);
+        let arrows = in_flight.filter_map(|sent_message| {
+            let arrival = sent_message.due?;
             Some(MessageArrow {
                 from: sent_message.envelope.from,
                 to: sent_message.envelope.to,
                 sent: Some(sent_message.sent),
-                end: MessageArrowOutcome::UnderWay(sent_message.due?),
+                end: MessageArrowOutcome::UnderWay(arrival),
                 label: sent_message.label.clone(),
             })
         });
-        let under_way: Vec<MessageArrow> = under_way.collect();
-        self.arrows.extend(under_way);
-        draw::DiagramCanvas::new(&self, title).draw()
+        arrows.collect()
     }
 }
 
@@ -267,6 +274,7 @@ pub fn add_to_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[Narr
             break;
         }
         diagram.track_message(record);
+        // A full diagram ends here, so records of later times are skipped.
         if diagram.arrows.len() >= ARROWS_MOST {
             diagram.to = record.at;
             diagram.full_at = Some(record.at);
@@ -277,7 +285,8 @@ pub fn add_to_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[Narr
     for (line, facts) in lines.iter().take_while(|(line, _)| line.at <= end) {
         diagram.extend_lanes(line.at, &facts.lifelines);
         diagram.rows.add(line, facts);
-        // An outcome that is still open at the left edge gets a row of its own.
+        // Discard the rows from before the diagram begins. An outcome that is still open at the left edge
+        // then gets a row of its own.
         if line.at < diagram.from {
             diagram.rows.close();
             diagram.rows.take_closed();

@@ -251,11 +251,7 @@ impl<C> Timeline<C> {
             return;
         }
 
-        let is_parent = |id: BranchId| {
-            let mut branches = self.branches.iter();
-            branches.any(|branch| branch.from.is_some_and(|(parent, _)| parent == id))
-        };
-        let is_needed = |place: usize| place == self.current || is_parent(self.branches[place].id);
+        let is_needed = |place: usize| place == self.current || self.has_fork(self.branches[place].id);
         // The first run, at position 0, is never removed.
         if let Some(place) = (1..self.branches.len()).find(|place| !is_needed(*place)) {
             self.branches.remove(place);
@@ -265,13 +261,19 @@ impl<C> Timeline<C> {
         }
     }
 
+    /// True if another branch began from the branch `id`.
+    fn has_fork(&self, id: BranchId) -> bool {
+        let mut branches = self.branches.iter();
+        branches.any(|branch| branch.from.is_some_and(|(parent, _)| parent == id))
+    }
+
     /// Executes the next event, or the next known command if it comes first. Returns false if there
     /// is neither, or if a violation has stopped time.
     pub fn step<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) -> bool {
         if let Some(&TimedCommand { at, after, .. }) = self.next_command() {
             // A command that is due at this very moment is repeated even if a violation has stopped time.
             let is_next = precedes_next_event(world, at, after) && !world.is_halted();
-            if is_next || (world.now(), world.carried_out()) == (at, after) {
+            if is_next || is_exactly_at(world, at, after) {
                 world.run_into(at, after);
                 let has_arrived = has_reached(world, at, after);
                 if has_arrived {
@@ -301,7 +303,10 @@ impl<C> Timeline<C> {
             self.repeat_next_command(world);
         }
 
-        if run_in_portions(world, until, u32::MAX) {
+        // No command is left up to `until`. Execute the remaining events, including all at `until`.
+        let all_events = u32::MAX;
+        let was_stopped = !run_in_portions(world, until, all_events);
+        if !was_stopped {
             world.run_until(until);
         }
         self.record_progress(world);
@@ -360,12 +365,13 @@ impl<C> Timeline<C> {
     }
 
     fn add_checkpoint<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, here: Moment) {
-        let (happened, told) = (world.happened(), world.told());
+        let trace_records = world.happened();
+        let navigable_records = world.told();
         if let Some(checkpoint) = world.checkpoint() {
             self.branches[self.current].add_checkpoint(TimelineCheckpoint {
                 moment: here,
-                happened,
-                told,
+                trace_records,
+                navigable_records,
                 weight: W::weight(&checkpoint),
                 checkpoint: Arc::new(checkpoint),
             });
@@ -382,7 +388,8 @@ impl<C> Timeline<C> {
         };
         run_inline(world, |world| {
             // Between the checkpoint and the goal, the world can replay from where it is.
-            if here > goal || here < saved.moment {
+            let can_replay_from_here = saved.moment <= here && here <= goal;
+            if !can_replay_from_here {
                 let is_restored = self.restore_checkpoint(world, &saved);
                 if !is_restored {
                     return false;
@@ -392,41 +399,57 @@ impl<C> Timeline<C> {
         })
     }
 
-    /// Takes the world to the first moment of the current branch with more than `told` records, or
-    /// to the branch's end. Returns false if the world can't be restored, or if the replay was
-    /// stopped.
-    pub fn go_past<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, told: u64) -> bool {
+    /// Takes the world to the first moment of the current branch at which it has produced more than
+    /// `record_count` records, as [`Rewind::told`] counts them, or to the branch's end. Returns false if the
+    /// world can't be restored, or if the replay was stopped.
+    pub fn go_past<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, record_count: u64) -> bool {
         let here = self.here(world);
-        let Some(saved) = self.checkpoint_before_record(told) else {
+        let Some(saved) = self.checkpoint_before_record(record_count) else {
             return false;
         };
         run_inline(world, |world| {
-            if world.told() > told || here < saved.moment {
+            // A world only runs forward, so going back needs the checkpoint. Going forward, the checkpoint
+            // is a shortcut if it lies ahead of the world.
+            let is_past_goal = world.told() > record_count;
+            let is_checkpoint_ahead = here < saved.moment;
+            if is_past_goal || is_checkpoint_ahead {
                 let is_restored = self.restore_checkpoint(world, &saved);
                 if !is_restored {
                     return false;
                 }
             }
+            self.replay_past_record(world, record_count)
+        })
+    }
 
-            let mut events: u32 = 0;
-            while world.told() <= told && self.is_past(world) {
-                events += 1;
-                if events.is_multiple_of(PORTION) && !world.goes_on() {
+    /// Replays step by step until the world has produced more than `record_count` records, or has reached
+    /// the branch's end. Returns false if the replay was stopped.
+    fn replay_past_record<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, record_count: u64) -> bool {
+        let mut steps: u32 = 0;
+        while world.told() <= record_count && self.is_past(world) {
+            // Now and then, the world gets a chance to cancel a long replay.
+            steps += 1;
+            if steps.is_multiple_of(PORTION) {
+                let is_cancelled = !world.goes_on();
+                if is_cancelled {
                     return false;
                 }
-                if world.is_halted() {
-                    world.go_on();
-                }
-
-                let has_event_before_end = world.next_event_at().is_some_and(|at| at <= self.end().at);
-                if has_event_before_end || self.next_command().is_some() {
-                    self.step(world);
-                } else {
-                    self.run_until(world, self.end().at);
-                }
             }
-            true
-        })
+
+            // A violation halts the world. The branch continues beyond it, so resume.
+            if world.is_halted() {
+                world.go_on();
+            }
+
+            let has_event_before_end = world.next_event_at().is_some_and(|at| at <= self.end().at);
+            if has_event_before_end || self.next_command().is_some() {
+                self.step(world);
+            } else {
+                // Nothing more happens in this branch: only time passes.
+                self.run_until(world, self.end().at);
+            }
+        }
+        true
     }
 
     /// Makes another branch the current one, and takes the world to its end. The replay ends early
@@ -436,11 +459,13 @@ impl<C> Timeline<C> {
         let Some(place) = self.branches.iter().position(|branch| branch.id == id) else {
             return false;
         };
-        let Some(saved) = self.branches[place].checkpoint_before(|_| true) else {
+        let latest_checkpoint = self.branches[place].checkpoint_before(|_| true);
+        let Some(saved) = latest_checkpoint else {
             return false;
         };
         run_inline(world, |world| {
-            if !world.return_to(&saved.checkpoint) {
+            let is_restored = world.return_to(&saved.checkpoint);
+            if !is_restored {
                 return false;
             }
             self.current = place;
@@ -450,10 +475,12 @@ impl<C> Timeline<C> {
         })
     }
 
-    /// Returns the last checkpoint with up to `told` records. For an earlier record, returns the first
+    /// Returns the last checkpoint with up to `record_count` records. If there is none, returns the first
     /// checkpoint.
-    fn checkpoint_before_record(&self, told: u64) -> Option<TimelineCheckpoint<C>> {
-        let saved = self.branch().checkpoint_before(|saved| saved.told <= told);
+    fn checkpoint_before_record(&self, record_count: u64) -> Option<TimelineCheckpoint<C>> {
+        let saved = self
+            .branch()
+            .checkpoint_before(|saved| saved.navigable_records <= record_count);
         saved.or_else(|| self.branch().checkpoints.first().cloned())
     }
 
@@ -489,27 +516,35 @@ impl<C> Timeline<C> {
 pub fn replay_world_past<W: Rewind>(
     timeline: &mut Timeline<W::Checkpoint>,
     world: &mut W,
-    told: u64,
+    record_count: u64,
     stops_short: bool,
 ) -> bool {
-    let Some(saved) = timeline.checkpoint_before_record(told) else {
+    let Some(saved) = timeline.checkpoint_before_record(record_count) else {
         return false;
     };
 
     let executed_commands = timeline.executed_commands;
-    let mut has_arrived = timeline.restore_checkpoint(world, &saved) && timeline.go_past(world, told);
+    let mut has_arrived = timeline.restore_checkpoint(world, &saved) && timeline.go_past(world, record_count);
     if has_arrived && stops_short {
-        // Go back by one command if the last thing that happened was a command, and otherwise by one event.
-        let mut before = timeline.here(world);
-        match timeline.commands().last() {
-            Some(last) if (last.at, last.after) == (before.at, before.after) => before.commands -= 1,
-            Some(_) | None => before.after = before.after.saturating_sub(1),
-        }
+        let before = moment_before_last_step(timeline, world);
         has_arrived = timeline.go_to(world, before);
     }
 
     timeline.executed_commands = executed_commands;
     has_arrived
+}
+
+/// Returns the moment just before the command or the event that the world executed last.
+fn moment_before_last_step<W: Rewind>(timeline: &Timeline<W::Checkpoint>, world: &W) -> Moment {
+    let mut moment = timeline.here(world);
+    let last_command = timeline.commands().last();
+    let was_command = last_command.is_some_and(|last| last.at == moment.at && last.after == moment.after);
+    if was_command {
+        moment.commands -= 1;
+    } else {
+        moment.after = moment.after.saturating_sub(1);
+    }
+    moment
 }
 
 fn current_moment<W: Rewind>(world: &W, commands: usize) -> Moment {
@@ -520,6 +555,11 @@ fn current_moment<W: Rewind>(world: &W, commands: usize) -> Moment {
     }
 }
 
+/// True if the world has executed exactly `after` events at the time `at`.
+fn is_exactly_at<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
+    (world.now(), world.carried_out()) == (at, after)
+}
+
 /// True if the world has executed `after` events at the time `at`, or is further.
 fn has_reached<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
     (world.now(), world.carried_out()) >= (at, after)
@@ -528,6 +568,8 @@ fn has_reached<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
 /// True if a command that was given at the time `at`, after `after` events, comes before the next event.
 fn precedes_next_event<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
     match world.next_event_at() {
+        // At equal times, the command comes first once `after` events of that time have run. If the world
+        // has not reached that time yet, none has.
         Some(event_at) if event_at == at && world.now() == at => world.carried_out() >= after,
         Some(event_at) if event_at == at => after == 0,
         Some(event_at) => event_at > at,
@@ -553,7 +595,8 @@ fn run_in_portions<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> 
         events_in_portion += 1;
         if events_in_portion.is_multiple_of(PORTION) {
             events_in_portion = 0;
-            if !world.goes_on() {
+            let is_cancelled = !world.goes_on();
+            if is_cancelled {
                 return false;
             }
         }
@@ -566,12 +609,14 @@ fn run_in_portions<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> 
 /// Returns false if the run was stopped.
 fn replay_to<W: Rewind>(world: &mut W, at: VirtualTime, after: u32) -> bool {
     loop {
-        if !run_in_portions(world, at, after) {
+        let was_stopped = !run_in_portions(world, at, after);
+        if was_stopped {
             return false;
         }
         if has_reached(world, at, after) || !world.is_halted() {
             return true;
         }
+        // A violation has halted the world short of the goal. Resume.
         world.go_on();
     }
 }

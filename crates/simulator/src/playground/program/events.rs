@@ -65,13 +65,13 @@ pub(super) fn derive_events(
     }
 
     if let Some(envelope) = received {
+        let is_campaigning_in_term =
+            before.role == RoleName::Candidate && envelope.term == before.ballot.term;
         match &envelope.message {
             Message::RequestVote(request) => {
                 events.extend(vote_event(before, after, envelope, *request, answer));
             }
-            Message::RequestVoteResponse(response)
-                if before.role == RoleName::Candidate && envelope.term == before.ballot.term =>
-            {
+            Message::RequestVoteResponse(response) if is_campaigning_in_term => {
                 let verdict = match response {
                     RequestVoteResponse::Granted => Verdict::Granted,
                     RequestVoteResponse::Refused => Verdict::Refused,
@@ -136,16 +136,23 @@ fn vote_event(
     }
 
     // A program does not say why it refuses, so the reason is inferred from its state.
-    let reason = match after.ballot.vote {
-        _ if envelope.term < after.ballot.term => VoteRefusal::StaleTerm {
+    let reason = if envelope.term < after.ballot.term {
+        VoteRefusal::StaleTerm {
             theirs: envelope.term,
             own: after.ballot.term,
-        },
+        }
+    } else if envelope.term > after.ballot.term {
         // The program ignores the newer term, because it still has a leader (§6).
-        _ if envelope.term > after.ballot.term => return None,
-        Some(vote) if vote != candidate => VoteRefusal::AlreadyVoted { vote },
-        _ if theirs < own => VoteRefusal::LogBehind { theirs, own },
-        _ => return None,
+        return None;
+    } else if let Some(vote) = after.ballot.vote
+        && vote != candidate
+    {
+        VoteRefusal::AlreadyVoted { vote }
+    } else if theirs < own {
+        VoteRefusal::LogBehind { theirs, own }
+    } else {
+        // Nothing in its state explains the refusal.
+        return None;
     };
     Some(Event::VoteRefused { candidate, reason })
 }
@@ -185,43 +192,55 @@ fn push_follower_events(
         });
     }
 
-    // Find the first index of the request at which the old and the new log differ.
-    let old_last = before.log.last_index();
-    let new_last = after.log.last_index();
-    let is_same = |index: LogIndex| before.log.entry(index) == after.log.entry(index);
-    let mut first_changed = request.entries.first_index();
-    while first_changed <= new_last && first_changed <= old_last && is_same(first_changed) {
-        first_changed = first_changed.next();
-    }
-
-    let has_lost_entries = first_changed <= old_last && (new_last < old_last || first_changed <= new_last);
-    if has_lost_entries {
-        let own = before.log.term_at(first_changed).unwrap_or_default();
-        let theirs = request.entries.entry(first_changed).map(|entry| entry.term);
-        if let Some(theirs) = theirs
-            && theirs != own
-        {
-            events.push(Event::Truncated {
-                leader,
-                from: first_changed,
-                through: old_last,
-                own,
-                theirs,
-            });
-        }
-    }
-    if first_changed <= new_last {
-        events.push(Event::Stored {
-            leader,
-            first: first_changed,
-            last: new_last,
-        });
-    }
+    push_log_change_events(events, &before.log, &after.log, leader, request);
     if after.commit > before.commit {
         events.push(Event::CommitLearned {
             leader,
             through: after.commit,
             leaders: request.commit,
+        });
+    }
+}
+
+/// Adds which entries a follower deleted and stored when it handled the leader's `request`.
+fn push_log_change_events(
+    events: &mut Vec<Event>,
+    old_log: &Log,
+    new_log: &Log,
+    leader: NodeId,
+    request: &AppendEntries,
+) {
+    // Find the first index of the request at which the old and the new log differ.
+    let old_last = old_log.last_index();
+    let new_last = new_log.last_index();
+    let last_in_both = old_last.min(new_last);
+    let mut first_changed = request.entries.first_index();
+    while first_changed <= last_in_both && old_log.entry(first_changed) == new_log.entry(first_changed) {
+        first_changed = first_changed.next();
+    }
+
+    let has_stored_entries = first_changed <= new_last;
+    let is_shorter = new_last < old_last;
+    let has_lost_entries = first_changed <= old_last && (is_shorter || has_stored_entries);
+    if has_lost_entries {
+        let old_term = old_log.term_at(first_changed).unwrap_or_default();
+        if let Some(leader_entry) = request.entries.entry(first_changed)
+            && leader_entry.term != old_term
+        {
+            events.push(Event::Truncated {
+                leader,
+                from: first_changed,
+                through: old_last,
+                own: old_term,
+                theirs: leader_entry.term,
+            });
+        }
+    }
+    if has_stored_entries {
+        events.push(Event::Stored {
+            leader,
+            first: first_changed,
+            last: new_last,
         });
     }
 }
@@ -235,7 +254,8 @@ fn push_leader_events(
     change: Option<&Write>,
 ) {
     for (index, entry) in change.iter().flat_map(|change| change.append.iter()) {
-        // Without a proposal, the event means a no-op. A log does not say who proposed a command.
+        // `Proposed` without an ID means a no-op. So a command whose proposer is unknown, as in a recording,
+        // gets a placeholder.
         let placeholder_id = (entry.payload != Payload::Noop).then(|| ProposalId::new(0));
         let proposal = proposal.or(placeholder_id);
         events.push(Event::Proposed { index, proposal });
@@ -255,7 +275,8 @@ fn push_leader_events(
     }
 
     if after.commit > before.commit {
-        // A program does not have to report matchIndex.
+        // A program does not have to report matchIndex, so the acknowledgements that it received count, too.
+        // The leader itself has one more copy.
         let has_entry = |id: &NodeId| {
             let reported = after.progress.get(id).map(|(_, matched)| *matched);
             reported.max(after.facts.matched.get(id).copied()) >= Some(after.commit)

@@ -13,6 +13,9 @@ use super::state::{OutgoingMessage, RunningTimers};
 use super::{ProgramAnswer, ProgramEvent, ProgramMessage, RawProgramMessage, Rpc};
 use crate::playground::recording::{Cause, RecordedMessage, RecordedStep};
 
+/// The JSON value that a recorded server saves. Only the state that is reported with it matters.
+const PLACEHOLDER_SAVE: &str = "null";
+
 /// A step of a log, and the messages that the server sends in it.
 pub(in crate::playground) struct ReplayedStep<'a> {
     pub(in crate::playground) step: ProgramStep,
@@ -36,35 +39,8 @@ impl<M: Inspect + Default> ProgramServer<M> {
             .clone_from(&recorded.configuration);
 
         let (envelope, original) = received.unzip();
-        let event = match (&recorded.cause, &envelope) {
-            (Cause::Receive(_), Some(envelope)) => self.event_for_message(envelope, original.flatten()),
-            (Cause::ElectionTimeout, _) => Some(ProgramEvent::ElectionTimeout),
-            (Cause::Propose(command), _) => Some(ProgramEvent::Propose {
-                command: command.clone(),
-            }),
-            (Cause::Snapshot, _) => Some(ProgramEvent::Snapshot {
-                last: recorded.state.base.index,
-                data: Arc::from(""),
-            }),
-            _ => None,
-        };
-        // A step without a known cause is like a heartbeat: it tells nothing about the reason.
-        let event = event.unwrap_or(ProgramEvent::HeartbeatTimeout);
-
-        // Both lists have the same order. A message that can't be translated is left out of both.
-        let mut recorded_messages = Vec::new();
-        let mut program_messages: Vec<ProgramMessage> = Vec::new();
-        for message in recorded
-            .sent
-            .iter()
-            .filter(|message| message.from == recorded.node)
-        {
-            let answered: BTreeSet<u64> = program_messages.iter().filter_map(|sent| sent.reply_to).collect();
-            if let Some(sent) = self.to_program_message(message, &answered) {
-                recorded_messages.push(message);
-                program_messages.push(sent);
-            }
-        }
+        let event = self.event_for_cause(recorded, envelope.as_ref(), original.flatten());
+        let (recorded_messages, program_messages) = self.translate_sent_messages(recorded);
 
         // Logs do not contain the timers, so nothing can be wrong with them.
         self.state_mut().timers = RunningTimers {
@@ -73,7 +49,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         };
         let answer = ProgramAnswer {
             send: program_messages,
-            save: Some(Arc::from("null")),
+            save: Some(Arc::from(PLACEHOLDER_SAVE)),
             ..ProgramAnswer::silent(recorded.state.clone())
         };
         let mut step = self.process_answer(&event, &answer, None, envelope.as_ref())?;
@@ -91,6 +67,51 @@ impl<M: Inspect + Default> ProgramServer<M> {
         Ok(ReplayedStep { step, sent })
     }
 
+    /// Returns the event that caused a recorded step. `received` is the message that caused it, if one did.
+    fn event_for_cause(
+        &mut self,
+        recorded: &RecordedStep,
+        received: Option<&Envelope>,
+        original: Option<Arc<RawProgramMessage>>,
+    ) -> ProgramEvent {
+        let event = match (&recorded.cause, received) {
+            (Cause::Receive(_), Some(envelope)) => self.event_for_message(envelope, original),
+            (Cause::ElectionTimeout, _) => Some(ProgramEvent::ElectionTimeout),
+            (Cause::Propose(command), _) => Some(ProgramEvent::Propose {
+                command: command.clone(),
+            }),
+            (Cause::Snapshot, _) => Some(ProgramEvent::Snapshot {
+                last: recorded.state.base.index,
+                data: Arc::from(""),
+            }),
+            _ => None,
+        };
+        // A step without a known cause is like a heartbeat: it tells nothing about the reason.
+        event.unwrap_or(ProgramEvent::HeartbeatTimeout)
+    }
+
+    /// Returns the messages that the server sent in a recorded step, and their translations in the same
+    /// order. A message that can't be translated is left out of both lists.
+    fn translate_sent_messages<'a>(
+        &self,
+        recorded: &'a RecordedStep,
+    ) -> (Vec<&'a RecordedMessage>, Vec<ProgramMessage>) {
+        let mut recorded_messages = Vec::new();
+        let mut program_messages: Vec<ProgramMessage> = Vec::new();
+        let sent_by_server = recorded
+            .sent
+            .iter()
+            .filter(|message| message.from == recorded.node);
+        for message in sent_by_server {
+            let answered: BTreeSet<u64> = program_messages.iter().filter_map(|sent| sent.reply_to).collect();
+            if let Some(sent) = self.to_program_message(message, &answered) {
+                recorded_messages.push(message);
+                program_messages.push(sent);
+            }
+        }
+        (recorded_messages, program_messages)
+    }
+
     /// Adopts the recorded state of a server whose earlier steps are unknown. Returns the effects, and the
     /// same state in the form that our algorithm uses.
     ///
@@ -101,12 +122,13 @@ impl<M: Inspect + Default> ProgramServer<M> {
         &mut self,
         recorded: &RecordedStep,
     ) -> Result<(ProgramStep, State), String> {
+        // Forget the earlier state as a crash would, except for the snapshots that the server may report.
         let known_snapshots = std::mem::take(&mut self.state_mut().known_snapshots);
         self.stop();
 
         // The state at a start is that of the disk.
         let answer = ProgramAnswer {
-            save: Some(Arc::from("null")),
+            save: Some(Arc::from(PLACEHOLDER_SAVE)),
             ..ProgramAnswer::silent(recorded.state.clone())
         };
         let state = self.state_mut();
@@ -120,6 +142,11 @@ impl<M: Inspect + Default> ProgramServer<M> {
         }
         step.commit = None;
 
+        Ok((step, self.to_algorithm_state()))
+    }
+
+    /// Returns the reported state in the form that our algorithm uses. A candidate becomes a follower.
+    fn to_algorithm_state(&self) -> State {
         let state = self.state();
         let last = state.log.last_index();
         let role = match state.role {
@@ -135,12 +162,11 @@ impl<M: Inspect + Default> ProgramServer<M> {
             ..Volatile::default()
         };
         let persistent = state.persistent();
-        let state = State {
+        State {
             persistent,
             volatile,
             role,
-        };
-        Ok((step, state))
+        }
     }
 
     /// True if the server has received the snapshot that ends with `last`, and so can report it.

@@ -72,6 +72,17 @@ pub(in crate::playground) struct ProgramStep {
     pub(in crate::playground) sent: Vec<OutgoingMessage>,
 }
 
+impl ProgramStep {
+    /// If `event` is a timeout, restarts its timer, unless the program has said what to do with it.
+    fn restart_expired_timer(&mut self, event: &ProgramEvent) {
+        match event {
+            ProgramEvent::ElectionTimeout => self.election = self.election.or(Some(TimerChange::Restart)),
+            ProgramEvent::HeartbeatTimeout => self.heartbeat = self.heartbeat.or(Some(TimerChange::Restart)),
+            _ => {}
+        }
+    }
+}
+
 impl<M: Inspect + Default> ProgramServer<M> {
     pub(in crate::playground) fn new(
         id: NodeId,
@@ -161,6 +172,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let state = &mut self.state;
         // The threads of a program with a clock can't be ended in another way.
         if is_new_process || state.has_clock() {
+            // Without a previous event, the program gets a new process.
             state.last_event = None;
         }
         state.started_at = state.now;
@@ -280,6 +292,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
         let rpc = to_rpc(envelope)?;
         let is_response = rpc.is_response();
+        // Another program's text is passed on unchanged. Only a message of our servers is translated.
         let (message, request) = match original {
             Some(original) => (
                 MessageBody::Text(Arc::clone(&original.text)),
@@ -312,7 +325,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         }
 
         let sent_request = self.state.find_answered_request(envelope)?;
-        // Our servers confirm a whole snapshot like entries.
+        // Our servers confirm a whole snapshot with an `AppendEntriesResponse`, which a program does not expect.
         let message = match message {
             MessageBody::Rpc(Rpc::AppendEntriesResponse { term, .. })
                 if sent_request.kind == MessageKind::InstallSnapshot =>
@@ -358,10 +371,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
                 envelope: self.state.response_to_chunk(envelope, chunk),
                 original: None,
             };
-            self.state
-                .held_messages
-                .push_back((self.state.disk.last_begun(), response));
-            self.state.release_messages(&mut step.sent);
+            self.send_when_durable(response, &mut step);
         }
 
         if let Message::RequestPreVote(request) = &envelope.message {
@@ -382,12 +392,16 @@ impl<M: Inspect + Default> ProgramServer<M> {
                 original: None,
             };
             // The response names the term, so the term must be on disk first.
-            self.state
-                .held_messages
-                .push_back((self.state.disk.last_begun(), response));
-            self.state.release_messages(&mut step.sent);
+            self.send_when_durable(response, &mut step);
         }
         step
+    }
+
+    /// Sends a message as soon as all writes begun so far are durable, which can be in this step.
+    fn send_when_durable(&mut self, message: OutgoingMessage, step: &mut ProgramStep) {
+        let last_write = self.state.disk.last_begun();
+        self.state.held_messages.push_back((last_write, message));
+        self.state.release_messages(&mut step.sent);
     }
 
     /// Passes an event to the program, and processes its answer.
@@ -419,15 +433,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
             .review_step(&before, change.as_ref(), event, received, answer);
         let mut step = self.process_effects(before.commit, answer)?;
 
-        // A timer that has run out starts again by itself. A program with a clock has no timers.
+        // A program with a clock has no timers.
         if !self.state.has_clock() {
-            match event {
-                ProgramEvent::ElectionTimeout => step.election = step.election.or(Some(TimerChange::Restart)),
-                ProgramEvent::HeartbeatTimeout => {
-                    step.heartbeat = step.heartbeat.or(Some(TimerChange::Restart));
-                }
-                _ => {}
-            }
+            step.restart_expired_timer(event);
         }
 
         let accepts_later = self.state.clock.is_some_and(|clock| clock.accepts_later);
@@ -517,7 +525,8 @@ impl<M: Inspect + Default> ProgramServer<M> {
         if is_alone && state.disk.pending_count() > 0 {
             return Ok(());
         }
-        if state.commit != previous_commit || (is_alone && state.commit > state.applied) {
+        let has_deferred_commit = is_alone && state.commit > state.applied;
+        if state.commit != previous_commit || has_deferred_commit {
             step.commit = Some(state.commit);
         }
 
@@ -532,6 +541,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
                 execution,
             };
 
+            // Answer the clients that wait for this index. Another term means that their entry was replaced.
             for (term, id) in state.proposals.remove(&index).unwrap_or_default() {
                 let outcome = if term == entry.term {
                     let answer = applied.answer();

@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use raft_consensus::types::{
-    Envelope, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, Snapshot,
+    Envelope, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, Snapshot,
     SnapshotData,
 };
-use raft_consensus::{Compaction, Event};
+use raft_consensus::{Compaction, Event, Log};
 use raft_server::machine::{Inspect, Sessions};
 use raft_server::node::{ClientAnswer, snapshot};
 
@@ -111,10 +111,13 @@ impl ProgramServerState {
         });
         let bytes = &mut partial.bytes;
 
-        if chunk.offset == bytes.len() as u64 {
+        // A duplicate, or a chunk after a gap, is ignored.
+        let is_next_chunk = chunk.offset == bytes.len() as u64;
+        if is_next_chunk {
             bytes.extend_from_slice(&chunk.data);
         }
-        (bytes.len() as u64 == chunk.total).then(|| InstallSnapshot {
+        let is_complete = bytes.len() as u64 == chunk.total;
+        is_complete.then(|| InstallSnapshot {
             offset: 0,
             data: Bytes::copy_from_slice(bytes),
             ..chunk.clone()
@@ -226,6 +229,7 @@ pub(super) fn snapshot_event(
     });
 
     let Some((leader, chunk)) = install_request else {
+        // Without a request of the leader, a new snapshot is one that the program took itself.
         if !has_new_snapshot {
             return None;
         }
@@ -239,21 +243,29 @@ pub(super) fn snapshot_event(
 
     let last = chunk.last;
     if has_new_snapshot {
-        // Entries after the snapshot stay only if the log had the snapshot's last entry (Figure 13).
-        let first_later = last.index.next();
-        let old_last = old_log.last_index();
-        let later_entries = (old_last >= first_later).then_some((first_later, old_last));
-        let is_kept = old_log.position_at(last.index) == Some(last) && new_log.last_index() >= old_last;
-        return Some(Event::SnapshotInstalled {
-            leader,
-            last,
-            bytes: chunk.total,
-            kept: if is_kept { later_entries } else { None },
-            discarded: if is_kept { None } else { later_entries },
-        });
+        return Some(installed_event(old_log, new_log, leader, chunk));
     }
 
+    // The program did not install the leader's snapshot. Report that only if it had committed as much already.
     let commit = before.commit;
     let is_refused = answer.state.term > received?.term;
     (commit >= last.index && !is_refused).then_some(Event::SnapshotNotNeeded { leader, last, commit })
+}
+
+/// Returns the event for an installed snapshot, with what became of the entries after it.
+fn installed_event(old_log: &Log, new_log: &Log, leader: NodeId, chunk: &InstallSnapshot) -> Event {
+    let last = chunk.last;
+    let first_later = last.index.next();
+    let old_last = old_log.last_index();
+    let later_entries = (old_last >= first_later).then_some((first_later, old_last));
+
+    // Entries after the snapshot stay only if the log had the snapshot's last entry (Figure 13).
+    let is_kept = old_log.position_at(last.index) == Some(last) && new_log.last_index() >= old_last;
+    Event::SnapshotInstalled {
+        leader,
+        last,
+        bytes: chunk.total,
+        kept: if is_kept { later_entries } else { None },
+        discarded: if is_kept { None } else { later_entries },
+    }
 }

@@ -266,9 +266,11 @@ impl ProgramServerState {
         });
         let reported_last = self.log.last_position();
 
+        // Positions compare by term first, so a longer log is not always the later one.
+        let is_log_ahead = reported_last > saved_last || reported_last.index > saved_last.index;
         let unsaved = if self.ballot.term > saved_term {
             format!("term {}, but had saved term {saved_term}", self.ballot.term)
-        } else if reported_last > saved_last || reported_last.index > saved_last.index {
+        } else if is_log_ahead {
             format!("a log up to {reported_last}, but had saved one up to {saved_last}")
         } else {
             return Ok(());
@@ -327,7 +329,8 @@ impl ProgramServerState {
         self.log.extend(entries);
         let new_last = self.log.last_index().number();
 
-        // Merge from the start of the largest block that the new entries have filled.
+        // A block is filled when the last index crosses a multiple of its size. Merge from the start of the
+        // largest such block, by reading its entries as one run and putting that in their place.
         let block_sizes = [1 << 22, 1 << 18, 1 << 14, 1 << 10];
         let filled_block = block_sizes
             .into_iter()
@@ -373,6 +376,7 @@ impl ProgramServerState {
             Message::AppendEntriesResponse(
                 AppendEntriesResponse::Matched { round, .. } | AppendEntriesResponse::Diverged { round, .. },
             ) => newest_first.find(|request| request.round == *round),
+            // A refusal for a stale term carries the responder's term, which is higher than the request's.
             Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) => {
                 newest_first.find(|request| !is_vote(request) && request.term < envelope.term)
             }
@@ -381,6 +385,7 @@ impl ProgramServerState {
             Message::RequestVoteResponse(RequestVoteResponse::Granted) => {
                 newest_first.find(|request| is_vote(request) && request.term == envelope.term)
             }
+            // A refused vote can carry the request's term or a higher one.
             _ => newest_first.find(|request| is_vote(request) && request.term <= envelope.term),
         }
     }

@@ -168,8 +168,9 @@ pub(super) fn to_response_envelope(
         _ => return None,
     };
 
-    // Many programs fill in their term before they adopt that of the request.
-    let term = if current_term >= request.term {
+    // Many programs fill in their term before they adopt that of the request. Correct such a response.
+    let has_adopted_request_term = current_term >= request.term;
+    let term = if has_adopted_request_term {
         term.max(request.term)
     } else {
         term

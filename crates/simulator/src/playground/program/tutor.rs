@@ -106,20 +106,25 @@ pub(super) fn review_step(
     // A difference that the paper allows is only reported if the step breaks no rule.
     let term = step.term();
     let mut differences = findings.differences;
-    if differences.is_empty() {
-        if let Some((kind, difference)) = reference.and_then(|reference| reference.allowed_difference(step)) {
-            let is_first_report = facts.mark_reported(kind, term);
-            if is_first_report {
-                differences.push(difference);
-            }
+    if !differences.is_empty() {
+        remove_repeated_mistakes(&mut differences, facts, term);
+    } else if let Some(reference) = reference
+        && let Some((kind, difference)) = reference.allowed_difference(step)
+    {
+        let is_first_report = facts.mark_reported(kind, term);
+        if is_first_report {
+            differences.push(difference);
         }
-    } else {
-        differences.retain(|difference| {
-            let kind = difference.broken.map(StepDeviationKind::Wrong);
-            kind.is_some_and(|kind| facts.mark_reported(kind, term))
-        });
     }
     differences
+}
+
+/// Removes the broken rules that were already reported in `term`, and marks the others as reported.
+fn remove_repeated_mistakes(mistakes: &mut Vec<Difference>, facts: &mut ServerObservedFacts, term: Term) {
+    mistakes.retain(|mistake| {
+        let kind = mistake.broken.map(StepDeviationKind::Wrong);
+        kind.is_some_and(|kind| facts.mark_reported(kind, term))
+    });
 }
 
 /// The broken rules of a step.

@@ -31,6 +31,13 @@ const LANE_SPACING: f64 = 92.0;
 const UNITS_PER_MILLI: f64 = 6.0;
 const WIDTH_MIN: f64 = 760.0;
 const WIDTH_MAX: f64 = 2_600.0;
+const NANOS_PER_MILLI: f64 = 1e6;
+/// Length of the arrow of a message whose time of sending is unknown, in nanoseconds.
+const UNKNOWN_FLIGHT_NANOS: f64 = 8e6;
+/// Share of the way to the receiver that the arrow of a lost message covers.
+const LOST_SHARE: f64 = 0.85;
+/// The same for a message that was lost at once.
+const LOST_AT_ONCE_SHARE: f64 = 0.35;
 /// Length of the arrow of a message that was lost at once, in milliseconds.
 const LOST_MILLIS: f64 = 5.0;
 /// Maximum number of arrows. If there are more, heartbeats are left out, then the last messages.
@@ -58,12 +65,12 @@ impl DiagramEventCaption {
     fn from_row(row: &StoryRow) -> Self {
         let content = row.latest();
         let fill = match (content.requests().first().map(TrackedRequest::status), content) {
-            (Some(RequestStatus::Committed), _) => Some("#00684c"),
+            (Some(RequestStatus::Committed), _) => Some(COMMITTED_COLOUR),
             (Some(RequestStatus::Doomed | RequestStatus::Lost), _) => Some(FAILURE_COLOUR),
             (_, RowContent::Actions(_) | RowContent::Event(..)) => {
                 matches!(row.head.mark, Some(Mark::Crash | Mark::Violation)).then_some(FAILURE_COLOUR)
             }
-            _ => content.winner().map(|_| "#000000"),
+            _ => content.winner().map(|_| ELECTION_WON_COLOUR),
         };
         let (at, node) = row.place(usize::MAX);
         Self {
@@ -92,7 +99,7 @@ pub(super) struct DiagramCanvas<'a> {
 impl<'a> DiagramCanvas<'a> {
     pub(super) fn new(diagram: &'a Spacetime, title: &'a str) -> Self {
         let nanos = as_f64(diagram.to.nanos().saturating_sub(diagram.from.nanos()).max(1));
-        let width = (nanos / 1e6 * UNITS_PER_MILLI).clamp(WIDTH_MIN, WIDTH_MAX);
+        let width = (nanos / NANOS_PER_MILLI * UNITS_PER_MILLI).clamp(WIDTH_MIN, WIDTH_MAX);
         let mut y = TOP - LANE_SPACING;
         let lane_y = diagram.lanes.keys().map(|id| {
             y += LANE_SPACING;
@@ -126,8 +133,10 @@ impl<'a> DiagramCanvas<'a> {
             .map(|row| DiagramEventCaption::from_row(&story.all()[*row]))
             .collect();
 
+        // Below the lanes come the axis, the captions, and up to three rows of the legend.
         let captions_top = bottom + 78.0;
-        let height = captions_top + TEXT_ROW_HEIGHT * (as_f64(captions.len() as u64) + 3.0) + 12.0;
+        let legend_rows = 3.0;
+        let height = captions_top + TEXT_ROW_HEIGHT * (as_f64(captions.len() as u64) + legend_rows) + 12.0;
         let longest = captions.iter().map(|caption| caption.text.chars().count()).max();
         let captions_width = CHARACTER_WIDTH * as_f64(longest.unwrap_or(0) as u64) + 150.0;
         let total_width = (self.left + self.width + RIGHT).max(captions_width);
@@ -179,12 +188,7 @@ impl<'a> DiagramCanvas<'a> {
     fn draw_axis(&mut self, y: f64) {
         let from = self.diagram.from.nanos();
         let to = self.diagram.to.nanos();
-        let min_step = (to - from) / 10 + 1;
-        let steps = [1, 2, 5].map(|step: u64| step * 1_000_000);
-        let step = (0..6)
-            .flat_map(|power| steps.map(|step| step * 10_u64.pow(power)))
-            .find(|step| *step >= min_step)
-            .unwrap_or(1_000_000_000_000);
+        let step = axis_step_nanos(to - from);
         self.draw_line(
             (self.left, y),
             (self.left + self.width, y),
@@ -274,19 +278,22 @@ impl<'a> DiagramCanvas<'a> {
         let sender_y = self.y(arrow.from)?;
         let receiver_y = self.y(arrow.to)?;
         let end_x = self.x(arrow.end.at());
-        // If the time of sending is unknown, the arrow begins 8 ms before its end.
         let begin_x = arrow
             .sent
-            .map_or(end_x - self.units_per_nano * 8e6, |sent| self.x(sent));
+            .map_or(end_x - self.units_per_nano * UNKNOWN_FLIGHT_NANOS, |sent| {
+                self.x(sent)
+            });
 
         // The arrow of a lost message stops before it reaches the receiver's line.
         let x_after = |share: f64| begin_x + (end_x - begin_x) * share;
         let y_after = |share: f64| sender_y + (receiver_y - sender_y) * share;
+        let has_no_width = end_x - begin_x < 1.0;
         let end = match arrow.end {
-            MessageArrowOutcome::Lost(_) if end_x - begin_x < 1.0 => {
-                (begin_x + self.units_per_nano * 1e6 * LOST_MILLIS, y_after(0.35))
-            }
-            MessageArrowOutcome::Lost(_) => (x_after(0.85), y_after(0.85)),
+            MessageArrowOutcome::Lost(_) if has_no_width => (
+                begin_x + self.units_per_nano * NANOS_PER_MILLI * LOST_MILLIS,
+                y_after(LOST_AT_ONCE_SHARE),
+            ),
+            MessageArrowOutcome::Lost(_) => (x_after(LOST_SHARE), y_after(LOST_SHARE)),
             MessageArrowOutcome::Arrived(_) | MessageArrowOutcome::UnderWay(_) => (end_x, receiver_y),
         };
         Some(((begin_x, sender_y), end))
@@ -342,18 +349,22 @@ impl<'a> DiagramCanvas<'a> {
     }
 
     fn draw_arrowhead(&mut self, (x1, y1): Point, (x2, y2): Point, colour: &str) {
+        const HEAD_LENGTH: f64 = 9.0;
+        const HALF_WIDTH: f64 = 3.4;
+
+        // (dx, dy) is the arrow's direction as a unit vector. The base of the head is perpendicular to it.
         let length = (x2 - x1).hypot(y2 - y1).max(0.1);
         let dx = (x2 - x1) / length;
         let dy = (y2 - y1) / length;
-        let base_x = x2 - 9.0 * dx;
-        let base_y = y2 - 9.0 * dy;
+        let base_x = x2 - HEAD_LENGTH * dx;
+        let base_y = y2 - HEAD_LENGTH * dy;
         let _ = writeln!(
             self.svg,
             "<polygon points=\"{x2:.1},{y2:.1} {:.1},{:.1} {:.1},{:.1}\" fill=\"{colour}\"/>",
-            base_x - 3.4 * dy,
-            base_y + 3.4 * dx,
-            base_x + 3.4 * dy,
-            base_y - 3.4 * dx,
+            base_x - HALF_WIDTH * dy,
+            base_y + HALF_WIDTH * dx,
+            base_x + HALF_WIDTH * dy,
+            base_y - HALF_WIDTH * dx,
         );
     }
 
@@ -373,8 +384,10 @@ impl<'a> DiagramCanvas<'a> {
             return;
         };
 
+        // The label is 0.4 lanes above or below its end of the arrow, but not beyond the middle.
         let rise = (end.1 - begin.1).abs().max(1.0);
         let share_from_end = (LANE_SPACING * 0.4 / rise).min(0.5);
+        // Responses are labelled with small letters, and requests with capitals.
         let is_response = arrow.label.text.starts_with(char::is_lowercase);
         let share = if is_response {
             share_from_end
@@ -405,6 +418,10 @@ impl<'a> DiagramCanvas<'a> {
 
     /// Draws the numbers of the described events. If two are very close, one is above the other.
     fn draw_caption_numbers(&mut self, captions: &[DiagramEventCaption]) {
+        /// A circle that is closer than this to the previous one on its line would overlap it.
+        const MIN_DISTANCE: f64 = 17.0;
+        const DIAMETER: f64 = 16.0;
+
         let mut previous_circles: BTreeMap<Option<NodeId>, Point> = BTreeMap::new();
         for (number, caption) in (1..).zip(captions) {
             let base_y = match caption.node {
@@ -416,7 +433,7 @@ impl<'a> DiagramCanvas<'a> {
             };
             let x = self.x(caption.at);
             let y = match previous_circles.get(&caption.node) {
-                Some((previous_x, y)) if x - previous_x < 17.0 => y - 16.0,
+                Some((previous_x, y)) if x - previous_x < MIN_DISTANCE => y - DIAMETER,
                 Some(_) | None => base_y,
             };
             previous_circles.insert(caption.node, (x, y));
@@ -473,6 +490,22 @@ impl<'a> DiagramCanvas<'a> {
 
 /// Colour of lost messages and requests, crashes and violations.
 const FAILURE_COLOUR: &str = "#b83a00";
+const COMMITTED_COLOUR: &str = "#00684c";
+const ELECTION_WON_COLOUR: &str = "#000000";
+
+/// Returns the distance between two marks of a time axis: the smallest of 1, 2, 5, 10, 20, … ms that divides
+/// the axis into fewer than ten steps, but at most 1,000 s.
+fn axis_step_nanos(axis_nanos: u64) -> u64 {
+    const MILLISECOND: u64 = 1_000_000;
+    const LONGEST_STEP: u64 = 1_000_000 * MILLISECOND;
+
+    let min_step = axis_nanos / 10 + 1;
+    let shortest_steps = [MILLISECOND, 2 * MILLISECOND, 5 * MILLISECOND];
+    (0..6)
+        .flat_map(|power| shortest_steps.map(|step| step * 10_u64.pow(power)))
+        .find(|step| *step >= min_step)
+        .unwrap_or(LONGEST_STEP)
+}
 
 fn colour_and_width(kind: ArrowKind) -> (&'static str, f64) {
     match kind {

@@ -44,9 +44,9 @@ pub struct Branch<C> {
 pub(super) struct TimelineCheckpoint<C> {
     pub(super) moment: Moment,
     /// The value of [`Rewind::happened`](super::Rewind::happened) at that moment.
-    pub(super) happened: u64,
+    pub(super) trace_records: u64,
     /// The value of [`Rewind::told`](super::Rewind::told) at that moment.
-    pub(super) told: u64,
+    pub(super) navigable_records: u64,
     /// Approximate size in memory, in bytes.
     pub(super) weight: u64,
     pub(super) checkpoint: Arc<C>,
@@ -133,10 +133,10 @@ impl<C> Branch<C> {
     }
 
     /// True if the current moment needs a checkpoint.
-    pub(super) fn needs_checkpoint(&self, here: Moment, happened: u64) -> bool {
+    pub(super) fn needs_checkpoint(&self, here: Moment, trace_records: u64) -> bool {
         self.checkpoints
             .last()
-            .is_none_or(|last| here > last.moment && happened >= last.happened + self.spacing)
+            .is_none_or(|last| here > last.moment && trace_records >= last.trace_records + self.spacing)
     }
 
     /// Adds a checkpoint. If checkpoints use too much memory, every second one is dropped, and new

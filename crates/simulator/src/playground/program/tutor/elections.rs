@@ -14,7 +14,8 @@ impl ProgramStepUnderReview<'_> {
         matches!(self.event, ProgramEvent::ElectionTimeout)
     }
 
-    /// True if a program with a clock may set its role, its term and its vote under separate locks.
+    /// True if an election may be only partly begun in this step. A program with a clock may set its role, its
+    /// term and its vote under separate locks, but must have voted for itself before it requests votes.
     fn may_campaign_in_steps(&self) -> bool {
         let requests_votes = self
             .answer
@@ -95,19 +96,17 @@ impl ProgramStepUnderReview<'_> {
         let sender_term = envelope.term;
         let name = message_name(&envelope.message);
 
-        if sender_term > old_term && term < sender_term && !self.may_ignore(envelope, facts) {
+        let is_higher_term = sender_term > old_term;
+        let is_same_term = sender_term == old_term && term == old_term;
+        let is_from_leader_of_term = is_same_term && matches!(envelope.message, Message::AppendEntries(_));
+        if is_higher_term && term < sender_term && !self.may_ignore(envelope, facts) {
             let sentence = format!("{id} stays in term {term}, but {from}'s {name} has term {sender_term}");
             findings.add(StepRule::AdoptHigherTerm, sentence);
-        } else if sender_term > old_term && term == sender_term && role != RoleName::Follower {
+        } else if is_higher_term && term == sender_term && role != RoleName::Follower {
             let role = role_name(role);
             let sentence = format!("{id} adopts term {term} from {from}, but is still a {role}");
             findings.add(StepRule::AdoptHigherTerm, sentence);
-        } else if sender_term == old_term
-            && !self.is_postponed()
-            && term == sender_term
-            && role == RoleName::Candidate
-            && matches!(envelope.message, Message::AppendEntries(_))
-        {
+        } else if is_from_leader_of_term && role == RoleName::Candidate && !self.is_postponed() {
             let sentence = format!("{id} is still a candidate, but {from} leads term {term}");
             findings.add(StepRule::FollowLeader, sentence);
         }
@@ -274,6 +273,7 @@ impl ProgramStepUnderReview<'_> {
         let candidate = response.request.from;
         let term = response.request.term;
         if term < self.term() {
+            // A late response can have been decided before the term changed.
             if response.is_immediate {
                 let current_term = self.term();
                 let sentence = format!(
@@ -317,19 +317,22 @@ impl ProgramStepUnderReview<'_> {
         let candidate = response.request.from;
         let term = response.request.term;
         let last_entry = self.before.log.last_position();
-        let has_reason = term != self.term()
-            || self
-                .earlier_vote(response.request)
-                .is_some_and(|vote| vote != candidate)
-            || request.last < last_entry
-            || self.role() != RoleName::Follower
-            || self.state.leader.is_some();
+        let earlier_vote = self.earlier_vote(response.request);
+
+        let is_other_term = term != self.term();
+        let has_voted_for_other = earlier_vote.is_some_and(|vote| vote != candidate);
+        let is_candidate_behind = request.last < last_entry;
+        let is_follower_without_leader = self.role() == RoleName::Follower && self.state.leader.is_none();
+        let has_reason =
+            is_other_term || has_voted_for_other || is_candidate_behind || !is_follower_without_leader;
         if has_reason {
             return;
         }
 
+        // The refusal is wrong. Name its likely cause.
+        let has_voted_for_candidate = earlier_vote.is_some();
         match self.vote() {
-            _ if self.earlier_vote(response.request).is_some() => {
+            _ if has_voted_for_candidate => {
                 let sentence = format!(
                     "{id} refused its vote to {candidate}, although {candidate} has it in term {term}. The first response can be lost"
                 );

@@ -140,6 +140,7 @@ impl ServerObservedFacts {
         match *response {
             AppendEntriesResponse::Matched { through, .. } => {
                 *matched = through.max(*matched);
+                // A refusal is settled once the follower has the entry at that index.
                 history.refused = history.refused.filter(|refused| *refused > *matched);
             }
             AppendEntriesResponse::Diverged { rejected, round, .. }
@@ -173,6 +174,8 @@ impl ServerObservedFacts {
             history.requests.pop_front();
         }
         history.requests.push_back(SentAppendRequest { round, previous });
+
+        // A request that begins before the refused index settles the refusal.
         history.refused = history.refused.filter(|refused| previous >= *refused);
         history.refused
     }

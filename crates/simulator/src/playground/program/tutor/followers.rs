@@ -61,6 +61,7 @@ impl ProgramStepUnderReview<'_> {
         let id = self.id();
         let log = &self.state.log;
         if term != self.term() {
+            // A late response can have been decided before the term changed.
             if term < self.term() && response.is_immediate {
                 let current_term = self.term();
                 let sentence = format!(
@@ -72,10 +73,11 @@ impl ProgramStepUnderReview<'_> {
         }
 
         let previous = request.previous;
+        // An entry that a snapshot has replaced can't be checked.
         if previous.index < log.base().index {
             return;
         }
-        // The request can have deleted the entry, so the log before it counts.
+        // Handling the request can have deleted the entry. If that happened in this step, check the old log.
         let checked_log = if response.is_immediate {
             &self.before.log
         } else {
@@ -130,15 +132,17 @@ impl ProgramStepUnderReview<'_> {
             .open_append_requests()
             .filter_map(|request| first_conflict(request, log))
             .min();
-        if conflict.is_some_and(|conflict| conflict <= from) {
+        let is_justified = conflict.is_some_and(|conflict| conflict <= from);
+        if is_justified {
             return;
         }
 
         let id = self.id();
         let last = log.last_index();
-        let is_altered = self.state.log.term_at(from) == log.term_at(from);
+        // If the new entry has the same term as the deleted one, only its command can differ.
+        let is_command_changed = self.state.log.term_at(from) == log.term_at(from);
         let sentence = match (self.received_append_request(), conflict) {
-            _ if is_altered => format!("{id} changes the command of entry {from}"),
+            _ if is_command_changed => format!("{id} changes the command of entry {from}"),
             (Some(_), Some(conflict)) => format!(
                 "{id} deletes its entries from {from} on, but only those from {conflict} on conflict with the leader's"
             ),
@@ -210,8 +214,16 @@ impl ProgramStepUnderReview<'_> {
             return;
         }
         if self.role() == RoleName::Leader {
-            return self.check_leaders_commit(facts, findings);
+            self.check_leaders_commit(facts, findings);
+        } else {
+            self.check_followers_commit(facts, findings);
         }
+    }
+
+    /// Checks the increased commit index of a server that does not lead.
+    fn check_followers_commit(&self, facts: &ServerObservedFacts, findings: &mut StepFindings) {
+        let id = self.id();
+        let commit = self.commit();
 
         // A follower may commit only what the leader has committed, and only where both logs are equal.
         let leader_commit = facts.leader_commit;

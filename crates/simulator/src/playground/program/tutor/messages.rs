@@ -16,6 +16,16 @@ struct DurableStateView<'a> {
     log: Option<&'a Log>,
 }
 
+/// Returns the index of the first of `entries` that `log` lacks or has differently. Entries that its snapshot
+/// covers can't be compared, and are skipped.
+fn first_entry_not_in_log(entries: &Entries, log: &Log) -> Option<LogIndex> {
+    entries
+        .iter()
+        .filter(|(index, _)| *index > log.base().index)
+        .find(|(index, entry)| log.entry(*index).is_none_or(|stored| stored != *entry))
+        .map(|(index, _)| index)
+}
+
 impl ProgramStepUnderReview<'_> {
     /// Checks the messages of the answer, and adds its requests to `facts`.
     pub(super) fn check_messages(&self, facts: &mut ServerObservedFacts, findings: &mut StepFindings) {
@@ -45,18 +55,8 @@ impl ProgramStepUnderReview<'_> {
                     // The request gets this round when it is translated, after the review.
                     let round = Round::new(self.state.last_round + ordinal);
                     let refused = facts.observe_sent_entries(to, round, previous.index);
-                    if let Some(refused) = refused
-                        && !entries.is_empty()
-                        && !self.has_clock()
-                    {
-                        findings.add(
-                            StepRule::DecreaseNextIndex,
-                            format!(
-                                "{} sends entries from {} on to {to}, but {to} has refused those after {refused}",
-                                self.id(),
-                                previous.index.next()
-                            ),
-                        );
+                    if let Some(refused) = refused {
+                        self.check_request_after_refusal(to, previous.index, entries, refused, findings);
                     }
                 }
                 // The snapshot itself was compared with the one that the program got.
@@ -66,6 +66,27 @@ impl ProgramStepUnderReview<'_> {
                 | Rpc::InstallSnapshotResponse { .. } => {}
             }
         }
+    }
+
+    /// Checks a request to a follower that has refused the entries after `refused`, when the leader has not
+    /// gone back since. A heartbeat is allowed, and so is any request of a program with a clock.
+    fn check_request_after_refusal(
+        &self,
+        to: NodeId,
+        previous: LogIndex,
+        entries: &Entries,
+        refused: LogIndex,
+        findings: &mut StepFindings,
+    ) {
+        if entries.is_empty() || self.has_clock() {
+            return;
+        }
+        let sentence = format!(
+            "{} sends entries from {} on to {to}, but {to} has refused those after {refused}",
+            self.id(),
+            previous.next()
+        );
+        findings.add(StepRule::DecreaseNextIndex, sentence);
     }
 
     /// Checks that a candidate's request has its real term and last entry.
@@ -107,6 +128,7 @@ impl ProgramStepUnderReview<'_> {
         let id = self.id();
         let log = &self.state.log;
         if self.role() != RoleName::Leader {
+            // A leader that steps down in this step may still send its requests.
             if self.before.role != RoleName::Leader {
                 let sentence = format!("{id} sends AppendEntries to {to}, but does not lead term {term}");
                 findings.add(StepRule::OnlyLeadersAppend, sentence);
@@ -131,11 +153,7 @@ impl ProgramStepUnderReview<'_> {
                 "{id} tells {to} that entry {previous} precedes the new ones, but in its log that entry has term {}",
                 previous_term.unwrap_or_default()
             )
-        } else if let Some((index, _)) = entries
-            .iter()
-            .filter(|(index, _)| *index > log.base().index)
-            .find(|(index, entry)| log.entry(*index).is_none_or(|stored| stored != *entry))
-        {
+        } else if let Some(index) = first_entry_not_in_log(entries, log) {
             format!("{id} sends entry {index} to {to}, but its log does not have this entry there")
         } else if leader_commit > self.commit().max(self.before.commit) {
             let commit_index = self.commit();
@@ -148,6 +166,7 @@ impl ProgramStepUnderReview<'_> {
 
     /// Checks that everything is saved that the messages depend on.
     fn check_saved_before_sending(&self, findings: &mut StepFindings) {
+        // A save in this answer is durable before its messages leave.
         if self.answer.save.is_some() {
             return;
         }
@@ -176,7 +195,11 @@ impl ProgramStepUnderReview<'_> {
             return findings.add(StepRule::SaveBeforeSending, sentence);
         }
 
-        // A successful response also depends on the entries that it confirms.
+        self.check_confirmed_entries_are_saved(saved.log, findings);
+    }
+
+    /// Checks that `saved_log` has the entries that each successful response confirms.
+    fn check_confirmed_entries_are_saved(&self, saved_log: Option<&Log>, findings: &mut StepFindings) {
         for ProgramRpcResponse { message, request, .. } in self.responses() {
             let (Rpc::AppendEntriesResponse { success: true, .. }, Message::AppendEntries(append)) =
                 (&message.rpc, &request.message)
@@ -185,7 +208,7 @@ impl ProgramStepUnderReview<'_> {
             };
             let last = append.last_index();
             let log = &self.state.log;
-            let saved_term = saved.log.and_then(|log| log.term_at(last)).unwrap_or_default();
+            let saved_term = saved_log.and_then(|log| log.term_at(last)).unwrap_or_default();
             if log.term_at(last).is_some_and(|term| term != saved_term) {
                 let id = self.id();
                 let to = message.to;

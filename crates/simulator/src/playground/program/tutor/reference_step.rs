@@ -107,32 +107,7 @@ fn state_before_event(step: &ProgramStepUnderReview<'_>, facts: &ServerObservedF
             granted,
             ..Candidate::default()
         }),
-        RoleName::Leader => {
-            let peers = step.state.peers().map(|peer| {
-                let matched = facts.matched.get(&peer).copied().unwrap_or_default();
-                let progress = Progress {
-                    matched: matched.min(last),
-                    next: last.next(),
-                    flow: ReplicationState::Replicate {
-                        in_flight: VecDeque::new(),
-                    },
-                    heard: LocalTime::default(),
-                    round: Round::default(),
-                    doubted: None,
-                    lost: None,
-                };
-                (peer, progress)
-            });
-            Role::Leader(Leader {
-                peers: peers.collect::<NodeMap<_>>(),
-                reading: Reading {
-                    round: Round::new(step.state.last_round),
-                    ..Reading::default()
-                },
-                uncommitted: before.log.weight_between(before.commit, last),
-                ..Leader::default()
-            })
-        }
+        RoleName::Leader => Role::Leader(leader_before_event(step, facts)),
     };
 
     State {
@@ -151,6 +126,37 @@ fn state_before_event(step: &ProgramStepUnderReview<'_>, facts: &ServerObservedF
             ..Volatile::default()
         },
         role,
+    }
+}
+
+/// Returns a leader's state before the event. The match indices are what the followers have acknowledged, and
+/// all entries count as sent.
+fn leader_before_event(step: &ProgramStepUnderReview<'_>, facts: &ServerObservedFacts) -> Leader {
+    let before = step.before;
+    let last = before.log.last_index();
+    let peers = step.state.peers().map(|peer| {
+        let matched = facts.matched.get(&peer).copied().unwrap_or_default();
+        let progress = Progress {
+            matched: matched.min(last),
+            next: last.next(),
+            flow: ReplicationState::Replicate {
+                in_flight: VecDeque::new(),
+            },
+            heard: LocalTime::default(),
+            round: Round::default(),
+            doubted: None,
+            lost: None,
+        };
+        (peer, progress)
+    });
+    Leader {
+        peers: peers.collect::<NodeMap<_>>(),
+        reading: Reading {
+            round: Round::new(step.state.last_round),
+            ..Reading::default()
+        },
+        uncommitted: before.log.weight_between(before.commit, last),
+        ..Leader::default()
     }
 }
 
@@ -207,27 +213,19 @@ impl ReferenceStep {
     ) -> Option<(StepDeviationKind, Difference)> {
         let id = step.id();
         let state = self.raft.state();
-        let (deviation, sentence) = if step.is_election_timeout()
-            && state.persistent.metadata.term > step.term()
-        {
+        let (deviation, sentence) = if self.program_skips_election(step) {
             (
                 AllowedDeviation::LongerTimeout,
                 format!("{id} waits longer before it starts an election. Our algorithm starts one now"),
             )
-        } else if step.role() == RoleName::Leader
-            && self.has_appended_noop()
-            && step.change.is_none_or(|change| change.append.is_empty())
-        {
+        } else if self.program_skips_noop(step) {
             (
                 AllowedDeviation::NoNoop,
                 format!(
                     "{id} begins its term without a no-op entry. Our algorithm adds one, to commit earlier entries at once (§8)"
                 ),
             )
-        } else if step.received.is_some()
-            && step.request_id().is_some()
-            && step.responses().all(|response| !response.is_immediate)
-        {
+        } else if lacks_immediate_response(step) {
             (
                 AllowedDeviation::NoResponse,
                 format!("{id} does not respond now. Our algorithm does"),
@@ -272,6 +270,18 @@ impl ReferenceStep {
         Some((StepDeviationKind::Allowed(deviation), difference))
     }
 
+    /// True if our algorithm starts an election at this timeout, but the program does not.
+    fn program_skips_election(&self, step: &ProgramStepUnderReview<'_>) -> bool {
+        step.is_election_timeout() && self.raft.state().persistent.metadata.term > step.term()
+    }
+
+    /// True if our algorithm adds a no-op entry, but the program leads without adding any entry.
+    fn program_skips_noop(&self, step: &ProgramStepUnderReview<'_>) -> bool {
+        step.role() == RoleName::Leader
+            && self.has_appended_noop()
+            && step.change.is_none_or(|change| change.append.is_empty())
+    }
+
     /// Names the first part of the program's result that differs from ours.
     fn differing_part(&self, step: &ProgramStepUnderReview<'_>) -> &'static str {
         let state = self.raft.state();
@@ -311,6 +321,12 @@ fn is_same_log_change(reference: Option<&Write>, program: Option<&Write>) -> boo
         (truncate, append.filter(|append| !append.is_empty()))
     };
     log_change(reference) == log_change(program)
+}
+
+/// True if the program received a request, and did not respond to it in the same step.
+fn lacks_immediate_response(step: &ProgramStepUnderReview<'_>) -> bool {
+    let is_request = step.received.is_some() && step.request_id().is_some();
+    is_request && step.responses().all(|response| !response.is_immediate)
 }
 
 /// True if the program refuses entries without the optional hint.
