@@ -169,10 +169,10 @@ fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {
     if calls.calls.is_empty() {
         return ClientsVerdict::Nothing;
     }
-    // The search knows only the key-value store, which is the one machine without a name.
-    let is_custom_machine = M::machine_name().is_some();
+    // The search knows only the key-value store, which has no name.
+    let is_named_machine = M::machine_name().is_some();
     let operation_count = calls.calls.len() + calls.earlier.len();
-    if is_custom_machine || operation_count > SEARCHED_OPERATIONS {
+    if is_named_machine || operation_count > SEARCHED_OPERATIONS {
         return ClientsVerdict::Undecided;
     }
 
