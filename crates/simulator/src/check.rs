@@ -165,6 +165,7 @@ impl Checker {
     ///
     /// The first property that the fact violates.
     pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+        // A configuration change is checked only once the step that made it is over.
         if self.unchecked_change.is_some() {
             self.check_change_preconditions(fact);
         }
@@ -215,13 +216,13 @@ impl Checker {
             Fact::Executed {
                 node,
                 index,
-                guarded,
+                guarded: session_command,
                 effect,
                 answer,
             } => {
-                self.on_executed(node, index, guarded, effect, answer);
+                self.on_executed(node, index, session_command, effect, answer);
                 if effect == Effect::First {
-                    self.count_execution(node, index, &guarded.command);
+                    self.count_execution(node, index, &session_command.command);
                 }
             }
             Fact::SessionClosed {
@@ -240,6 +241,7 @@ impl Checker {
             Fact::ReadServed { node, read, applied } => self.on_read_served(node, read, applied),
         }
 
+        // The checks above have stored their result with `report`.
         self.first_violation.take().map_or(Ok(()), Err)
     }
 

@@ -36,13 +36,15 @@ impl SeenEntryDigests {
         let digest = self.compute_digest(previous, (entry.term, &entry.payload));
         let term_digests = self.by_term.entry(entry.term).or_default();
 
-        if let Some(recorded) = term_digests.get(index) {
-            return recorded.map_or(EntryComparison::Same, |recorded| {
-                compare_digests(recorded, digest)
-            });
+        match term_digests.get(index) {
+            Some(Some(recorded)) => compare_digests(*recorded, digest),
+            // A log began after this entry, so its content was never seen.
+            Some(None) => EntryComparison::Same,
+            None => {
+                term_digests.insert_if_absent(index, || Some(digest));
+                EntryComparison::Same
+            }
         }
-        term_digests.insert_if_absent(index, || Some(digest));
-        EntryComparison::Same
     }
 
     /// Records the entry after which a log begins. If it was never seen, every later comparison
@@ -91,8 +93,16 @@ fn compare_digests(recorded: u64, digest: u64) -> EntryComparison {
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommittedEntries {
     log: Outline,
-    /// Ranges of entries that were committed in the same term: the first index of each, and that term.
-    committed_in: Vec<(LogIndex, Term)>,
+    /// Ranges of entries that were committed in the same term, in the order of the log.
+    ranges: Vec<CommitRange>,
+}
+
+/// Consecutive entries that were committed in one term. They end where the next range begins.
+#[derive(Clone, Copy, Debug)]
+struct CommitRange {
+    first: LogIndex,
+    /// Term of the server that committed them. The entries themselves can be older.
+    term: Term,
 }
 
 impl CommittedEntries {
@@ -107,12 +117,8 @@ impl CommittedEntries {
     /// Adds the entries of `log` up to `through`, which were committed in `term`.
     pub(super) fn extend(&mut self, log: &Outline, through: LogIndex, term: Term) {
         let first = self.last_index().next();
-        if self
-            .committed_in
-            .last()
-            .is_none_or(|(_, last_term)| *last_term != term)
-        {
-            self.committed_in.push((first, term));
+        if self.ranges.last().is_none_or(|range| range.term != term) {
+            self.ranges.push(CommitRange { first, term });
         }
 
         if log.knows(first.previous()) {
@@ -127,11 +133,11 @@ impl CommittedEntries {
     /// Returns the last entry that was committed before `term`.
     pub(super) fn last_committed_before(&self, term: Term) -> LogIndex {
         let first_later_range = self
-            .committed_in
+            .ranges
             .iter()
             .rev()
-            .take_while(|(_, committed_in)| *committed_in >= term)
+            .take_while(|range| range.term >= term)
             .last();
-        first_later_range.map_or(self.last_index(), |(first, _)| first.previous())
+        first_later_range.map_or(self.last_index(), |range| range.first.previous())
     }
 }

@@ -89,6 +89,8 @@ impl Checker {
         match &self.start_point {
             CheckerStartPoint::WithCluster => true,
             CheckerStartPoint::AtSave(bounds) => {
+                // The request is known if the entry's leader created it after the checker first saw
+                // that leader.
                 let term = self.committed.log().term_at(index);
                 let log_end = term.and_then(|term| bounds.log_end_when_leader_seen.get(&term));
                 log_end.is_some_and(|log_end| index > *log_end)

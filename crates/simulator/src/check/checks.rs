@@ -22,6 +22,8 @@ use super::violation::{Property, Violation};
 
 /// Starts and restarts.
 impl Checker {
+    /// Replaces the checker's copy of a server by the state that it has read from its disk. At a restart,
+    /// checks that nothing durable was lost.
     #[cold]
     pub(super) fn on_started(&mut self, node: NodeId, ballot: Ballot, base: Base<'_>, log: &Entries) {
         let outline = self.covered_log(base.position).followed_by(log);
@@ -59,6 +61,7 @@ impl Checker {
         }
     }
 
+    /// Adds a server that was already running in a save. Its commit index is trusted.
     #[cold]
     pub(super) fn on_found(&mut self, found: &Found<'_>) {
         let server = ObservedServer::from_save(found, &self.covered_log(found.base.position));
@@ -92,8 +95,10 @@ impl Checker {
         let Some(on_disk) = before.disk.ballot else {
             return;
         };
-        let is_vote_lost = on_disk.vote.is_some() && recovered.vote != on_disk.vote;
-        if recovered.term < on_disk.term || (recovered.term == on_disk.term && is_vote_lost) {
+        let is_term_lost = recovered.term < on_disk.term;
+        let is_vote_lost =
+            recovered.term == on_disk.term && on_disk.vote.is_some() && recovered.vote != on_disk.vote;
+        if is_term_lost || is_vote_lost {
             let detail = format!(
                 "{node} restarted with {}, but {} {}",
                 describe_ballot(recovered),
@@ -125,7 +130,6 @@ impl Checker {
         }
 
         let missing = before.disk.log.first_missing_in(recovered, required.index);
-
         let missing = missing.unwrap_or(required);
         let detail = format!(
             "{node} restarted without entry {missing}, which {}",
@@ -185,6 +189,7 @@ impl Checker {
             bounds.record_leader(term, self.servers[&node].log.last_index());
         }
 
+        // A leader has voted for itself.
         let vote = Some(node);
         self.check_and_record_vote(node, Ballot { term, vote });
         self.check_election(node, term);
@@ -201,6 +206,7 @@ impl Checker {
         let Some(expected_term) = committed.term_at(through) else {
             return;
         };
+        // By Log Matching, the last required entry stands for all entries before it.
         let expected = LogPosition::new(through, expected_term);
         if log.may_contain(expected) {
             return;
@@ -262,21 +268,31 @@ impl Checker {
             return;
         }
 
-        let ObservedServer { log, ballot, .. } = &self.servers[&node];
-        let term = ballot.term;
+        // This server is the first to commit these entries.
+        let term = self.servers[&node].ballot.term;
         if source == CommitSource::Observed {
-            let joint = self.joint_configuration_left_in_this_step(node, log);
-            let joint_violation =
-                joint.and_then(|(joint, index)| self.find_missing_quorum(node, log, index, &joint));
-            let latest_violation = self.find_missing_quorum(node, log, through, self.configuration_of(log));
-            for violation in joint_violation.into_iter().chain(latest_violation) {
-                self.report(violation);
-            }
+            self.check_commit_has_quorum(node, through);
         }
-
         self.committed.extend(&self.servers[&node].log, through, term);
+        self.check_later_leaders_are_complete(term);
+    }
 
-        // Leaders of later terms must have these entries too. Usually there is no such leader.
+    /// Checks that the entries which `node` commits up to `through` are on a majority of disks. That goes
+    /// for its latest configuration, and for a joint one that it has just left.
+    fn check_commit_has_quorum(&mut self, node: NodeId, through: LogIndex) {
+        let log = &self.servers[&node].log;
+        let joint = self.joint_configuration_left_in_this_step(node, log);
+        let joint_violation =
+            joint.and_then(|(joint, index)| self.find_missing_quorum(node, log, index, &joint));
+        let latest_violation = self.find_missing_quorum(node, log, through, self.configuration_of(log));
+        for violation in joint_violation.into_iter().chain(latest_violation) {
+            self.report(violation);
+        }
+    }
+
+    /// Checks that the leaders of terms after `term` have the entries that were just committed in it.
+    /// Usually there is no such leader.
+    fn check_later_leaders_are_complete(&mut self, term: Term) {
         let as_later_leader = |(id, server): (&NodeId, &ObservedServer)| {
             let leader_term = server.leader_term?;
             (leader_term > term).then_some((*id, leader_term))
@@ -327,12 +343,7 @@ impl Checker {
         let term = log.term_at(through)?;
         let position = LogPosition::new(through, term);
 
-        // A server that the checker does not know is assumed to have the entry.
-        let has_copy = |id: &NodeId| {
-            self.servers.get(id).is_none_or(|server| {
-                through <= server.disk.log.last_index() && server.disk.log.may_contain(position)
-            })
-        };
+        let has_copy = |id: &NodeId| self.may_have_on_disk(*id, position);
         let lacks_majority = |voters: &&BTreeSet<NodeId>| {
             voters.iter().filter(|id| has_copy(id)).count() < majority_of(voters)
         };
@@ -351,11 +362,19 @@ impl Checker {
         );
         let violation = Violation::new(Property::CommitOnDurableQuorum, node, detail);
         let violation = violation.with_index(through).with_term(position.term);
+        // Also name the other voters that lack the entry.
         let violation = without_copy
             .into_iter()
             .filter(|&id| id != node)
             .fold(violation, Violation::with_node);
         Some(violation)
+    }
+
+    /// True if a server's disk has an entry. A server that the checker does not know is assumed to have it.
+    fn may_have_on_disk(&self, node: NodeId, position: LogPosition) -> bool {
+        self.servers.get(&node).is_none_or(|server| {
+            position.index <= server.disk.log.last_index() && server.disk.log.may_contain(position)
+        })
     }
 
     /// Returns the joint configuration that a leader has left in the current step, and its index.
@@ -423,7 +442,12 @@ impl Checker {
     /// Checks that a server applies its entries in order, and applies the same entries that were
     /// committed.
     pub(super) fn on_applied(&mut self, node: NodeId, position: LogPosition, payload: &Payload) {
-        let LogPosition { term, index } = position;
+        self.check_and_record_apply_order(node, position.index);
+        self.check_applied_entry_was_committed(node, position, payload);
+    }
+
+    /// Checks that `index` follows the server's last applied entry, and is not beyond its commit index.
+    fn check_and_record_apply_order(&mut self, node: NodeId, index: LogIndex) {
         let server = self.server(node);
         let commit = server.commit;
         let expected = server.applied.next();
@@ -435,8 +459,14 @@ impl Checker {
             let violation = Violation::new(Property::IndexOrder, node, detail);
             self.report(violation.with_index(index).with_index(commit));
         }
+    }
 
+    /// Checks that an applied entry has the term and the content of the committed one.
+    fn check_applied_entry_was_committed(&mut self, node: NodeId, position: LogPosition, payload: &Payload) {
+        let LogPosition { term, index } = position;
         let committed = self.committed.log();
+
+        // The digest of an entry includes that of the previous one, which must therefore be known.
         let previous_index = index.previous();
         let previous = LogPosition::new(
             previous_index,
@@ -446,10 +476,9 @@ impl Checker {
             return;
         }
 
-        let is_same_term = committed.term_at(index) == Some(term);
-        if !is_same_term
-            || self.entry_digests.compare(previous, (term, payload)) == EntryComparison::Different
-        {
+        let is_committed_entry = committed.term_at(index) == Some(term)
+            && self.entry_digests.compare(previous, (term, payload)) == EntryComparison::Same;
+        if !is_committed_entry {
             let detail = format!("{node} applied a different entry at {index} than the committed one");
             let violation = Violation::new(Property::StateMachineSafety, node, detail);
             self.report(violation.with_index(index).with_term(term));

@@ -68,6 +68,7 @@ impl Outline {
             return Some(*term);
         }
 
+        // The entry is in the last range that starts at or before it. Index 0 is in no range.
         let started_ranges = self.ranges.partition_point(|(first, _)| *first <= index);
         let range = started_ranges.checked_sub(1).map(|place| self.ranges[place]);
         Some(range.map_or(Term::default(), |(_, term)| term))

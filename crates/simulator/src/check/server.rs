@@ -86,7 +86,8 @@ impl Compaction {
 }
 
 impl DestructiveWriteParts {
-    /// Applies the write to a log. Entries that a snapshot covers stay known.
+    /// Applies the removals to a log. Compaction changes it only if the snapshot replaces the whole log:
+    /// otherwise, the entries that the snapshot covers stay known.
     fn apply(&self, log: &mut Outline) {
         if let Some(compaction) = &self.compact
             && !compaction.matches(log)
@@ -145,39 +146,11 @@ impl ObservedServer {
     /// Creates a running server from a save. The earlier contents of its disk are unknown and not
     /// checked.
     pub(super) fn from_save(found: &Found<'_>, covered_log: &Outline) -> Self {
-        let base = found.base.position;
         let log = covered_log.clone().followed_by(found.log);
+        // If a write of the term and vote is pending, the ones on disk are unknown.
         let durable_ballot = found.ballot_write.is_none().then_some(found.ballot);
 
-        // Each pending write appends the entries after those of the write before it.
-        let mut written_through = found.on_disk;
-        let pending_writes = found.under_way.iter().map(|&(sequence, last)| {
-            // If the log begins after the last durable entry, this write installs a snapshot.
-            let installs_snapshot = written_through < base.index && last >= base.index;
-            let first = if installs_snapshot {
-                base.index
-            } else {
-                written_through
-            }
-            .next();
-            written_through = written_through.max(last);
-            PendingWrite {
-                sequence,
-                removals: DestructiveWriteParts {
-                    ballot: (found.ballot_write == Some(sequence)).then_some(found.ballot),
-                    compact: installs_snapshot.then(|| {
-                        Box::new(Compaction {
-                            base,
-                            covered_log: covered_log.clone(),
-                        })
-                    }),
-                    ..DestructiveWriteParts::default()
-                },
-                append: log.terms(first, last).collect(),
-                hides_earlier_writes: installs_snapshot,
-            }
-        });
-        let pending_writes = pending_writes.collect();
+        let pending_writes = pending_writes_in_save(found, &log, covered_log);
 
         Self {
             ballot: found.ballot,
@@ -205,10 +178,10 @@ impl ObservedServer {
         }
 
         // An acknowledged entry that this write removes need not survive a restart any more.
-        let last_kept = removals.last_unchanged(&self.log);
-        if last_kept < self.acknowledged.index {
-            let term = self.log.term_at(last_kept).unwrap_or_default();
-            self.acknowledged = LogPosition::new(last_kept, term);
+        let last_unchanged = removals.last_unchanged(&self.log);
+        if last_unchanged < self.acknowledged.index {
+            let term = self.log.term_at(last_unchanged).unwrap_or_default();
+            self.acknowledged = LogPosition::new(last_unchanged, term);
         }
 
         removals.apply(&mut self.log);
@@ -245,6 +218,7 @@ impl ObservedServer {
 
     /// True if it is known whether the disk has an entry at this index.
     pub(super) fn knows_disk(&self, index: LogIndex) -> bool {
+        // A save that is installing a snapshot lacks the entries before that snapshot.
         let is_hidden =
             index < self.snapshot && self.pending_writes.iter().any(|write| write.hides_earlier_writes);
         self.disk.log.knows(index) && !is_hidden
@@ -268,12 +242,48 @@ impl ObservedServer {
     /// Returns the last entry that every restart must recover: the last durable one that no pending
     /// write removes. Returns `None` if it is unknown.
     pub(super) fn last_entry_safe_from_restart(&self) -> Option<LogPosition> {
-        let last_kept = self
+        let last_unchanged = self
             .pending_writes
             .iter()
             .map(|write| write.removals.last_unchanged(&self.disk.log))
             .fold(self.disk.log.last_index(), LogIndex::min);
-        let term = self.disk.log.term_at(last_kept)?;
-        Some(LogPosition::new(last_kept, term))
+        let term = self.disk.log.term_at(last_unchanged)?;
+        Some(LogPosition::new(last_unchanged, term))
     }
+}
+
+/// Reconstructs the pending writes of a server in a save, which has only the last index of each. `log` is
+/// the server's whole log in memory, and `covered_log` is the part of it up to its base.
+fn pending_writes_in_save(found: &Found<'_>, log: &Outline, covered_log: &Outline) -> VecDeque<PendingWrite> {
+    let base = found.base.position;
+    let mut pending_writes = VecDeque::with_capacity(found.under_way.len());
+    let mut written_through = found.on_disk;
+    for &(sequence, last) in found.under_way {
+        // A write appends entries after those of the write before it. But if the log begins later than
+        // that, the write that closes the gap installs a snapshot.
+        let installs_snapshot = written_through < base.index && last >= base.index;
+        let appends_after = if installs_snapshot {
+            base.index
+        } else {
+            written_through
+        };
+        written_through = written_through.max(last);
+
+        let writes_ballot = found.ballot_write == Some(sequence);
+        let removals = DestructiveWriteParts {
+            ballot: writes_ballot.then_some(found.ballot),
+            compact: installs_snapshot.then(|| {
+                let covered_log = covered_log.clone();
+                Box::new(Compaction { base, covered_log })
+            }),
+            truncate: None,
+        };
+        pending_writes.push_back(PendingWrite {
+            sequence,
+            removals,
+            append: log.terms(appends_after.next(), last).collect(),
+            hides_earlier_writes: installs_snapshot,
+        });
+    }
+    pending_writes
 }

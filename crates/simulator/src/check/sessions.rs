@@ -133,6 +133,7 @@ impl SessionEffectChecker {
             request,
             effect,
         } = operation;
+        // Different entries at one index violate another property, which has its own check.
         let is_same_request = (first.session, first.request) == (session, request);
         if !is_same_request || first.effect == effect {
             return None;
@@ -196,6 +197,7 @@ impl SessionEffectChecker {
             ..
         } = operation;
         let Some(first) = self.first_executions.get(&(session, serial)) else {
+            // A repeat of an unknown command is not checked: it may have run before the checker began.
             if effect == Effect::First {
                 let answer = Bytes::copy_from_slice(answer);
                 let execution = FirstCommandExecution { node, index, answer };

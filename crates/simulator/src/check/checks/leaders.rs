@@ -6,6 +6,7 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, majority_of};
 use smallvec::SmallVec;
 
 use crate::check::Checker;
+use crate::check::server::ObservedServer;
 use crate::check::violation::{Property, Violation};
 
 impl Checker {
@@ -123,32 +124,23 @@ impl Checker {
         let is_uncommitted = |through: LogIndex| through > commit;
 
         // Usually no copy is after the commit index.
-        if !is_uncommitted(server.disk.log.last_index())
-            && !server
+        let has_uncommitted_copy = is_uncommitted(server.disk.log.last_index())
+            || server
                 .match_indices
                 .values()
-                .any(|through| is_uncommitted(*through))
-        {
+                .any(|through| is_uncommitted(*through));
+        if !has_uncommitted_copy {
             return;
         }
 
+        // A joint configuration needs a majority of both its voter sets.
         let configuration = self.configuration_of(&server.log);
-        let last_copy_on = |id: &NodeId| {
-            if *id == node {
-                server.disk.log.last_index()
-            } else {
-                server.match_indices.get(id).copied().unwrap_or_default()
-            }
-        };
-        let majority_index = |voters: &BTreeSet<NodeId>| {
-            let mut copies: SmallVec<[LogIndex; 9]> = voters.iter().map(last_copy_on).collect();
-            copies.sort_unstable_by_key(|index| std::cmp::Reverse(*index));
-            copies.get(majority_of(voters) - 1).copied().unwrap_or_default()
-        };
+        let majority_index = |voters: &BTreeSet<NodeId>| last_index_on_majority(node, server, voters);
         let Some(committable) = configuration.electorates().map(majority_index).min() else {
             return;
         };
 
+        // A leader commits only entries of its own term by counting copies (§5.4.2).
         if is_uncommitted(committable) && server.log.term_at(committable) == Some(term) {
             let detail = format!(
                 "{node} leads term {term} and has committed entries up to {commit}, although it knows that {committable} is on a majority of disks"
@@ -162,4 +154,20 @@ impl Checker {
             );
         }
     }
+}
+
+/// Returns the highest index that a leader knows to be on the disks of a majority of `voters`.
+fn last_index_on_majority(leader_id: NodeId, leader: &ObservedServer, voters: &BTreeSet<NodeId>) -> LogIndex {
+    let last_copy_on = |id: &NodeId| {
+        if *id == leader_id {
+            leader.disk.log.last_index()
+        } else {
+            leader.match_indices.get(id).copied().unwrap_or_default()
+        }
+    };
+    let mut copies: SmallVec<[LogIndex; 9]> = voters.iter().map(last_copy_on).collect();
+
+    // In descending order, the nth index is on at least n disks.
+    copies.sort_unstable_by_key(|index| std::cmp::Reverse(*index));
+    copies.get(majority_of(voters) - 1).copied().unwrap_or_default()
 }

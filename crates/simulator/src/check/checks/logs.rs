@@ -24,10 +24,13 @@ impl Checker {
         append: &Entries,
     ) {
         self.server(node).begin_write(sequence, removals);
+
+        // Here the server's log has lost what the write removes, but lacks the new entries.
         if !append.is_empty() {
             self.check_append_position(node, append);
             self.check_appended_terms(node, append);
             self.check_and_record_configuration_change(node, append);
+
             let previous_index = append.first_index().previous();
             let previous_term = self.server(node).log.term_at(previous_index);
             self.check_and_record_entries(
@@ -52,8 +55,8 @@ impl Checker {
         if let Some(ballot) = ballot {
             self.check_ballot_change(node, ballot);
         }
-        if let Some(kept) = snapshot {
-            self.check_snapshot(node, kept);
+        if let Some(new_snapshot) = snapshot {
+            self.check_snapshot(node, new_snapshot);
         }
         if let Some(from) = truncate {
             self.check_truncation(node, from);
@@ -119,6 +122,7 @@ impl Checker {
         new_configuration: &Configuration,
     ) {
         let old_configuration = self.configuration_of(log);
+        // Two majorities must share a server if together they need more servers than there are.
         let majorities_overlap = |old: &BTreeSet<NodeId>, new: &BTreeSet<NodeId>| {
             majority_of(old) + majority_of(new) > old.union(new).count()
         };
@@ -166,10 +170,14 @@ impl Checker {
 
         let committed = self.committed.log();
         let is_own_term_committed = committed.last_position().term >= term;
-        let unmet_condition = match previous.filter(|previous| !committed.may_contain(*previous)) {
-            Some(uncommitted) => format!("the previous one at {} is not committed", uncommitted.index),
-            None if is_own_term_committed => return,
-            None => format!("no entry of its term {term} is committed"),
+        let unmet_condition = if let Some(previous) = previous
+            && !committed.may_contain(previous)
+        {
+            format!("the previous one at {} is not committed", previous.index)
+        } else if !is_own_term_committed {
+            format!("no entry of its term {term} is committed")
+        } else {
+            return;
         };
         let detail = format!("{leader} changes the configuration at {index}, but {unmet_condition}");
         let violation = Violation::new(Property::ConfigurationSafety, leader, detail);
@@ -287,23 +295,28 @@ impl Checker {
         let mut previous = base;
         for (index, entry) in entries.iter() {
             let comparison = self.entry_digests.insert_or_compare(previous, entry);
-            previous = LogPosition::new(index, entry.term);
+            let position = LogPosition::new(index, entry.term);
             if let Payload::Configuration(configuration) = &entry.payload {
-                self.configurations.insert(previous, Arc::clone(configuration));
+                self.configurations.insert(position, Arc::clone(configuration));
             }
             if comparison == EntryComparison::Different {
-                return self.report_log_mismatch(node, previous);
+                return self.report_log_mismatch(node, position);
             }
+            previous = position;
         }
     }
 
+    /// Reports that `node` has another log up to `position` than an earlier holder of that entry. Names a
+    /// server that still holds it, if there is one.
     fn report_log_mismatch(&mut self, node: NodeId, position: LogPosition) {
         let is_other_holder = |id: NodeId| id != node && self.servers[&id].log.may_contain(position);
         let holder = self.servers.keys().copied().find(|&id| is_other_holder(id));
         let holder_name = holder.map_or_else(|| "a log that is gone".to_owned(), |holder| holder.to_string());
         let detail = format!("{node} and {holder_name} have entry {position}, but not the same log up to it");
-        let violation = Violation::new(Property::LogMatching, node, detail);
-        let violation = holder.into_iter().fold(violation, Violation::with_node);
+        let mut violation = Violation::new(Property::LogMatching, node, detail);
+        if let Some(holder) = holder {
+            violation = violation.with_node(holder);
+        }
         self.report(violation.with_index(position.index).with_term(position.term));
     }
 

@@ -9,10 +9,12 @@ use crate::check::fact::Ballot;
 use crate::check::violation::{Property, Violation};
 
 impl Checker {
+    /// Checks that the sender's state allows this message.
     pub(in crate::check) fn on_sent(&mut self, envelope: &Envelope) {
         let Envelope { from, to, term, .. } = *envelope;
         self.check_sent_term(from, term);
         match &envelope.message {
+            // A request for votes implies the candidate's vote for itself.
             Message::RequestVote(_) => self.check_sent_vote(from, from, term),
             Message::RequestVoteResponse(RequestVoteResponse::Granted) => {
                 self.check_sent_vote(from, to, term);
@@ -93,7 +95,8 @@ impl Checker {
         }
 
         let disk = &server.disk;
-        if disk.ballot.is_none_or(|ballot| ballot.term != term) || !server.knows_disk(through) {
+        let is_disk_in_term = disk.ballot.is_some_and(|ballot| ballot.term == term);
+        if !is_disk_in_term || !server.knows_disk(through) {
             return;
         }
 
@@ -109,6 +112,7 @@ impl Checker {
             return self.report(to_violation(detail));
         };
 
+        // The leader's log is a valid reference only while it still leads this term.
         let current_leader = self
             .servers
             .get(&leader)

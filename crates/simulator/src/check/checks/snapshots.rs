@@ -15,8 +15,10 @@ impl Checker {
     /// Returns the log that a snapshot through `last` covers, as far as it is known.
     pub(in crate::check) fn covered_log(&self, last: LogPosition) -> Outline {
         let committed = self.committed.log();
-        if committed.last_index() >= last.index && committed.knows(last.index) && committed.may_contain(last)
-        {
+        let is_known_committed = committed.last_index() >= last.index
+            && committed.knows(last.index)
+            && committed.may_contain(last);
+        if is_known_committed {
             committed.through(last.index)
         } else {
             Outline::unknown_through(last)
@@ -49,8 +51,8 @@ impl Checker {
 
     /// Checks that a snapshot contains the state that results from the committed entries up to its
     /// last one. The server has applied these entries, directly or with the snapshot.
-    pub(super) fn check_snapshot(&mut self, node: NodeId, kept: Kept<'_>) {
-        let Kept { snapshot, replayed } = kept;
+    pub(super) fn check_snapshot(&mut self, node: NodeId, new_snapshot: Kept<'_>) {
+        let Kept { snapshot, replayed } = new_snapshot;
         let last = snapshot.last;
         self.check_covers_committed(node, last);
 
@@ -72,6 +74,8 @@ impl Checker {
         }
 
         self.check_and_record_snapshot_state(node, snapshot);
+
+        // All entries that the snapshot covers count as committed and applied.
         let server = self.server(node);
         server.snapshot = server.snapshot.max(last.index);
         server.commit = server.commit.max(last.index);
@@ -83,15 +87,17 @@ impl Checker {
         let committed = self.committed.log();
         let last_committed = committed.last_index();
 
-        // If the checker joined a running cluster, entries can be committed of which it does not
-        // know.
-        let may_have_missed_commit =
-            !self.would_see_commit(last.index) || last_committed == LogIndex::GENESIS;
-        if !committed.knows(last.index) || (last.index > last_committed && may_have_missed_commit) {
+        if !committed.knows(last.index) {
             return;
         }
 
         if last.index > last_committed {
+            // If the checker joined a running cluster, entries can be committed of which it does not know.
+            let may_have_missed_commit =
+                !self.would_see_commit(last.index) || last_committed == LogIndex::GENESIS;
+            if may_have_missed_commit {
+                return;
+            }
             let detail = format!(
                 "{node} has a snapshot up to {last}, but the log is committed only up to {last_committed}"
             );
@@ -133,7 +139,8 @@ impl Checker {
         let committed = self.committed.log();
         let latest = self.latest_configuration(committed, |position| position.index <= index);
 
-        // A save can lack the first entries, but it has each configuration from its snapshots on.
+        // An unknown entry could hide a configuration, so usually the whole log must be known. A save can
+        // lack the first entries, but it has each configuration from its snapshots on.
         let needed_from = match (&self.start_point, latest) {
             (CheckerStartPoint::AtSave(_), Some((position, _))) => position.index,
             _ => LogIndex::GENESIS,
