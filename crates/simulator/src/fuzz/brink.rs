@@ -36,6 +36,8 @@ pub fn brink_under<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoo
     }
 
     // Each candidate is a number of executed commands and a moment. Try the latest first.
+    // First come two with all commands: one event before the failure, and the moment of the last command.
+    // Then comes the moment of each command, without that command and the later ones.
     let just_before = Moment {
         after: small.end.after.saturating_sub(1),
         ..small.end
@@ -86,7 +88,8 @@ fn still_fails<M: Workload>(image: &WorldImage, then: &[TimedCommand], small: &S
         Broken::Property(property) => world
             .violation()
             .is_some_and(|violation| violation.property == property),
-        // A save does not contain the earlier history of the clients.
+        // Other failures are assumed to recur. For example, a save does not contain the earlier history of
+        // the clients.
         Broken::Clients
         | Broken::WrongStep(_)
         | Broken::NodeFailed

@@ -12,6 +12,9 @@ use super::Workload;
 use super::run::{Broken, Failure, Options, Run, run};
 use super::twin::{RepeatMethod, twin_under};
 
+/// Number of finished runs that can wait for the caller before the threads block.
+const RUN_QUEUE_CAPACITY: usize = 64;
+
 /// The seeds to run, and their options.
 #[derive(Clone, Debug)]
 pub struct Campaign {
@@ -38,7 +41,7 @@ impl Campaign {
     pub fn run<M: Workload>(&self, mut on_run: impl FnMut(Run) -> ControlFlow<()>) {
         let next_seed = &AtomicU64::new(self.first);
         let should_stop = &AtomicBool::new(false);
-        let (sender, runs) = crossbeam_channel::bounded(64);
+        let (sender, runs) = crossbeam_channel::bounded(RUN_QUEUE_CAPACITY);
         thread::scope(|scope| {
             for number in 1..=self.threads.get() {
                 let sender = sender.clone();
@@ -84,6 +87,7 @@ pub fn differs<M: Workload>(run: &Run) -> Option<Failure> {
     differs_under::<M>(run, RuleSet::sound())
 }
 
+/// Like [`differs`], for a run that can have begun without a rule. Skips methods that can't repeat the run.
 fn differs_under<M: Workload>(run: &Run, rules: RuleSet) -> Option<Failure> {
     let (method, hash) = RepeatMethod::ALL
         .iter()

@@ -45,7 +45,7 @@ pub(super) struct FuzzCommandGenerator<'a, M> {
     pub(super) random: Random,
     pub(super) profile: &'a FaultProfile,
     /// The commands that the world has accepted, with their moments.
-    given: &'a mut Vec<TimedCommand>,
+    accepted_commands: &'a mut Vec<TimedCommand>,
     pub(super) coverage: Coverage,
     /// Nodes whose disks had a fault. They may stop because of it.
     pub(super) faulty_disks: BTreeSet<NodeId>,
@@ -123,7 +123,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
         world: &'a mut World<M>,
         random: Random,
         profile: &'a FaultProfile,
-        given: &'a mut Vec<TimedCommand>,
+        accepted_commands: &'a mut Vec<TimedCommand>,
     ) -> Self {
         // Recording can't fail in a new world.
         drop(world.keep_calls());
@@ -132,7 +132,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             world,
             random,
             profile,
-            given,
+            accepted_commands,
             coverage: Coverage::default(),
             faulty_disks: BTreeSet::new(),
             node_failure: None,
@@ -183,6 +183,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             }
         }
 
+        // Drop the steps that are planned for `end` or later, and run the remaining events before it.
         self.planned_steps.clear();
         while !self.has_failed() && self.world.next_event_at().is_some_and(|at| at < end) {
             self.step_world();
@@ -218,6 +219,8 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             Some(renumbering) => renumbering.translate(command),
             None => command.clone(),
         };
+
+        // If the command duplicates a message, `give` leaves the number of the copy in `last_copy`.
         self.last_copy = None;
         self.give(translated);
         let copy = self.last_copy;
@@ -271,7 +274,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
 
     /// Returns the number of commands given.
     pub(super) fn command_count(&self) -> usize {
-        self.given.len()
+        self.accepted_commands.len()
     }
 
     /// Returns the current moment.
@@ -286,6 +289,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
 
     /// Processes the latest records, and can react to them with commands.
     pub(super) fn process_new_records(&mut self) {
+        // A reaction can give a command and so call this function again. Move the buffer out meanwhile.
         let mut records = std::mem::take(&mut self.records);
         self.world.drain_records_into(&mut records);
         for record in &records {
@@ -310,6 +314,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             }
             TraceEvent::Stopped { node, how } => {
                 self.nodes.insert(*node, Condition::Down);
+                // A node may stop because of an injected disk fault, but never with a panic.
                 if let Stop::Failed { reason } = how
                     && (!self.faulty_disks.contains(node) || reason.contains(PANIC_PREFIX))
                 {
@@ -336,6 +341,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
                 ..
             } => {
                 self.acknowledged_count += 1;
+                // The answer lacks the entry's term. It is known if the node has just applied that entry.
                 if let Some(last) = self.last_applied.get(node)
                     && last.index == *index
                 {
@@ -375,7 +381,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
         let Moment { at, after } = self.moment();
         let is_accepted = self.world.command(command.clone()).is_ok();
         if is_accepted {
-            self.given.push(TimedCommand { at, after, command });
+            self.accepted_commands.push(TimedCommand { at, after, command });
             self.process_new_records();
         }
         is_accepted
@@ -409,8 +415,10 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             PlannedFuzzStep::ChooseAction => {
                 let action = self.choose_action();
                 self.perform(action);
-                let pause = (0, 2 * self.profile.mean_pause_ms);
-                let at = self.random.within(self.world.now(), pause);
+
+                // A uniform pause from zero to twice the mean.
+                let pause_ms = (0, 2 * self.profile.mean_pause_ms);
+                let at = self.random.within(self.world.now(), pause_ms);
                 self.plan(at, PlannedFuzzStep::ChooseAction);
             }
         }
@@ -426,6 +434,7 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             }
             remaining -= weight;
         }
+        // Only reached if all weights are zero.
         FuzzActionKind::Propose
     }
 
@@ -445,6 +454,14 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
 
     fn nodes_except(&self, excluded: NodeId) -> Vec<NodeId> {
         self.nodes.keys().copied().filter(|id| *id != excluded).collect()
+    }
+
+    /// Splits all nodes into two random groups, as for a partition. One of them can be empty.
+    fn split_nodes_at_random(&mut self) -> Vec<Vec<NodeId>> {
+        let all = self.all_nodes();
+        let group = self.random.some_of(&all);
+        let rest = all.iter().copied().filter(|id| !group.contains(id)).collect();
+        vec![group, rest]
     }
 
     /// True if the maximum number of nodes is stopped or frozen.

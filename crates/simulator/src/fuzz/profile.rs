@@ -16,6 +16,13 @@ use raft_consensus::{ReadWay, RuleSet};
 use super::random::Random;
 use crate::playground::{Command, DiskSettings, LinkSettings, Span, Switch};
 
+/// Number of nodes that can join during a run.
+const EXTRA_NODES: u64 = 3;
+/// Maximum clock drift in runs with lease reads, in parts per million. Leases allow for this much.
+const LEASE_SAFE_DRIFT_PPM: u64 = 47_500;
+/// Maximum clock drift in all other runs, in parts per million.
+const LARGE_DRIFT_PPM: u64 = 400_000;
+
 /// A kind of action of the fuzzer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum FuzzActionKind {
@@ -160,10 +167,12 @@ impl FaultProfile {
         }
     }
 
+    /// Draws a profile with ordinary actions. `has_rivals` prepares it for `with_rivals`: it gets fast links
+    /// and disks, and leases more often. A value that is repeated in a list is drawn more often.
     fn generate_usual(random: &mut Random, nodes: Option<u64>, rules: RuleSet, has_rivals: bool) -> Self {
         let nodes = nodes.unwrap_or_else(|| random.one_of(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 7]));
         let actions = choose_actions(random);
-        let has = |action| actions.iter().any(|&(kind, _)| kind == action);
+        let has_gossip = actions.iter().any(|&(kind, _)| kind == FuzzActionKind::Routes);
 
         let has_leases = random.one_in(if has_rivals { 2 } else { 3 });
         let mut read_ways = vec![ReadWay::Log, ReadWay::Index];
@@ -178,19 +187,12 @@ impl FaultProfile {
             (choose_link_settings(random), choose_disk_settings(random))
         };
         let timers = choose_timers(random);
-        let initial_commands = choose_initial_commands(
-            random,
-            link,
-            disk,
-            timers,
-            has_leases,
-            has(FuzzActionKind::Routes),
-            rules,
-        );
+        let initial_commands =
+            choose_initial_commands(random, link, disk, timers, has_leases, has_gossip, rules);
 
         Self {
             nodes,
-            max_nodes: nodes + 3,
+            max_nodes: nodes + EXTRA_NODES,
             initial_commands,
             link,
             disk,
@@ -199,7 +201,11 @@ impl FaultProfile {
             actions,
             election_ms: timers.election_min,
             read_ways,
-            drift_ppm: if has_leases { 47_500 } else { 400_000 },
+            drift_ppm: if has_leases {
+                LEASE_SAFE_DRIFT_PPM
+            } else {
+                LARGE_DRIFT_PPM
+            },
             longest_fault_ms: random.one_of(&[100, 500, 2_000]),
             tears_writes: random.one_in(2),
             max_down: random.one_of(&[1, nodes / 2, nodes / 2, nodes]),
@@ -255,6 +261,7 @@ const RARE_ACTIONS: &[FuzzActionKind] = &[
     FuzzActionKind::Routes,
 ];
 
+/// Selects the kinds of actions of a run, each with its weight. Every run has proposals.
 fn choose_actions(random: &mut Random) -> Vec<(FuzzActionKind, u64)> {
     let mut actions = vec![(FuzzActionKind::Propose, random.one_of(&[4, 8, 16]))];
     for &action in COMMON_ACTIONS {
@@ -328,6 +335,7 @@ fn choose_initial_commands(
     has_gossip: bool,
     rules: RuleSet,
 ) -> Vec<Command> {
+    // `broken` also lists rules of which only a part is broken. Those apply from the start, without a command.
     let whole_rules = rules.broken().filter(|rule| !rules.keeps(*rule));
     let mut commands: Vec<Command> = whole_rules.map(Command::Break).collect();
 
@@ -348,6 +356,16 @@ fn choose_initial_commands(
         every_ms: timers.heartbeat,
     });
 
+    push_random_limits(random, &mut commands);
+    push_random_switches(random, has_leases, &mut commands);
+    if has_gossip {
+        commands.push(Command::Gossip(Switch::On));
+    }
+    commands
+}
+
+/// Adds commands that set some small limits: for batches, logs, snapshot chunks and uncommitted entries.
+fn push_random_limits(random: &mut Random, commands: &mut Vec<Command>) {
     if random.one_in(2) {
         let entries = random.one_of(&[1, 1, 2]);
         commands.push(Command::Batch { entries });
@@ -371,7 +389,10 @@ fn choose_initial_commands(
         let bytes = random.one_of(&[1, 100]);
         commands.push(Command::UncommittedLimit { bytes });
     }
+}
 
+/// Adds commands that turn some optional features on.
+fn push_random_switches(random: &mut Random, has_leases: bool, commands: &mut Vec<Command>) {
     if random.one_in(2) {
         commands.push(Command::PreVote(Switch::On));
     }
@@ -390,10 +411,6 @@ fn choose_initial_commands(
     if random.one_in(4) {
         commands.push(Command::AutoPromote(Switch::On));
     }
-    if has_gossip {
-        commands.push(Command::Gossip(Switch::On));
-    }
-    commands
 }
 
 /// Link settings in the recovery phase.

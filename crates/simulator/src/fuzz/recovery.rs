@@ -122,6 +122,16 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Ends all faults, selects the core, and disconnects it from the other nodes.
     fn heal_core(&mut self) -> BTreeSet<NodeId> {
+        self.end_all_faults();
+        let core = choose_core(&self.world.snapshot(), &mut self.random);
+        self.isolate_core(&core);
+        self.restart_stuck(&core);
+        core
+    }
+
+    /// Repairs links, disks and clocks, thaws all nodes, and returns to ordinary settings. Stopped nodes
+    /// stay down.
+    fn end_all_faults(&mut self) {
         // The empty partition loses all messages in flight, even very late ones.
         self.give(Command::Partition(Vec::new()));
         self.give(Command::Heal);
@@ -163,11 +173,6 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             }
             self.give(Command::Thaw(id));
         }
-
-        let core = choose_core(&self.world.snapshot(), &mut self.random);
-        self.isolate_core(&core);
-        self.restart_stuck(&core);
-        core
     }
 
     fn isolate_core(&mut self, core: &BTreeSet<NodeId>) {
@@ -180,22 +185,19 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         let cluster = self.world.snapshot();
         let latest_acceptable = cluster.now.after(RECOVERY_TIMEOUT);
         for node in cluster.nodes.iter().filter(|node| core.contains(&node.id)) {
-            let is_late = |due: &VirtualTime| *due > latest_acceptable;
-            let is_stuck = node.writes.iter().any(|(_, due)| is_late(due))
-                || node.timer.is_some_and(|timer| is_late(&timer.deadline))
-                || node
-                    .taking
-                    .is_some_and(|(_, due)| due.as_ref().is_some_and(is_late));
             // Syncs that started on a failing disk still fail.
-            let is_stuck = is_stuck || self.faulty_disks.contains(&node.id);
+            let is_stuck =
+                has_work_due_after(node, latest_acceptable) || self.faulty_disks.contains(&node.id);
             if is_stuck && node.condition != Condition::Down {
                 self.give(Command::Crash(node.id));
             }
+            // The world refuses this if the node is running.
             self.give(Command::Restart(node.id));
         }
     }
 
-    /// Waits until the core has one leader and one committed configuration.
+    /// Waits until the core has one leader and one committed configuration, and returns the leader. Servers
+    /// that this configuration has removed leave `core`.
     fn await_leader(&mut self, core: &mut BTreeSet<NodeId>) -> Result<NodeId, UnmetLivenessRequirement> {
         let start = self.world.now();
         loop {
@@ -206,21 +208,16 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
             let cluster = self.world.snapshot();
             let Some(leader) = agreed_leader(&cluster, core) else {
-                let is_overdue = self.world.now() > self.time_limit_start(start).after(ELECTION_LIMIT);
-                if is_overdue && !cluster.leaders().iter().any(|node| core.contains(&node.id)) {
-                    let core = join_names(core);
-                    let detail = format!("there is no leader, although {core} are up and reach each other");
-                    return Err(UnmetLivenessRequirement::new(Demand::Leader, detail));
-                }
+                self.check_election_deadline(start, &cluster, core)?;
                 self.check_settling_deadline(start, &cluster)?;
                 continue;
             };
 
             let members = leader.log.configuration().members();
-            if has_committed_final_configuration(leader)
+            let core_has_removed_server = has_committed_final_configuration(leader)
                 && members.contains(&leader.id)
-                && !core.is_subset(&members)
-            {
+                && !core.is_subset(&members);
+            if core_has_removed_server {
                 // A removed server gets no heartbeats and would campaign forever.
                 core.retain(|id| members.contains(id));
                 let core = core.clone();
@@ -246,6 +243,22 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         let log_lengths = cluster.nodes.iter().map(|node| node.log.len());
         let longest = log_lengths.max().unwrap_or_default();
         REPAIR_TIME_PER_ENTRY.saturating_mul(u32::try_from(longest).unwrap_or(u32::MAX))
+    }
+
+    /// Returns an error if the core has had enough time for an election, and none of its nodes leads.
+    fn check_election_deadline(
+        &self,
+        start: VirtualTime,
+        cluster: &ClusterView,
+        core: &BTreeSet<NodeId>,
+    ) -> Result<(), UnmetLivenessRequirement> {
+        let is_overdue = self.world.now() > self.time_limit_start(start).after(ELECTION_LIMIT);
+        if is_overdue && !cluster.leaders().iter().any(|node| core.contains(&node.id)) {
+            let core = join_names(core);
+            let detail = format!("there is no leader, although {core} are up and reach each other");
+            return Err(UnmetLivenessRequirement::new(Demand::Leader, detail));
+        }
+        Ok(())
     }
 
     /// Returns an error if the core has had enough time to agree on a leader and a configuration.
@@ -288,16 +301,18 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                     to: None,
                     command: command.clone(),
                 });
-                let retry_at = self.world.now().after(RETRY_INTERVAL);
-                while self.acknowledged_count == count_before
-                    && self.world.now() < retry_at
-                    && !self.has_failed()
-                {
-                    self.run_for(POLL_INTERVAL);
-                }
+                self.await_acknowledgement(count_before);
             }
         }
         Ok(())
+    }
+
+    /// Runs until more than `count_before` commands are acknowledged, or until it is time for a retry.
+    fn await_acknowledgement(&mut self, count_before: u64) {
+        let retry_at = self.world.now().after(RETRY_INTERVAL);
+        while self.acknowledged_count == count_before && self.world.now() < retry_at && !self.has_failed() {
+            self.run_for(POLL_INTERVAL);
+        }
     }
 
     /// Waits until all nodes of the core have the same log and state. They must stay in the leader's
@@ -328,22 +343,23 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                 return Err(UnmetLivenessRequirement::new(Demand::TermStands, detail));
             }
 
-            match nodes
+            let difference = nodes
                 .windows(2)
-                .find_map(|pair| describe_difference(pair[0], pair[1]))
-            {
-                None => return self.check_acknowledged(&nodes),
-                Some(detail) if self.world.now() > start.after(limit) || self.has_failed() => {
-                    return Err(UnmetLivenessRequirement::new(Demand::Converged, detail));
-                }
-                Some(_) => self.run_for(POLL_INTERVAL),
+                .find_map(|pair| describe_difference(pair[0], pair[1]));
+            let Some(detail) = difference else {
+                return self.check_acknowledged(&nodes);
+            };
+            if self.world.now() > start.after(limit) || self.has_failed() {
+                return Err(UnmetLivenessRequirement::new(Demand::Converged, detail));
             }
+            self.run_for(POLL_INTERVAL);
         }
     }
 
     /// Checks that all nodes have applied every acknowledged entry.
     fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), UnmetLivenessRequirement> {
         for (&index, &term) in &self.acknowledged {
+            // An applied entry that a snapshot has replaced has no term to compare.
             let lacks_entry = |node: &NodeView| {
                 node.applied < index
                     || node
@@ -361,6 +377,16 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
         Ok(())
     }
+}
+
+/// True if a node has a write, a timer or a snapshot in progress that ends after `time`.
+fn has_work_due_after(node: &NodeView, time: VirtualTime) -> bool {
+    let is_late = |due: &VirtualTime| *due > time;
+    node.writes.iter().any(|(_, due)| is_late(due))
+        || node.timer.is_some_and(|timer| is_late(&timer.deadline))
+        || node
+            .taking
+            .is_some_and(|(_, due)| due.as_ref().is_some_and(is_late))
 }
 
 /// Selects the nodes of the core at random, until it contains a majority of every configuration
@@ -387,6 +413,7 @@ fn choose_core(cluster: &ClusterView, random: &mut Random) -> BTreeSet<NodeId> {
             return core;
         };
 
+        // Add one of these voters. It can use yet another configuration, so check again.
         let outside_core: Vec<NodeId> = voters.difference(&core).copied().collect();
         match random.any_of(&outside_core) {
             Some(id) => core.insert(id),
@@ -458,6 +485,7 @@ fn describe_difference(one: &NodeView, other: &NodeView) -> Option<String> {
     } else if one.sessions != other.sessions {
         "sessions"
     } else {
+        // The logs can be compacted up to different indices. Compare the entries that both still have.
         let first = one.log.first_index().max(other.log.first_index());
         let differs = one
             .log
@@ -477,6 +505,8 @@ fn describe_state_difference(one: &NodeView, other: &NodeView) -> Option<String>
     if one.contents == other.contents {
         return None;
     }
+
+    // The contents are pairs of a name and a value. Find a pair that only one of the nodes has.
     let lacks = |node: &NodeView, part: &(String, String)| !node.contents.contains(part);
     let only_in_one = one.contents.iter().find(|part| lacks(other, part));
     let (name, _) = only_in_one.or_else(|| other.contents.iter().find(|part| lacks(one, part)))?;

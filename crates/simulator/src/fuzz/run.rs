@@ -19,7 +19,7 @@ use super::recovery::Demand;
 use super::twin::RepeatMethod;
 use super::watchdog::ApplyHangWatchdog;
 use crate::check::Property;
-use crate::playground::{HostKind, ProgramSource, StepRule, World, WrongStep};
+use crate::playground::{HostKind, ProgramSource, StepRule, TimedCommand, World, WrongStep};
 
 // Each purpose has its own independent random numbers (see `Random::new`).
 const PROFILE_PURPOSE: u64 = 1;
@@ -197,7 +197,7 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
         trace_hash: 0,
     };
 
-    let mut given = Vec::new();
+    let mut accepted_commands = Vec::new();
     let mut world: World<M> = match options.begin(&run.plan) {
         Ok(world) => world,
         Err(detail) => {
@@ -211,46 +211,11 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
     };
 
     let outcome = catch_unwind(AssertUnwindSafe(|| {
-        let mut generator = FuzzCommandGenerator::new(
-            &mut world,
-            Random::new(seed, ACTIONS_PURPOSE),
-            &profile,
-            &mut given,
-        );
-        generator.process_new_records();
-        generator.run_fault_phase(options.fault_phase_end());
-        let calm_from = (!generator.has_failed()).then(|| generator.moment());
-        let faults = generator.command_count();
-
-        let must_progress = options.demands_progress() && !profile.has(FuzzActionKind::Routes);
-        let failure = check_and_recover(
-            &mut generator,
-            must_progress.then(|| Random::new(seed, RECOVERY_PURPOSE)),
-        );
-        let failure = failure.or_else(|| {
-            generator
-                .world
-                .wrong_steps()
-                .first()
-                .map(Failure::from_wrong_step)
-        });
-        let failure = failure.or_else(|| find_refused_sample::<M>(seed));
-
-        let mut coverage = generator.coverage;
-        let end = Moment::of(&world);
-        coverage.examined = world.state_machine_check_counts();
-        RunOutcome {
-            faults,
-            calm_from,
-            end,
-            failure,
-            coverage,
-            delivered: world.delivered(),
-            trace_hash: world.trace_hash(),
-        }
+        run_phases(&mut world, seed, options, &profile, &mut accepted_commands)
     }));
 
-    run.plan.commands = given;
+    // The commands are kept even after a panic.
+    run.plan.commands = accepted_commands;
     run.wrong_steps = world.wrong_steps().to_vec();
     match outcome {
         Ok(outcome) => Run {
@@ -273,11 +238,55 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
     }
 }
 
+/// Runs the fault phase and, if progress is required, the recovery phase. Records the commands in
+/// `accepted_commands`.
+fn run_phases<M: Workload>(
+    world: &mut World<M>,
+    seed: u64,
+    options: &Options,
+    profile: &FaultProfile,
+    accepted_commands: &mut Vec<TimedCommand>,
+) -> RunOutcome {
+    let random = Random::new(seed, ACTIONS_PURPOSE);
+    let mut generator = FuzzCommandGenerator::new(world, random, profile, accepted_commands);
+    generator.process_new_records();
+    generator.run_fault_phase(options.fault_phase_end());
+    let calm_from = (!generator.has_failed()).then(|| generator.moment());
+    let faults = generator.command_count();
+
+    // The first of these failures is reported.
+    let must_progress = options.demands_progress() && !profile.has(FuzzActionKind::Routes);
+    let recovery_random = must_progress.then(|| Random::new(seed, RECOVERY_PURPOSE));
+    let failure = check_and_recover(&mut generator, recovery_random)
+        .or_else(|| {
+            generator
+                .world
+                .wrong_steps()
+                .first()
+                .map(Failure::from_wrong_step)
+        })
+        .or_else(|| find_refused_sample::<M>(seed));
+
+    let mut coverage = generator.coverage;
+    let end = Moment::of(world);
+    coverage.examined = world.state_machine_check_counts();
+    RunOutcome {
+        faults,
+        calm_from,
+        end,
+        failure,
+        coverage,
+        delivered: world.delivered(),
+        trace_hash: world.trace_hash(),
+    }
+}
+
 /// Returns a failure if the workload has commands that never reach the state machine. They test nothing.
 fn find_refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
     let mut random = Random::new(seed, SAMPLES_PURPOSE);
     let mut lines = (0..SAMPLE_COUNT).map(|_| M::command(&mut random));
     lines.find_map(|line| {
+        // Only a refused command has a substitute, which is applied in its place.
         let refusal = M::substitute_for(&World::<M>::encode_command(&line))?;
         let reason = match M::parse_command(&line) {
             Ok(_) => M::describe(&refusal),

@@ -31,6 +31,11 @@ const UNDERSTANDABLE_COMMANDS: usize = 10;
 /// Seeds to try if more than [`UNDERSTANDABLE_COMMANDS`] remain.
 const OTHER_SEEDS: Range<u64> = 1..100;
 
+/// Gaps between commands up to this length are not shortened.
+const SHORT_GAP: Duration = Duration::from_millis(20);
+/// Units to which the time of a command is rounded down, in nanoseconds: 10 ms, then 1 ms.
+const ROUNDING_UNITS_NANOS: [u64; 2] = [10_000_000, 1_000_000];
+
 /// A failing run after shrinking.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Small {
@@ -68,6 +73,7 @@ pub fn shrink<M: Workload>(
         should_continue,
     };
 
+    // Only missing progress needs the recovery phase. Panics and nondeterminism are not shrunk.
     let calm_from = match failure.broken {
         Broken::Liveness(_) => run.calm_from,
         Broken::Property(_) | Broken::WrongStep(_) | Broken::NodeFailed | Broken::Clients => None,
@@ -79,15 +85,19 @@ pub fn shrink<M: Workload>(
         plan.commands.truncate(run.faults);
     }
 
-    let named = ReferencedMessages::default();
-    let mut small = shrinker.reproduce::<M>(&plan, &named, calm_from, calm_from.unwrap_or(run.end))?;
+    // The unchanged plan has the original message numbers, so none needs a translation.
+    let no_messages = ReferencedMessages::default();
+    let fault_phase_end = calm_from.unwrap_or(run.end);
+    let mut small = shrinker.reproduce::<M>(&plan, &no_messages, calm_from, fault_phase_end)?;
 
+    // Repeat all passes until a round changes nothing.
     loop {
         let last_round = small.clone();
         shrinker.drop_commands::<M>(&mut small);
         shrinker.drop_nodes::<M>(&mut small);
         shrinker.simplify_commands::<M>(&mut small);
         shrinker.shorten_gaps::<M>(&mut small);
+        // The last resort, because it also tries other seeds.
         if small.plan == last_round.plan && small.plan.commands.len() > UNDERSTANDABLE_COMMANDS {
             shrinker.drop_command_kinds::<M>(&mut small);
         }
@@ -113,22 +123,26 @@ impl Small {
 }
 
 impl RunShrinker<'_> {
-    /// Runs a plan, and returns it if it fails in the same way.
+    /// Runs a plan up to `end`, and returns it if it fails in the same way. If `calm_from` is given, a
+    /// recovery phase follows. `referenced_messages` describes the messages that the plan's commands name.
     fn reproduce<M: Workload>(
         &self,
         plan: &Plan,
-        named: &ReferencedMessages,
+        referenced_messages: &ReferencedMessages,
         calm_from: Option<Moment>,
         end: Moment,
     ) -> Option<Small> {
         let mut profile = self.profile.clone();
         profile.nodes = plan.nodes;
         let mut world: World<M> = self.options.begin(plan).ok()?;
-        let mut given = Vec::new();
+
+        // Only the commands that the world accepts go into the new plan.
+        let mut accepted_commands = Vec::new();
         let recovery_random = calm_from.map(|_| Random::new(plan.seed, RECOVERY_PURPOSE));
+        // A replay draws no random numbers, so their purpose does not matter.
         let random = Random::new(plan.seed, 0);
-        let mut generator = FuzzCommandGenerator::new(&mut world, random, &profile, &mut given);
-        generator.replay(&plan.commands, named, end);
+        let mut generator = FuzzCommandGenerator::new(&mut world, random, &profile, &mut accepted_commands);
+        generator.replay(&plan.commands, referenced_messages, end);
         let fault_command_count = generator.command_count();
         let named = generator.referenced_messages.clone();
 
@@ -141,11 +155,11 @@ impl RunShrinker<'_> {
             _ => generator.moment(),
         };
 
-        let recovery = given.split_off(fault_command_count);
+        let recovery = accepted_commands.split_off(fault_command_count);
         let wrong_steps = world.wrong_steps().to_vec();
         Some(Small {
             plan: Plan {
-                commands: given,
+                commands: accepted_commands,
                 ..plan.clone()
             },
             recovery,
@@ -213,6 +227,7 @@ impl RunShrinker<'_> {
         let kind = |timed: &TimedCommand| discriminant(&timed.command);
         let mut kinds: Vec<_> = small.plan.commands.iter().map(kind).collect();
         while let Some(dropped_kind) = kinds.pop() {
+            // The list has an item for each command. Try each kind only once.
             kinds.retain(|kind| *kind != dropped_kind);
             let mut plan = small.plan.clone();
             plan.commands.retain(|timed| kind(timed) != dropped_kind);
@@ -267,18 +282,21 @@ impl RunShrinker<'_> {
     fn shorten_gaps<M: Workload>(&self, small: &mut Small) {
         let mut place = 0;
         while place < small.plan.commands.len() {
-            let mut gap = gap_before(&small.plan, place);
-            while gap > Duration::from_millis(20) {
+            // Try to remove the whole gap, by moving this and all later commands forward. After a failure,
+            // try half as much.
+            let mut shift = gap_before(&small.plan, place);
+            while shift > SHORT_GAP {
                 let mut plan = small.plan.clone();
                 for timed in &mut plan.commands[place..] {
-                    timed.at = time_before(timed.at, gap);
+                    timed.at = time_before(timed.at, shift);
                 }
                 let is_shortened = self.replace_if_failing::<M>(small, &plan);
                 if !is_shortened {
-                    gap /= 2;
+                    shift /= 2;
                 } else if place < small.plan.commands.len() {
-                    gap = gap.min(gap_before(&small.plan, place));
+                    shift = shift.min(gap_before(&small.plan, place));
                 } else {
+                    // The new run has so few commands that none is left to move.
                     return;
                 }
             }
@@ -339,8 +357,9 @@ fn simpler_commands<M: Workload>(timed: &TimedCommand) -> Vec<TimedCommand> {
     };
 
     let mut simpler_commands = Vec::new();
-    for nanos in [10_000_000, 1_000_000] {
-        if !timed.at.nanos().is_multiple_of(nanos) || timed.after > 0 {
+    for nanos in ROUNDING_UNITS_NANOS {
+        let is_already_round = timed.at.nanos().is_multiple_of(nanos) && timed.after == 0;
+        if !is_already_round {
             simpler_commands.push(rounded_down_to(nanos));
         }
     }

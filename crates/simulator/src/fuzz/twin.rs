@@ -91,7 +91,7 @@ fn hash_after_restore<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
         ..run.end
     };
 
-    // A save that can't be loaded counts as a difference.
+    // A save that can't be loaded counts as a difference, so return a hash that won't match.
     let Ok(mut world) = World::<M>::restore(image, HostKind::Inline, None) else {
         return Some(0);
     };

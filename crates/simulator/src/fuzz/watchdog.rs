@@ -63,6 +63,7 @@ impl Drop for ApplyHangWatchdog {
 fn wait_for_hang(monitor: &MachineCallMonitor, ended: &Receiver<()>) -> Option<RunningMachineCall> {
     let mut previous_call = None;
     let mut polls = 0;
+    // Nothing is ever sent. The channel is disconnected when the run ends.
     while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
         let running = monitor.running();
         let is_same_call = running.is_some() && running == previous_call;

@@ -50,7 +50,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     fn propose(&mut self) {
-        for _ in 0..self.random.one_of(&[1, 1, 1, 2, 5]) {
+        let command_count = self.random.one_of(&[1, 1, 1, 2, 5]);
+        for _ in 0..command_count {
             let to = self.choose_receiver();
             let command = M::command(&mut self.random);
             self.give(Command::Propose { to, command });
@@ -173,24 +174,23 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
     }
 
+    /// Partitions the network in one of four ways, and plans to heal it.
     fn partition_network(&mut self) {
-        let all = self.all_nodes();
         let leader = self.world.leader();
         let groups = match (self.random.below(4), leader) {
+            // The leader alone.
             (0, Some(leader)) => vec![vec![leader], self.nodes_except(leader)],
+            // The leader with a quarter of the nodes.
             (1, Some(leader)) => {
-                // The leader with a minority.
                 let others = self.nodes_except(leader);
                 let mut others = self.random.shuffled(others);
-                let minority = others.split_off(others.len().saturating_sub(all.len() / 4));
-                vec![minority.into_iter().chain([leader]).collect(), others]
+                let companion_count = self.nodes.len() / 4;
+                let companions = others.split_off(others.len().saturating_sub(companion_count));
+                vec![companions.into_iter().chain([leader]).collect(), others]
             }
+            // Without any group, every node is alone.
             (2, _) => Vec::new(),
-            (0 | 1 | 3.., _) => {
-                let group = self.random.some_of(&all);
-                let rest = all.iter().copied().filter(|id| !group.contains(id)).collect();
-                vec![group, rest]
-            }
+            (0 | 1 | 3.., _) => self.split_nodes_at_random(),
         };
         self.give(Command::Partition(groups));
         self.plan_fault_end(Command::Heal);
@@ -225,6 +225,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         let all = self.all_nodes();
         let all = self.random.shuffled(all);
         let (first_half, second_half) = all.split_at(all.len() / 2);
+        // The first node is the bridge, and keeps all its links.
         for &from in first_half.iter().skip(1) {
             for &to in second_half {
                 self.give(Command::Cut { from, to });
@@ -246,16 +247,20 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             ..self.profile.link
         };
 
+        // `None` at an end of the link means all nodes.
         let from = self.choose_victim();
         let to = if self.random.one_in(2) {
             self.random.any_of(&all)
         } else {
             None
         };
-        if from.is_some() && from == to {
+        let is_link_to_itself = from.is_some() && from == to;
+        if is_link_to_itself {
             return;
         }
         self.give(Command::Link { from, to, settings });
+
+        // Return to the usual settings later.
         let settings = self.profile.link;
         self.plan_after((1, 60), Command::Link { from, to, settings });
     }
@@ -277,6 +282,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             to: None,
             settings,
         });
+
+        // Return to the usual settings later.
         let settings = self.profile.link;
         self.plan_fault_end(Command::Link {
             from: None,
@@ -295,6 +302,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             ]),
         };
         self.give(Command::Disk { node, settings });
+
+        // Return to the usual settings later.
         let settings = self.profile.disk;
         self.plan_fault_end(Command::Disk { node, settings });
     }
@@ -312,12 +321,12 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         };
         self.give(Command::DiskFault { node, fault });
 
-        let longest = self.profile.longest_fault_ms;
+        let longest_ms = self.profile.longest_fault_ms;
         let fault = DiskFault::Mended;
-        self.plan_after((5, longest), Command::DiskFault { node, fault });
-        // One restart can come before the repair.
+        self.plan_after((5, longest_ms), Command::DiskFault { node, fault });
+        // The first restart can come before the repair, so a second one follows after it.
         self.plan_fault_end(Command::Restart(node));
-        self.plan_after((longest, longest + 200), Command::Restart(node));
+        self.plan_after((longest_ms, longest_ms + 200), Command::Restart(node));
     }
 
     fn drift_clock(&mut self) {
@@ -337,14 +346,15 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     pub(super) fn change_configuration(&mut self) -> bool {
         let all = self.all_nodes();
         let node = self.random.one_of(&all);
-        let has_room = (all.len() as u64) < self.profile.max_nodes;
+        let can_add_node = (all.len() as u64) < self.profile.max_nodes;
         let command = match self.random.below(10) {
-            0 if has_room => Command::Join,
-            1 if has_room && self.profile.has(FuzzActionKind::Routes) => Command::JoinVia(node),
+            0 if can_add_node => Command::Join,
+            1 if can_add_node && self.profile.has(FuzzActionKind::Routes) => Command::JoinVia(node),
             2 => Command::Promote(node),
             3 => Command::ForcePromote(node),
             4 => Command::Demote(node),
             5 => Command::Remove(node),
+            // Otherwise, and if no node can join, assign all roles at random.
             0 | 1 | 6.. => {
                 let voters = self.random.some_of(&all);
                 let rest: Vec<NodeId> = all.iter().copied().filter(|id| !voters.contains(id)).collect();

@@ -14,6 +14,10 @@ use crate::playground::{Command, MessageId};
 /// Maximum number of messages that are held at the same time.
 const MOST_HELD: usize = 24;
 
+/// Forwarded requests, their responses, `TimeoutNow` and votes are disturbed this many times as often as
+/// other messages.
+const CRITICAL_MESSAGE_FACTOR: u64 = 8;
+
 /// A message that the fuzzer holds.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HeldMessage {
@@ -36,18 +40,19 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         let Some(odds) = self.profile.reactions.message else {
             return;
         };
-        // Forwarded requests, their responses, `TimeoutNow` and votes are chosen more often than the rest.
-        let is_chosen = match kind {
-            MessageKind::Forward if self.random.one_in(odds.div_ceil(8)) => {
-                return self.forward_twice(id, envelope);
-            }
+        let critical_odds = odds.div_ceil(CRITICAL_MESSAGE_FACTOR);
+        if kind == MessageKind::Forward && self.random.one_in(critical_odds) {
+            return self.forward_twice(id, envelope);
+        }
+
+        let odds_for_kind = match kind {
             MessageKind::Forward
             | MessageKind::ForwardResponse
             | MessageKind::TimeoutNow
-            | MessageKind::RequestVoteResponse => self.random.one_in(odds.div_ceil(8)),
-            _ => self.random.one_in(odds),
+            | MessageKind::RequestVoteResponse => critical_odds,
+            _ => odds,
         };
-        if !is_chosen {
+        if !self.random.one_in(odds_for_kind) {
             return;
         }
 
@@ -95,6 +100,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             return;
         }
 
+        // Lift the partition for these deliveries, and restore it afterwards.
         let partition = self.partition.clone();
         if partition.is_some() {
             self.give(Command::Heal);

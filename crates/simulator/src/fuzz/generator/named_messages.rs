@@ -37,6 +37,7 @@ fn route_and_kind(envelope: &Envelope) -> RouteAndKind {
 }
 
 impl ReferencedMessages {
+    /// If the event shows a command acting on a message, remembers that message's link, kind and copy.
     pub(super) fn record_event(&mut self, event: &TraceEvent) {
         let (message, envelope) = match event {
             TraceEvent::Handled {
@@ -92,7 +93,8 @@ impl MessageRenumbering {
     /// Records the copy that a command made, because later commands can refer to it.
     pub(super) fn record_copy(&mut self, command: &Command, copy: Option<MessageId>) {
         if let Command::Duplicate(original) = command
-            && let Some((&earlier_id, current_id)) = self.earlier_run.copies.get(original).zip(copy)
+            && let Some(&earlier_id) = self.earlier_run.copies.get(original)
+            && let Some(current_id) = copy
         {
             self.numbers.insert(earlier_id, current_id);
         }

@@ -65,7 +65,9 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             && now <= rule.until;
         if must_hold && let Some(rival) = rule.rival.take() {
             let at = self.random.within(now, (0, 5));
-            self.replace_leader(at, to, rival);
+            // The held response was on its way to the leader.
+            let leader = to;
+            self.replace_leader(at, leader, rival);
         }
         must_hold
     }
@@ -93,17 +95,17 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
 
         match self.random.below(6) {
-            0 if running_others.len() > 2 => return self.depose_and_reinstate(leader),
-            1 | 2 => {
-                let transfer = Command::Transfer(rival);
-                return self.plan_after((0, 20), transfer);
+            0 if running_others.len() > 2 => self.depose_and_reinstate(leader),
+            // `react_to_handover` disconnects the leader when the rival campaigns.
+            1 | 2 => self.plan_after((0, 20), Command::Transfer(rival)),
+            0 | 3.. => {
+                if self.random.one_in(2) {
+                    // `apply_hold_rules` replaces the leader when the first response is held.
+                    self.start_holding_responses(None, leader, Some(rival));
+                } else {
+                    self.replace_leader(self.world.now(), leader, rival);
+                }
             }
-            0 | 3.. => {}
-        }
-        if self.random.one_in(2) {
-            self.start_holding_responses(None, leader, Some(rival));
-        } else {
-            self.replace_leader(self.world.now(), leader, rival);
         }
     }
 
@@ -115,6 +117,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             PlannedFuzzStep::Give(Command::Partition(vec![vec![leader], others.clone()])),
         );
         if self.random.one_in(4) {
+            // Also restart the followers, which then no longer know when they last heard from the leader.
             for id in others {
                 self.plan(at, PlannedFuzzStep::Give(Command::Crash(id)));
                 self.plan(at, PlannedFuzzStep::Give(Command::Restart(id)));
@@ -122,13 +125,13 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
         self.plan(at, PlannedFuzzStep::Give(Command::FireTimer(rival)));
 
-        let timeout = self.profile.election_ms;
+        let timeout_ms = self.profile.election_ms;
         if self.random.one_in(2) {
             // The leader receives the last responses only now.
-            let at = self.random.within(at, (timeout / 4, timeout));
+            let at = self.random.within(at, (timeout_ms / 4, timeout_ms));
             self.plan(at, PlannedFuzzStep::DeliverHeld(leader));
         }
-        let at = self.random.within(at, (2 * timeout, 4 * timeout));
+        let at = self.random.within(at, (2 * timeout_ms, 4 * timeout_ms));
         self.plan(at, PlannedFuzzStep::Give(Command::Heal));
     }
 
@@ -146,6 +149,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// Lets the clocks drift apart as far as leases allow for. Can turn leader stickiness off.
     fn stretch_leases(&mut self, leader: NodeId, others: &[NodeId]) {
         if self.random.one_in(2) {
+            // The worst case: the leader's lease runs slowly, and the followers' promises run fast.
             let bound = i32::try_from(self.profile.drift_ppm).expect("a drift is below a million ppm");
             self.give(Command::Drift {
                 node: leader,
@@ -162,19 +166,19 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Turns leader stickiness on, or extends it. This must not renew an expired lease.
     fn change_stickiness(&mut self) {
-        let timeout = self.profile.election_ms;
+        let timeout_ms = self.profile.election_ms;
         match self.random.below(6) {
             0 | 1 => self.plan_now(Command::CheckQuorum(Switch::On)),
             2 => self.plan_now(Command::Lease(Switch::On)),
             3 => {
                 let extended = Command::ElectionTimeout {
-                    min_ms: 4 * timeout,
-                    max_ms: 8 * timeout,
+                    min_ms: 4 * timeout_ms,
+                    max_ms: 8 * timeout_ms,
                 };
                 self.plan_now(extended);
                 let usual = Command::ElectionTimeout {
-                    min_ms: timeout,
-                    max_ms: 2 * timeout,
+                    min_ms: timeout_ms,
+                    max_ms: 2 * timeout_ms,
                 };
                 self.plan_after((10, 100), usual);
             }
@@ -187,7 +191,10 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     fn depose_and_reinstate(&mut self, leader: NodeId) {
         let others = self.nodes_except(leader);
         let mut others = self.random.shuffled(others);
-        let (Some(partner), Some(rival)) = (others.pop(), others.last().copied()) else {
+        let Some(partner) = others.pop() else {
+            return;
+        };
+        let Some(&rival) = others.last() else {
             return;
         };
         let all = self.all_nodes();
@@ -238,18 +245,19 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         };
 
         let now = self.world.now();
-        if !self.is_watching_old_leader() || self.partition.is_none() || now < self.probe.next_try {
+        let is_old_leader_cut_off = self.is_watching_old_leader() && self.partition.is_some();
+        if !is_old_leader_cut_off || now < self.probe.next_try {
             return;
         }
 
-        // If the server's clock runs fast, the stickiness ends earlier. So try a little early. If that is
-        // too early, the next reaction waits for the remaining time.
-        let early = Duration::from_nanos(remaining_nanos - remaining_nanos / 20).max(MIN_TIMER_DELAY);
-        let late = self
+        // If the server's clock runs fast, the stickiness ends earlier. So try 5% early. If that is too
+        // early, the next reaction waits for the remaining time. A second try comes just after the end.
+        let early_delay = Duration::from_nanos(remaining_nanos - remaining_nanos / 20).max(MIN_TIMER_DELAY);
+        let late_try = self
             .random
             .within(now.after(Duration::from_nanos(remaining_nanos)), (5, 15));
-        self.probe.next_try = now.after(early);
-        for at in [self.probe.next_try, late] {
+        self.probe.next_try = now.after(early_delay);
+        for at in [self.probe.next_try, late_try] {
             self.plan(at, PlannedFuzzStep::Give(Command::FireTimer(node)));
         }
     }
@@ -271,10 +279,12 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// leader instead.
     pub(super) fn challenge_old_leader(&mut self, leader: NodeId) {
         if self.profile.has(FuzzActionKind::Rival) && self.nodes.len() > 3 && self.random.one_in(8) {
-            // In a new term, responses can be confused with those of the next term.
+            // If the leader is reinstated, it can confuse responses of this term with those of its next one.
             return self.depose_and_reinstate(leader);
         }
-        if self.world.leaders().any(|id| id != leader) {
+
+        let has_old_leader = self.world.leaders().any(|id| id != leader);
+        if has_old_leader {
             for delay_ms in [(0, 0), (1, 6), (6, 30)] {
                 let command = M::command(&mut self.random);
                 self.plan_after(

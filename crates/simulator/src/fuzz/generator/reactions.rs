@@ -27,6 +27,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             TraceEvent::Sent {
                 message,
                 envelope,
+                // Only a message that will arrive has a time of arrival.
                 due: Some(_),
             } => self.react_to_message(*message, envelope),
             TraceEvent::Answered {
@@ -55,6 +56,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
     }
 
+    /// Reacts to an event of a node's Raft core: first with the steps that probe old leaders and deliver
+    /// held messages, then with random faults.
     fn react_to_event(&mut self, node: NodeId, event: &Event) {
         match event {
             Event::BecameLeader { .. } => {
@@ -119,6 +122,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         self.plan(self.world.now(), PlannedFuzzStep::Give(command));
     }
 
+    /// Disturbs a newly elected leader in a random way.
     fn react_to_leader(&mut self, leader: NodeId) {
         match self.random.below(6) {
             0 | 1 => {
@@ -143,6 +147,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
     }
 
+    /// Disturbs a leader that has just appended a configuration.
     fn react_to_configuration(&mut self, leader: NodeId) {
         self.plan_requests_during_change(leader);
         match self.random.below(5) {
@@ -152,35 +157,36 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             }
             1 => {
                 // A partition shows if a node counts majorities of the wrong configuration.
-                let all = self.all_nodes();
-                let group = self.random.some_of(&all);
-                let rest = all.iter().copied().filter(|id| !group.contains(id)).collect();
-                self.plan_now(Command::Partition(vec![group, rest]));
+                let groups = self.split_nodes_at_random();
+                self.plan_now(Command::Partition(groups));
                 self.expire_another_timer(leader);
                 self.plan_fault_end(Command::Heal);
             }
-            2 => {
-                // The leader keeps only one voter set, or only the learners. This shows whether it
-                // wrongly treats them as a quorum.
-                let cluster = self.world.snapshot();
-                let Some(configuration) = cluster.node(leader).map(|node| node.log.configuration()) else {
-                    return;
-                };
-                let sides: Vec<_> = configuration
-                    .electorates()
-                    .chain([&configuration.learners])
-                    .collect();
-                let side = self.random.one_of(&sides);
-                let (with_leader, without_leader) = self
-                    .all_nodes()
-                    .into_iter()
-                    .partition(|id| *id == leader || side.contains(id));
-                self.plan_now(Command::Partition(vec![with_leader, without_leader]));
-                self.plan_fault_end(Command::Heal);
-            }
+            2 => self.isolate_leader_with_one_side(leader),
             3 => drop(self.change_configuration()),
             4.. => {}
         }
+    }
+
+    /// Plans a partition in which the leader keeps only one voter set, or only the learners. This shows
+    /// whether it wrongly treats them as a quorum.
+    fn isolate_leader_with_one_side(&mut self, leader: NodeId) {
+        let cluster = self.world.snapshot();
+        let Some(configuration) = cluster.node(leader).map(|node| node.log.configuration()) else {
+            return;
+        };
+        let sides: Vec<_> = configuration
+            .electorates()
+            .chain([&configuration.learners])
+            .collect();
+        let side = self.random.one_of(&sides);
+
+        let (with_leader, without_leader) = self
+            .all_nodes()
+            .into_iter()
+            .partition(|id| *id == leader || side.contains(id));
+        self.plan_now(Command::Partition(vec![with_leader, without_leader]));
+        self.plan_fault_end(Command::Heal);
     }
 
     /// Plans reads, a transfer and a join while a change of the configuration is in progress.
@@ -193,7 +199,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         {
             self.plan_after((0, 30), Command::Transfer(target));
         }
-        if (others.len() as u64) + 1 < self.profile.max_nodes && self.random.one_in(4) {
+        let node_count = others.len() as u64 + 1;
+        if node_count < self.profile.max_nodes && self.random.one_in(4) {
             self.plan_now(Command::Join);
         }
     }
@@ -252,12 +259,14 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                 self.plan_after(delay_ms, Command::Freeze(node));
                 self.plan_fault_end(Command::Thaw(node));
             }
+            // Cut the node off together with one partner.
             3 if others.len() > 2 => {
                 let mut others = self.random.shuffled(others);
                 let partner = others.pop().expect("there are more than two others");
                 self.plan_after(delay_ms, Command::Partition(vec![vec![node, partner], others]));
                 self.plan_fault_end(Command::Heal);
             }
+            // Otherwise, and if the drawn fault is not available, cut the node off alone.
             0..=2 | 3.. => {
                 self.plan_after(delay_ms, Command::Partition(vec![vec![node], others]));
                 self.plan_fault_end(Command::Heal);
