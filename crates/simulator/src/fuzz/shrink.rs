@@ -282,7 +282,7 @@ impl RunShrinker<'_> {
     fn shorten_gaps<M: Workload>(&self, small: &mut Small) {
         let mut place = 0;
         while place < small.plan.commands.len() {
-            // Try to remove the whole gap, by moving this and all later commands forward. After a failure,
+            // Try to remove the whole gap, by moving this and all later commands earlier. After a failure,
             // try half as much.
             let mut shift = gap_before(&small.plan, place);
             while shift > SHORT_GAP {
