@@ -32,7 +32,7 @@ impl<W: Playable> App<W> {
             }
             Err(error) => self.complain(error_with_names(&error, self.names())),
         }
-        self.session.pass_side_effect();
+        self.session.resume_after_secondary_violation();
         self.view.violation = self.session.violation();
         is_done
     }
@@ -116,7 +116,7 @@ impl<W: Playable> App<W> {
     /// last, else any stopped server.
     pub(super) fn find_server_to_restart(&self) -> Option<NodeId> {
         let cluster = self.session.snapshot();
-        let is_stopped = |id: &NodeId| {
+        let is_down_or_frozen = |id: &NodeId| {
             let node = cluster.node(*id);
             node.is_some_and(|node| node.condition != Condition::Up)
         };
@@ -136,7 +136,7 @@ impl<W: Playable> App<W> {
             });
         let others = cluster.nodes.iter().map(|node| node.id);
         let selected = self.view.selected(cluster).into_iter();
-        selected.chain(by_user).chain(others).find(is_stopped)
+        selected.chain(by_user).chain(others).find(is_down_or_frozen)
     }
 
     pub(super) fn propose_next(&mut self) {

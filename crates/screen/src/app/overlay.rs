@@ -291,6 +291,7 @@ impl<W: Playable> App<W> {
         }
     }
 
+    /// Parses the line in the palette, and dispatches its action. If that is refused, the palette stays open.
     fn enter_palette(&mut self) {
         let Some(Entered::Run(action)) = self.with_palette(palette::confirm) else {
             return;

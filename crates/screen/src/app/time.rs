@@ -170,7 +170,7 @@ impl<W: Playable> App<W> {
                 }
             }
             Ticked::Violation => {
-                let goes_on = self.session.pass_side_effect();
+                let goes_on = self.session.resume_after_secondary_violation();
                 if !goes_on || self.view.pace != Pace::Running {
                     self.pause();
                 }

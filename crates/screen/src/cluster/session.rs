@@ -259,7 +259,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Lets time continue if a rule is off, and the violation is not its first harm. Returns true if so.
-    pub(crate) fn pass_side_effect(&mut self) -> bool {
+    pub(crate) fn resume_after_secondary_violation(&mut self) -> bool {
         let lacks_rule = self.cluster.settings.rules.broken().next().is_some();
         let passes = lacks_rule
             && self.world.is_halted()

@@ -266,7 +266,7 @@ pub enum Outcome {
     Committed,
 }
 
-/// An action on a server.
+/// A key's action on a server. Typed commands such as `:crash 2` don't use it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verb {
     /// Kills the process.

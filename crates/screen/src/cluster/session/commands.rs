@@ -89,10 +89,12 @@ impl<W: Playable> Session<W> {
             // The recording contains the command.
             return self.world.command(command);
         }
-        let (given, told) = (self.timeline.here(&self.world), self.world.told());
+
+        let moment = self.timeline.here(&self.world);
+        let story_line_count = self.world.told();
         self.world.command(command.clone())?;
-        let left = self.timeline.command(&mut self.world, given, command);
-        self.branched(left, told);
+        let left_branch = self.timeline.command(&mut self.world, moment, command);
+        self.branched(left_branch, story_line_count);
         self.leave_cursor();
         self.collect_story_lines();
         self.refresh_derived_state();

@@ -90,7 +90,7 @@ impl<W: Playable> Session<W> {
                 session.collect_story_lines();
                 has_time() && goes_on(session)
             });
-            if stop != PlayerStopReason::Violation || !self.pass_side_effect() {
+            if stop != PlayerStopReason::Violation || !self.resume_after_secondary_violation() {
                 return stop;
             }
         }
