@@ -605,7 +605,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Gives the apply thread and the read thread their next tasks.
     fn start_background_work(&mut self) {
-        // A server that is stopping only applies entries, and begins no further queries.
+        // A server that is stopping begins no further queries.
         let work = if self.is_finishing {
             self.node.take_work()
         } else {
