@@ -31,7 +31,7 @@ const RIGHT_MARGIN: f64 = 160.0;
 const MIN_WIDTH: f64 = 760.0;
 /// Space between a label and the next bar in its lane.
 const LABEL_GAP: f64 = 10.0;
-/// Maximum number of values that are listed below the lanes, the latest first.
+/// Maximum number of values that are listed below the lanes. The earliest ones are left out.
 const LISTED_VALUES_LIMIT: usize = 8;
 
 /// Draws a stretch as an SVG image, with a lane for each client and a bar for each operation.
