@@ -20,14 +20,15 @@
 //! [`PendingSend::release`] takes a proof of type [`DurabilityProof`] and returns an [`Outbound`]
 //! message. Transports accept only this type.
 //!
-//! Only a [`Driver`] creates proofs, and only after its [`Store`] has synced a write. None of these
-//! types has a public constructor. The programs in `tests/durable_types` try to bypass the rule and
-//! do not compile.
+//! Only a [`Driver`] creates proofs, and only after its [`Store`] has synced a write. `PendingSend`,
+//! `DurabilityProof` and `Outbound` have no public constructors. The programs in `tests/durable_types`
+//! try to bypass the rule and do not compile.
 //!
-//! A simulator must save and restore a server in the middle of a write. The feature `simulation`
-//! adds functions for it, which bypass the rule. The crates `raft-play` and `raft-simulator` enable that
-//! feature, also for an application that depends on them. So each such function is either deprecated
-//! or in a module `__private`, and a program that compiles without warnings or such modules keeps the rule.
+//! A simulator must save and restore a server in the middle of a write. The feature `simulation` adds
+//! functions for this purpose, which bypass the rule. The crates `raft-play` and `raft-simulator` enable
+//! that feature, also for an application that depends on them. So each such function is either deprecated
+//! or in a `__private` module. A program that uses neither deprecated functions nor `__private` modules
+//! can't bypass the rule.
 //!
 //! A proof covers a *prefix*: all writes of this incarnation of this server up to a given one are
 //! durable. It refers to writes and not to log indices. Otherwise the completed write of an entry
@@ -36,8 +37,9 @@
 //! A message that depends on nothing waits for write 0, which recovery has made durable. So all messages
 //! take the same path.
 //!
-//! After a failed sync, a later one can succeed without the lost data. So the driver settles syncs in the
-//! order of the writes: a sync that ends early waits until the earlier ones have succeeded.
+//! After a failed sync, a later sync can succeed even though the earlier data was lost. So the driver
+//! settles syncs in the order of the writes: a sync that ends early waits until the earlier ones have
+//! succeeded.
 
 #[cfg(feature = "simulation")]
 pub(crate) mod simulation;

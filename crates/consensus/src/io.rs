@@ -10,7 +10,8 @@ use crate::types::{
     ProposalOutcome, Snapshot, SnapshotData,
 };
 
-/// Something that happened to a server.
+/// An input that the host passes to [`Raft::absorb`](super::Raft::absorb), such as a message, a timeout
+/// or a client request.
 #[derive(Debug)]
 pub enum Input {
     /// A message arrived.

@@ -14,17 +14,17 @@
 //!
 //! # One step
 //!
-//! 1. The host passes an [`Input`] to [`Raft::absorb`]: a message, an elapsed timer, a client
-//!    request, or the news that a write is durable.
+//! 1. The host passes an [`Input`] to [`Raft::absorb`]: a message, an elapsed timer, a client request, or
+//!    proof that a write is durable.
 //! 2. The server changes its [`State`] and reports what happened, and why, as [`Event`]s.
-//! 3. [`Raft::flush`] returns an [`Output`]: at most one write to disk, messages, timer changes,
-//!    the new commit index, and answers to clients. One flush can follow several inputs.
+//! 3. [`Raft::flush`] fills an [`Output`]: at most one write to disk, messages, timer changes, the new
+//!    commit index, and answers to clients. One flush can follow several inputs.
 //! 4. The host starts the write. It sends each message when the data that the message depends on is
 //!    durable. The types in [`durable`] make it impossible to send it earlier.
 //! 5. The host applies the committed entries to the state machine.
 //!
-//! This program is the host of a cluster with a single server. The server elects itself and commits
-//! a command:
+//! This program is the host of a cluster with a single server. The server elects itself and commits a
+//! command. [`Raft::step`] combines `absorb` and `flush`, and `settings` is a [`Settings`] value:
 //!
 //! ```
 //! use std::collections::VecDeque;
@@ -74,7 +74,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! # Words in these pages
+//! # Terminology
 //!
 //! - The *core* is [`Raft`], as opposed to its host.
 //! - The *weight* of an entry is its approximate size in bytes. Limits use it.
@@ -86,8 +86,8 @@
 //!
 //! # Figure 2, rule by rule
 //!
-//! The module [`figure2`] has the rules of Figure 2 in the paper's order, each with its reason. It begins
-//! with a map from the paper's words to the code. Read it in `src/figure2.rs`.
+//! The private module `figure2` has the rules of Figure 2 in the paper's order, each with its reason. It
+//! begins with a map from the paper's words to the code. Read it in `src/figure2.rs`.
 //!
 //! # Beyond Figure 2
 //!
@@ -102,9 +102,9 @@
 //! - **Membership changes** (§6, thesis chapter 4): servers join as learners. A change of several
 //!   voters uses a joint configuration. [`Raft::on_reconfigure`],
 //!   [`Raft::after_configuration_commit`].
-//! - **Snapshots** (§7): a server replaces old log entries by a snapshot of its state machine, and
-//!   sends it to followers that need these entries. [`Raft::snapshot_due`],
-//!   [`Raft::on_snapshot_taken`], [`Raft::next_chunk`], [`Raft::on_install_snapshot`].
+//! - **Snapshots** (§7): a server replaces old log entries with a snapshot of its state machine, and
+//!   sends it to followers that need these entries. [`Raft::snapshot_due`], [`Raft::on_snapshot_taken`],
+//!   [`Raft::next_chunk`], [`Raft::on_install_snapshot`].
 //! - **Reads** (§8, thesis §6.4): through the log, with one round of heartbeats, or with a lease.
 //!   [`Raft::on_read`].
 //! - **Sessions** (§8, thesis §6.3): a command takes effect once, even if the client sends it

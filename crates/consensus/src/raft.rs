@@ -43,7 +43,7 @@ impl Raft {
         Ok(raft)
     }
 
-    /// Continues a server from a copy of its complete [state](Self::state), taken between two steps.
+    /// Resumes a server from a copy of its complete [state](Self::state), taken between two steps.
     /// Simulators use this to load a save. It starts no timer. After a crash, use [`start`](Self::start).
     ///
     /// # Errors
@@ -111,8 +111,8 @@ impl Raft {
         self.flush(out);
     }
 
-    /// Processes an input. `now` is the server's own clock. The results accumulate until the next
-    /// [`flush`](Self::flush).
+    /// Processes an input. `now` is the current time on the server's own clock. The results accumulate
+    /// until the next [`flush`](Self::flush).
     pub fn absorb(&mut self, now: LocalTime, input: Input, observer: &mut impl Observer) {
         self.batch.now = now;
         if let Some(safeguards) = &mut self.safeguards {

@@ -12,7 +12,7 @@ use crate::types::{Incarnation, LocalTime, NodeId};
 pub struct Settings {
     /// ID of the server.
     pub id: NodeId,
-    /// Number of times that the server was started, from 1. It must be higher after each restart.
+    /// Number of this start of the server, counted from 1. It must increase with each restart.
     pub incarnation: Incarnation,
     /// Time of the start, on the server's own clock.
     pub started: LocalTime,

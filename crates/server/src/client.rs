@@ -45,8 +45,12 @@ use crate::server::Ended;
 /// Clones are cheap and belong to the same server. They do not keep it running: after it has stopped, all
 /// requests fail with [`AskError::Stopped`].
 ///
-/// All requests can be sent to any server. A follower [forwards](crate::ServerOptions::reroute)
-/// them to the leader. Requests return a [`Ticket`] at once and never block.
+/// Most requests can go to any server, because by default a follower
+/// [forwards](crate::ServerOptions::reroute) them to the leader. Methods that return a [`Ticket`] never
+/// block.
+///
+/// Commands and queries are bytes here. For typed commands with automatic retries, use
+/// [`handle`](Self::handle).
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(super) id: NodeId,
@@ -170,7 +174,7 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// Returns the error of the request. Repeat it with the same token.
+    /// Returns an error if the request fails. Retry with the same token.
     pub fn add_server(&self, token: JoinToken) -> Result<NodeId, AskError> {
         // The first request commits the change, and the second one returns the ID.
         loop {
@@ -238,13 +242,13 @@ impl Client {
     /// Transfers the leadership to the most up-to-date voter that answers, for example before
     /// maintenance. The ticket completes when the transfer has started. It can still fail.
     ///
-    /// Fails with [`AskError::TransferRefused`] if this server is not the leader, or the only
+    /// Fails with [`AskError::TransferRefused`] if this server is not the leader, or if it is the only
     /// voter.
     pub fn step_down(&self) -> Ticket<()> {
         self.send_request(EngineRequest::StepDown, ticket::as_transfer_started)
     }
 
-    /// Returns the latest status of the server. Does not wait for it. To wait for a condition, use
+    /// Returns the latest status of the server. Does not wait for an update. To wait for a condition, use
     /// [`watch`](Self::watch).
     ///
     /// # Errors

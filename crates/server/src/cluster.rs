@@ -114,7 +114,7 @@ impl Cluster {
         })
     }
 
-    /// Returns the servers in the order of their IDs, so S1 has position 0.
+    /// Returns the servers in the order of their IDs, so S1 is at index 0.
     pub fn servers(&self) -> &[Server] {
         &self.servers
     }
@@ -123,7 +123,8 @@ impl Cluster {
     ///
     /// # Panics
     ///
-    /// If too few servers are left to elect a leader. The message says why the others have failed.
+    /// Panics if servers have failed and too few are left to elect a leader. The message includes the
+    /// cause of one failure.
     pub fn wait_for_leader(&self) -> &Server {
         loop {
             let is_leader = |server: &&Server| {

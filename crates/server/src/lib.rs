@@ -43,8 +43,8 @@
 //!
 //! - A sync thread. Writes that arrive during a sync share the next one (group commit). Servers
 //!   without a disk have no such thread.
-//! - An apply thread. It restores the state machine from snapshots. If [`ServerOptions::applying`]
-//!   says so, it also applies commands and answers queries. It always answers slow queries.
+//! - An apply thread. It restores the state machine from snapshots. If [`ServerOptions::applying`] is
+//!   [`Applying::Apart`], it also applies commands and answers queries. It always answers slow queries.
 //! - A snapshot thread. It writes snapshot files.
 //! - A read thread. It fetches entries that are only on the disk, for example for a follower that lags.
 

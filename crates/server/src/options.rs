@@ -42,7 +42,7 @@ pub struct ServerOptions {
     pub cluster: ClusterId,
     /// ID of the server. Unique in the cluster, and never reused.
     pub id: NodeId,
-    /// Address under which other servers reach this one.
+    /// Address at which other servers reach this one.
     pub address: Address,
     /// Known addresses of other servers, up to 256. The server learns further ones by gossip.
     ///
@@ -63,9 +63,9 @@ pub struct ServerOptions {
     /// Maximum difference in speed between the clocks of two servers, in parts per million. Leases
     /// are shortened by it. If clocks differ more, lease reads can return old data.
     pub drift_ppm: u32,
-    /// Whether a learner becomes a voter automatically when it has caught up.
+    /// True if a learner becomes a voter automatically when it has caught up. The default is false.
     pub auto_promote: bool,
-    /// Whether followers forward client requests to the leader.
+    /// True if followers forward client requests to the leader. The default is true.
     pub reroute: bool,
     /// Limits for messages and for the log, and when to take snapshots. Commands, requests and
     /// chunks can have up to 32 MiB, and a request up to 65,536 entries.

@@ -318,13 +318,13 @@ impl Server {
         Ok(server)
     }
 
-    /// Starts a server on a log store of the application. `content` is what the store has made durable.
+    /// Starts a server with a custom log store. `content` is what the store has made durable.
     ///
     /// A new server has an empty log [after](Log::after) [`LogPosition::GENESIS`]. Its configuration has
     /// the founders as voters, or is the default if the server joins. Never start a server whose store has
     /// lost data.
     ///
-    /// The server keeps some small files in `directory`, such as the number of its starts.
+    /// The server keeps some small files in `directory`, such as a count of how often it has started.
     ///
     /// # Errors
     ///

@@ -30,10 +30,10 @@ const SYSTEM_FILES: [&str; 4] = [
 
 /// Servers in separate processes, each with a TCP address and a folder.
 ///
-/// [`found`](Self::found) creates the folders of all servers, and [`start`](Self::start) only continues from
-/// one. So a server that has lost its folder can't come back empty and erase committed entries. Another call
-/// of `found` can't bring it back either, because it creates a different cluster, which the old servers
-/// refuse.
+/// [`found`](Self::found) creates the folders of all servers, and [`start`](Self::start) only starts a
+/// server from an existing folder. So a server that has lost its folder can't come back empty and erase
+/// committed entries. Another call of `found` can't bring it back either, because it creates a different
+/// cluster, which the old servers refuse.
 ///
 /// ```no_run
 /// # use raft_server::{TcpCluster, machine::KeyValue};
@@ -57,7 +57,7 @@ pub struct TcpCluster {
     listen: Option<String>,
 }
 
-/// Why a [`TcpCluster`] was not founded, or its server did not start. The message says what to do.
+/// Reason why a [`TcpCluster`] could not be founded, or could not add or start a server.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TcpClusterError {
@@ -70,7 +70,7 @@ pub enum TcpClusterError {
     /// The list of addresses does not have this server.
     #[error("there is no address for server {0}. List one for each server from 1 on, also for removed ones")]
     NoSuchServer(u64),
-    /// A folder of the new cluster is in use.
+    /// The folder for a new server is not empty.
     #[error(
         "{} is not empty, so this cluster was founded before. Start its servers, or choose another directory",
         .0.display()
@@ -86,13 +86,14 @@ pub enum TcpClusterError {
     /// The server can't listen on its address.
     #[error("can't listen on {0}: {1}")]
     Listen(String, #[source] io::Error),
-    /// The cluster has not added a server.
+    /// The request to add a server failed. It may still have taken effect: see
+    /// [`AskError::had_no_effect`].
     #[error("can't add a server: {0}")]
     Add(#[source] AskError),
     /// The folder can't be used.
     #[error(transparent)]
     Server(#[from] ServerError),
-    /// An address such as `0.0.0.0:7101` is in a list with other computers.
+    /// The list has a wildcard address such as `0.0.0.0:7101`, but not all servers are on this computer.
     #[error(
         "`{0}` means every address of a computer, so the other servers can't reach it. List the address that they \
          use, and pass this one to `listening_on`"
@@ -101,7 +102,7 @@ pub enum TcpClusterError {
 }
 
 impl TcpCluster {
-    /// Describes a cluster. The first address is that of server 1, whose folder is `s1` in `directory`.
+    /// Describes a cluster. The first address belongs to server 1, whose folder is `s1` in `directory`.
     ///
     /// A server's ID is its position in the list, so leave the addresses of removed servers there.
     pub fn new(
@@ -123,7 +124,7 @@ impl TcpCluster {
         self
     }
 
-    /// Creates the folders of all servers, and starts none.
+    /// Founds a new cluster: creates the folders of all servers, without starting any server.
     ///
     /// Move the folders to their computers, and keep no copy. A server that starts from a copy has forgotten
     /// its votes and its entries.

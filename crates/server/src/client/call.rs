@@ -8,10 +8,11 @@ use std::time::Duration;
 use super::typed::TypedError;
 use super::waiting::{block_on, with_timeout};
 
-/// A request of a [`Handle`](crate::Handle). Await it with any runtime, or block with [`wait`](Self::wait).
+/// A request made through a [`Handle`](crate::Handle). Await it with any runtime, or block with
+/// [`wait`](Self::wait).
 ///
-/// The request is not sent before you do so. If you drop the call before it ends, its command takes effect at
-/// most once.
+/// The request is not sent until you await the call or wait for it. If you drop the call after that, its
+/// command may still take effect, but at most once.
 #[must_use = "nothing happens until you await it or call `wait`"]
 pub struct Call<R>(Pin<Box<dyn Future<Output = Result<R, TypedError>> + Send>>);
 

@@ -7,8 +7,10 @@ use serde::{Deserialize, Serialize};
 use crate::machine::SessionRefusal;
 use crate::node::ClientAnswer;
 
-/// Reason why a request failed. Each variant says if the request can have had an effect. Servers
-/// can send it to their clients, as text or with `serde`.
+/// Reason why a request failed.
+///
+/// [`had_no_effect`](Self::had_no_effect) returns true if the request certainly had no effect. Servers
+/// can send the error to their clients, as text or with `serde`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum AskError {
     /// The server is not the leader, and did not forward the request. No effect. Try again at the

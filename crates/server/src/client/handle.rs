@@ -19,14 +19,15 @@ use crate::node::StateQuery;
 use crate::reporting::status::Status;
 use crate::wire::{Fault, HelloFault};
 
-/// Changes and reads a [`Machine`] through a running server. Any server will do, because it forwards
-/// requests to the leader.
+/// Executes commands on a [`Machine`] and reads its state, through a running server. By default any
+/// server works, because followers [forward](crate::ServerOptions::reroute) requests to the leader.
 ///
-/// Get one from [`Client::handle`], and clone it for each thread or task. Clones are cheap, and share their
-/// sessions. They do not keep the [`Server`](crate::Server) running. Each request is a [`Call`], which you
-/// can await or wait for.
+/// Get one from [`Client::handle`], and clone it for each thread or task. Clones are cheap, and share
+/// their sessions. They do not keep the [`Server`](crate::Server) running. Each request is a [`Call`],
+/// which you can await, or block on with [`wait`](Call::wait).
 ///
-/// A session serves up to 64 commands at a time, and opening one costs a log entry. Dropping the last clone
+/// The handle opens client sessions (Raft paper, §8), so that a retried command is not applied twice. A
+/// session serves up to 64 commands at a time, and opening one costs a log entry. Dropping the last clone
 /// closes the sessions. If the process crashes, they expire after an hour.
 ///
 /// ```
@@ -102,11 +103,12 @@ impl Client {
 }
 
 impl<T: Machine> Handle<T> {
-    /// Executes a command exactly once, and returns its answer. The command is then on the disks of a
-    /// majority.
+    /// Executes a command exactly once, and returns its answer. On success, the command is committed: a
+    /// majority of the voters have it in their logs.
     ///
-    /// The handle repeats the request until its [timeout](Self::with_timeout), for example during an
-    /// election. If it fails, [`TypedError::had_no_effect`] says if the command can still take effect.
+    /// The handle retries until its [timeout](Self::with_timeout), for example during an election. If the
+    /// call fails, check [`TypedError::had_no_effect`]. If that returns false, the command may have taken
+    /// effect, or may still do so.
     ///
     /// If a client of your service resends a request, for example after an HTTP timeout, that is a new
     /// command. Give such requests an ID, or make them idempotent.
@@ -134,8 +136,8 @@ impl<T: Machine> Handle<T> {
 
     /// Waits until a closure returns `Some` for the state, and returns that value.
     ///
-    /// It begins like [`read`](Self::read), and runs the closure again when this server has applied further
-    /// entries. So it can miss a state that later entries have replaced at once.
+    /// It begins like [`read`](Self::read), and runs the closure again when this server has applied
+    /// further entries. It does not run after every entry, so it can miss a short-lived state.
     ///
     /// Only the first read has a timeout. Like all waits, the call fails if the server stops, or learns
     /// that it was removed. A server that is cut off during its removal never learns of it, so stop it
@@ -157,7 +159,8 @@ impl<T: Machine> Handle<T> {
         self.until_role(|status| (status.role == RoleName::Leader).then_some(status.term))
     }
 
-    /// Waits until this server is no longer the leader of a term, even if it has won a later one.
+    /// Waits until this server is no longer the leader of `term`. The call also completes if the server
+    /// is now the leader of a later term.
     pub fn until_deposed(&self, term: Term) -> Call<()> {
         self.until_role(move |status| (status.role != RoleName::Leader || status.term != term).then_some(()))
     }
@@ -172,7 +175,7 @@ impl<T: Machine> Handle<T> {
 }
 
 impl<T> Handle<T> {
-    /// Returns a clone that repeats each request for up to this time. The default is ten seconds.
+    /// Returns a clone that retries each request for up to `timeout`. The default is ten seconds.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
         Self::from_requester(self.requester.with_timeout(timeout))

@@ -6,27 +6,28 @@ use super::error::AskError;
 use crate::machine::EncodingError;
 use crate::server::ServerFailure;
 
-/// Reason why a request with the types of a [`Machine`](crate::Machine) failed.
+/// Reason why a typed request failed, or why a [`Handle`](crate::Handle) could not be created.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TypedError {
     /// The request has failed.
     #[error(transparent)]
     Ask(#[from] AskError),
-    /// The command or the answer does not have the types of the state machine.
+    /// The command or the answer could not be encoded or decoded.
     #[error(transparent)]
     Encoding(#[from] EncodingError),
-    /// The request has failed, and a server of this client has stopped. The server has panicked, has lost its
-    /// folder, or has met data that its state machine does not understand. A command may still take effect.
+    /// The request has failed, and a server of this client has stopped. The server has panicked, has lost
+    /// its folder, or has encountered data that its state machine does not understand. A command may
+    /// still take effect.
     #[error("a server has stopped: {0}")]
     Stopped(ServerFailure),
-    /// The server runs another state machine than the one that the handle is for.
+    /// The server runs a different type of state machine than the handle expects.
     #[error("this server runs `{running}`, so it has no handle for `{asked}`")]
     #[non_exhaustive]
     OtherMachine {
         /// The type of the server's state machine.
         running: &'static str,
-        /// The type of the handle.
+        /// The type that the caller requested a handle for.
         asked: &'static str,
     },
     /// The server has no leader, and has refused a server of another cluster during the request. The request

@@ -49,9 +49,12 @@ const REASON_MAX: usize = 300;
 /// The most characters of a command in a message.
 const QUOTED_MAX: usize = 100;
 
-/// A state in memory, and the function that changes it. Implement the two types and [`apply`](Self::apply).
+/// A state machine that keeps its state in memory.
 ///
-/// Servers run it as a [`Typed`], and your application reaches it through a [`Handle`](crate::Handle).
+/// Define [`Command`](Self::Command) and [`Answer`](Self::Answer), and implement [`apply`](Self::apply).
+///
+/// Servers run it wrapped in [`Typed`], and your application accesses it through a
+/// [`Handle`](crate::Handle).
 ///
 /// ```
 /// use raft_server::{Cluster, Machine, Typed};
@@ -81,15 +84,16 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
     /// The result of a command.
     type Answer: Serialize + DeserializeOwned;
 
-    /// Some commands, as a user types them. The playground and the fuzzer send these.
+    /// Example commands, in the syntax of [`parse_command`](Self::parse_command). The playground and the
+    /// fuzzer send these.
     const EXAMPLES: &'static [&'static str] = &[];
 
     /// True if the state machine uses [the cluster's time](Context::time). Leaders then write it into the log
     /// once a second, even if nothing else happens.
     const USES_TIME: bool = false;
 
-    /// Executes a command. Every server must get the same state and the same answer, so this must not use a
-    /// clock, random numbers or the order of a `HashMap`. A panic would stop every server.
+    /// Executes a command. Every server must get the same state and the same answer, so this must not use
+    /// a clock, random numbers or the iteration order of a `HashMap`. A panic would stop every server.
     ///
     /// Implement either this or [`apply_with`](Self::apply_with).
     fn apply(&mut self, _command: Self::Command) -> Self::Answer {
@@ -103,10 +107,11 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
         self.apply(command)
     }
 
-    /// Called for each entry with the cluster's time. Remove what has expired here, so that readers see it
-    /// without a further command. The rules of `apply` hold.
+    /// Called for each log entry that records the cluster's time. Remove expired data here, so that it
+    /// disappears even if no command follows. Like `apply`, this method must be deterministic.
     ///
-    /// It needs [`USES_TIME`](Self::USES_TIME). Otherwise the first command panics, and says so.
+    /// If you implement it, set [`USES_TIME`](Self::USES_TIME) to `true`. Otherwise the first command
+    /// panics.
     fn advance_time(&mut self, context: &Context<Self>) {
         context.is_ignored.set(true);
     }
@@ -116,7 +121,7 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
         Ok(ron::from_str(line)?)
     }
 
-    /// Describes a command in a few characters, for a log cell. The default is RON.
+    /// Describes a command in a few characters, for display in the log. The default is RON.
     fn describe(command: &Self::Command) -> String {
         to_ron_text(command).unwrap_or_default()
     }
@@ -141,7 +146,8 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
         Ok(())
     }
 
-    /// Returns the name that identifies this state machine in saves. The default is the name of the type.
+    /// Returns the name that identifies this state machine in saved simulations. The default is the name
+    /// of the type.
     fn machine_name() -> &'static str {
         let path = std::any::type_name::<Self>();
         let path = path.split_once('<').map_or(path, |(path, _)| path);
@@ -149,13 +155,15 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
     }
 }
 
-/// The [`StateMachine`] for a [`Machine`]. Commands, answers and snapshots are encoded in RON.
+/// Adapter that implements [`StateMachine`] for a [`Machine`]. It encodes commands, answers and snapshots
+/// in RON (Rusty Object Notation).
 ///
-/// A query is a name from [`Machine::contents`], or `state` for all. The empty query has an empty answer.
+/// A query is a name from [`Machine::contents`], or `state` for the whole state. An empty query returns
+/// an empty answer.
 ///
 /// A server refuses a client's command that it can't decode. If such a command is committed, for example
-/// because its type has changed since, the server stops before that entry. It also stops at a field that
-/// the type of a command or of the state lacks, unless that field is `None`.
+/// because its type has changed since, the server stops before that entry. It also stops if a stored
+/// command or snapshot has a field that your type lacks, unless the field's value is `None`.
 #[derive(Debug, Default)]
 pub struct Typed<T> {
     state: T,
@@ -194,20 +202,21 @@ impl<T: Machine> Typed<T> {
     /// Skips the command of this entry if it can't be decoded or if it panics, instead of stopping the
     /// server.
     ///
-    /// Use it only for a command that no server has executed, and give all servers the same entries.
-    /// Otherwise an acknowledged write is lost, or the servers differ.
+    /// Use it only for a command that no server has executed, and skip the same entries on all servers.
+    /// Otherwise an acknowledged write is lost, or the servers' states diverge.
     ///
-    /// The state stays as it was before the entry. If a later version of your program can execute the
-    /// command, it does. So let all servers take a snapshot before you install that version.
+    /// The state stays as it was before the entry. A later version of your program that can execute the
+    /// command will not skip it. So take a snapshot on every server before you install that version.
     #[must_use]
     pub fn skipping(mut self, entry: LogIndex) -> Self {
         self.skipped.insert(entry);
         self
     }
 
-    /// Encodes a command, for any method that proposes bytes. Fails if it is known to come back changed.
+    /// Encodes a command, for any method that proposes bytes. Fails if it detects that the command would
+    /// decode to a different value.
     ///
-    /// If serde can't tell, the command is accepted, and the first one of its type logs a warning.
+    /// If that check is inconclusive, it accepts the command and logs one warning per type.
     pub fn encode(command: &T::Command) -> Result<Bytes, EncodingError> {
         let (bytes, warning) = Self::encode_without_warning(command)?;
         if let Some(warning) = warning {
