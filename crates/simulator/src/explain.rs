@@ -4,7 +4,7 @@
 //!
 //! - `memory` is the one state that is rebuilt from the trace. It holds the `faults`, the delivery problems of
 //!   messages, and the ballots of each `election`.
-//! - The `narrator` turns each event into a line, with its `meaning`, its `cause` and its `words`. The
+//! - The `narrator` turns each event into a line, with its `line_facts`, its `cause` and its `words`. The
 //!   `story` sorts the lines into rows. Levels read the `effects` instead, which need no words.
 //! - The `outlook` answers questions about the present.
 //!

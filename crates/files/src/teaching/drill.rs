@@ -1,6 +1,6 @@
 //! "You are the server": one server, one message, and what Figure 2 makes of them.
 //!
-//! A [`case`] is in the paper's words. The [`real`] core gives its outcome, and [`figure`] explains that
+//! A [`case`] is in the paper's words. The [`real_core`] gives its outcome, and [`figure`] explains that
 //! step by step. Each [`kind`] of [`exercise`] draws a case, and each [`mistake`] adds a wrong choice.
 
 pub(crate) mod card;

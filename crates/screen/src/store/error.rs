@@ -12,7 +12,7 @@ use raft_simulator::playground::{ImageError, WorldError};
 use super::host::Refusal;
 use crate::state::servers::ONLY_KEY_VALUE;
 
-/// A failure of [`Files`](super::files::Files). Its text is for the user.
+/// A failure of [`ScreenFiles`](super::files::ScreenFiles). Its text is for the user.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FileError {
     /// The file exists, and was left as it is.

@@ -232,7 +232,7 @@ fn parse_cluster_file(vtable: &MachineVtable, path: &Path, text: &str) -> Result
 }
 
 /// Prepares a data directory for a cluster: for a new one, or for the one that it contains. A new
-/// cluster must be [marked](mark) as complete when all its nodes have started.
+/// cluster must be [marked](mark_complete) as complete when all its nodes have started.
 pub(super) fn prepare_for_cluster(
     data_dir: &DataDir,
     nodes: u64,

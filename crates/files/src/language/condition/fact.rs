@@ -1,4 +1,5 @@
-//! The facts of the first release. Programs match on them, so a new one is a [`Sign`](super::sign::Sign).
+//! The facts of the first release. Programs match on them, so a new one is a
+//! [`ClusterPredicate`](super::predicate::ClusterPredicate).
 
 use std::collections::BTreeSet;
 use std::fmt;

@@ -7,7 +7,7 @@
 //! | `reader` | from each piece to headings, blocks and commands |
 //! | `inline` | from running text to spans |
 //! | `html` | the meaning of tags and comments |
-//! | `lost`, `marks` | remarks on text that vanishes, and on text that another tool would hide |
+//! | `lost_text`, `marks` | remarks on text that vanishes, and on text that another tool would hide |
 
 mod deck;
 mod divs;

@@ -52,7 +52,7 @@ struct IncomingStoryLine<'a> {
 struct MergeableStoryRows {
     election: Option<usize>,
     workload: Option<usize>,
-    /// By the leader of the [`Entries`](super::outcome::Entries).
+    /// By the leader of the [`EntriesWithoutRequests`](super::row_content::EntriesWithoutRequests).
     entries: BTreeMap<Option<NodeId>, usize>,
     snapshots: Option<usize>,
     repairs: BTreeMap<NodeId, usize>,
