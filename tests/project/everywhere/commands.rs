@@ -274,7 +274,7 @@ fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
         repl.begin(&[]);
         let reply = repl.answer(&line);
 
-        assert_eq!((reply.error, reply.warnings), (None, Vec::new()), "{line}");
+        assert_eq!((reply.mistake, reply.warnings), (None, Vec::new()), "{line}");
         assert_eq!(reply.printout.is_empty(), usage == "quit", "{line}");
         assert!(
             !screen.0.runs() && screen.0.scene().view.overlay.is_none(),

@@ -35,7 +35,7 @@ pub struct ReplReply {
     /// Problems that are not the fault of the line.
     pub warnings: Vec<String>,
     /// The reason why the line was not executed.
-    pub error: Option<LineError>,
+    pub mistake: Option<LineError>,
 }
 
 /// An application that answers lines.
@@ -122,7 +122,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.runner.app.pause();
         self.print_news();
         ReplReply {
-            error: done.err(),
+            mistake: done.err(),
             ..std::mem::take(&mut self.reply)
         }
     }

@@ -226,6 +226,6 @@ impl<W: Playable> ReplLoop<'_, W> {
         for warning in reply.warnings {
             complain(&format!("warning: {warning}"));
         }
-        Ok(reply.error)
+        Ok(reply.mistake)
     }
 }
