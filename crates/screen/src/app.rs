@@ -85,7 +85,7 @@ pub struct App<W: Playable> {
     activity: UserActivity,
     openings: opening::NavigationHistory,
 
-    /// What is open and selected.
+    /// The open window, the selection and the display settings.
     view: View,
     windows: windows::WindowStates,
     toast_state: ToastState,

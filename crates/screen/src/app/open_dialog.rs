@@ -10,7 +10,7 @@ use crate::state::prompt;
 use crate::state::view::{Host, OpenDialog, OpenRow, Overlay};
 use crate::store::files::ScreenFiles;
 
-/// What the open dialog has read from the files since it was opened.
+/// The rows and previews that the open dialog has read since it was opened.
 #[derive(Default)]
 pub(super) struct OpenDialogState {
     /// All saves. The dialog shows those that match its filter.

@@ -65,7 +65,7 @@ type EngineError = Box<dyn std::error::Error>;
 /// The main thread of a server, with everything that it owns.
 pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) node: Node<M, S>,
-    /// What the node has asked for, and the engine has not done yet.
+    /// Effects of the node that the engine has not executed yet.
     pub(crate) effects: Effects<S>,
     pub(crate) transport: T,
     pub(crate) mailbox: Mailbox,
