@@ -1,11 +1,11 @@
 //! An application that tries to bypass the durability rule.
 
-use raft_consensus::durable::{Driver, DurabilityProof, Pending, PendingSend, Store};
-use raft_consensus::types::{Incarnation, NodeId, WriteSequence};
+use raft_server::consensus::durable::{Driver, DurabilityProof, PendingSend, Pending, Store};
 use raft_server::machine::KeyValue;
 use raft_server::node::{Node, NodeSettings};
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::wal::Wal;
+use raft_server::types::{Incarnation, NodeId, WriteSequence};
 
 const NODE: NodeId = NodeId::new(1);
 const INCARNATION: Incarnation = Incarnation::new(1);
