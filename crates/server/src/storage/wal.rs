@@ -590,16 +590,16 @@ impl<D: Disk> Wal<D> {
             .disk
             .create(&file)
             .and_then(|()| write_header(&mut self.disk, &header));
-        let header_bytes = written.map_err(|source| WalError::Disk {
-            file: file.clone(),
-            source,
-        })?;
+        let header_bytes = written.map_err(|source| WalError::Disk { file, source })?;
         self.position = SegmentWritePosition::new(header.number, header_bytes);
 
         // Name the new segment in the file `newest-segment`, so that recovery notices if it gets lost.
         self.sync_mark()
             .write(&mut self.disk)
-            .map_err(|source| WalError::Disk { file, source })?;
+            .map_err(|source| WalError::Disk {
+                file: mark::FILE_NAME.to_owned(),
+                source,
+            })?;
         self.target = TargetSegment::new(self.identity, header.number);
         self.state.begin_segment(header.number);
 

@@ -263,6 +263,37 @@ fn a_full_disk_is_a_clean_error_and_the_log_opens_again() {
 }
 
 #[test]
+fn a_failed_write_of_the_mark_is_reported_under_its_own_name() {
+    let options = WalOptions {
+        segment_bytes: 1,
+        ..ONE_SEGMENT
+    };
+    let mut failed_at_opening = Vec::new();
+    let mut failed_at_next_segment = Vec::new();
+    for left in 0..40 {
+        let disk = Dying {
+            disk: SimulatedDisk::new(),
+            left,
+        };
+        match Wal::open(disk, IDENTITY, options) {
+            Ok((mut wal, _)) => {
+                let begun = (1..=2).try_for_each(|index| wal.begin(&append(index, 1, 30)).map(drop));
+                if let Err(WalError::Disk { file, .. }) = begun {
+                    failed_at_next_segment.push(file);
+                }
+            }
+            Err(OpenError::Disk { file, .. }) => failed_at_opening.push(file),
+            Err(other) => panic!("{other}"),
+        }
+    }
+
+    failed_at_opening.dedup();
+    failed_at_next_segment.dedup();
+    assert_eq!(failed_at_opening, [FIRST, MARK]);
+    assert_eq!(failed_at_next_segment[..3], [FIRST, SECOND, MARK]);
+}
+
+#[test]
 fn a_failed_sync_is_reported_and_what_it_left_is_written_again() {
     let (mut wal, _) = open(SimulatedDisk::new());
     write_through(&mut wal, &append(1, 1, 30));

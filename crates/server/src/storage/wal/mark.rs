@@ -15,7 +15,7 @@ use raft_consensus::types::disk::Disk;
 use super::integers::{u32_at, u64_at};
 use super::segment::SegmentNumber;
 
-const FILE_NAME: &str = "newest-segment";
+pub(super) const FILE_NAME: &str = "newest-segment";
 /// Distance between the two slots in bytes. A device writes a sector completely or not at all.
 const SLOT_BYTES: usize = 512;
 /// Length of a mark: segment number (8 bytes), synced length (8 bytes) and checksum (4 bytes).

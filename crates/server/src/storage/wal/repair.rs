@@ -6,7 +6,7 @@ use raft_consensus::types::disk::Disk;
 
 use super::error::OpenError;
 use super::header::SegmentHeader;
-use super::mark::SyncMark;
+use super::mark::{self, SyncMark};
 use super::scan::{LastSegment, ValidSegment, WalScan};
 use super::segment::SegmentNumber;
 use super::{Identity, SegmentWritePosition, WalOptions, retention};
@@ -34,7 +34,7 @@ pub(super) fn repair<D: Disk>(
         synced: position.synced,
     };
     mark.write_if_newer(disk)
-        .map_err(|source| disk_error(position.segment.file_name(), source))?;
+        .map_err(|source| disk_error(mark::FILE_NAME.to_owned(), source))?;
 
     // All current data is durable, so no recovery can need the old files.
     scan.state
