@@ -47,6 +47,7 @@ impl<W: Playable> App<W> {
             let path = saved.as_ref().ok().map(|path| path.display().to_string());
             self.report_save(name, None, saved);
             if let Some(path) = path {
+                self.close_save_dialog();
                 let saved = format!("Saved as {path}");
                 self.tell_keys(format!("{saved}. :lecture {name} presents it"), saved);
             }
@@ -54,9 +55,13 @@ impl<W: Playable> App<W> {
         }
 
         if self.begin_save(name, overwrite).is_some() {
-            if self.await_save(PATIENCE).is_none() {
-                self.view.overlay = None;
-                self.tell(format!("Saving as {name}…"));
+            match self.await_save(PATIENCE) {
+                Some(true) => self.close_save_dialog(),
+                Some(false) => {}
+                None => {
+                    self.view.overlay = None;
+                    self.tell(format!("Saving as {name}…"));
+                }
             }
             return;
         }
@@ -65,7 +70,15 @@ impl<W: Playable> App<W> {
             .files
             .get_mut()
             .save(self.session.world_mut(), pose, name, overwrite);
+        if saved.is_ok() {
+            self.close_save_dialog();
+        }
         self.report_save(name, Some(self.session.work_done()), saved);
+    }
+
+    fn close_save_dialog(&mut self) {
+        let is_save_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
+        self.view.overlay.take_if(is_save_dialog);
     }
 
     /// Returns `None` if the host or the cluster allows no save on another thread.
@@ -111,6 +124,8 @@ impl<W: Playable> App<W> {
         Some(is_written)
     }
 
+    /// Tells the user how a save has ended. It closes no dialog: when a slow save ends, an open dialog
+    /// belongs to the next one.
     fn report_save(&mut self, name: &str, work: Option<u64>, saved: Result<PathBuf, FileError>) {
         match saved {
             Ok(path) => {
@@ -120,8 +135,6 @@ impl<W: Playable> App<W> {
                     let stored = self.files.get().own_save(&name);
                     self.autosave.user_named_save = stored.or(Some(UserNamedSave { name, stamp: None }));
                 }
-                let is_save_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
-                self.view.overlay.take_if(is_save_dialog);
                 self.tell(format!("Saved as {}", path.display()));
             }
             Err(FileError::Exists(path)) => {
@@ -129,5 +142,30 @@ impl<W: Playable> App<W> {
             }
             Err(error) => self.complain(error),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::Keyboard;
+
+    #[test]
+    fn a_slow_save_that_ends_leaves_a_newer_dialog_open() {
+        let mut keyboard = Keyboard::new(3, 1);
+        let (sender, result) = channel();
+        keyboard.app.background_save = Some(BackgroundSave {
+            name: "slow".to_owned(),
+            work: None,
+            result,
+        });
+        keyboard.press("s");
+
+        sender.send(Ok(PathBuf::from("slow"))).unwrap();
+        drop(sender);
+        keyboard.wait(33);
+
+        assert_eq!(keyboard.toast(), "Saved as slow");
+        assert!(matches!(keyboard.app.view.overlay, Some(Overlay::Save(_))));
     }
 }
