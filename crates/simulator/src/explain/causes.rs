@@ -281,7 +281,11 @@ impl CauseTracker {
             }
             Event::RemovedItself { .. } => StoryLineCause::after([self.members]),
             Event::TransferAborted { target } => {
-                StoryLineCause::after([cx.obstacle(own, *target), self.commands.transfer])
+                // Without this rule, the voters ignore the term of the target.
+                let rule = cx
+                    .faults
+                    .origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm));
+                StoryLineCause::after([cx.obstacle(own, *target), rule, self.commands.transfer])
             }
             Event::SnapshotTaken { .. } => StoryLineCause::after([self.commands.snapshots]),
             Event::SnapshotNeeded { follower, .. } => {

@@ -1,5 +1,6 @@
 //! The faults of one moment, each with the line that began it.
 
+pub(crate) mod needed;
 pub(crate) mod reach;
 pub(crate) mod side_effects;
 

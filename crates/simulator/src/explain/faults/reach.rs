@@ -1,10 +1,12 @@
 //! The one answer to whether a server can exchange messages with others.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId, majority_of};
 
 use super::FaultHistory;
+use super::needed::{VoterObstacle, needed_faults};
 use crate::explain::cause::StoryLineId;
 
 /// The voters with which a server can exchange messages.
@@ -16,7 +18,8 @@ pub struct ReachableVoters {
     pub direction: LostContactDirection,
     /// True if they are every majority that the server needs.
     pub is_enough: bool,
-    /// The lines of the faults that block the other voters. The decisive one is first.
+    /// The lines of the faults that block the other voters. The decisive one is first. If the server lacks a
+    /// majority, these are only the faults that are needed for that.
     pub origins: Vec<StoryLineId>,
 }
 
@@ -67,15 +70,19 @@ impl FaultHistory {
             LostContactDirection::Mixed
         };
 
+        let obstacles: BTreeMap<NodeId, Vec<VoterObstacle>> = others
+            .iter()
+            .map(|voter| (*voter, self.blocking_obstacles(server, *voter)))
+            .collect();
+        let mut origins = needed_faults(members, &obstacles, Duration::ZERO);
+
         // The decisive fault is the latest one without which the server would have its majority.
-        let blockers = |voter| self.blocking(server, voter).chain(self.blocking(voter, server));
-        let all = others.iter().copied().flat_map(blockers);
-        let origins: BTreeSet<StoryLineId> = all.filter_map(|fault| fault.origin).collect();
-        let mut origins: Vec<StoryLineId> = origins.into_iter().rev().collect();
         origins.sort_by_cached_key(|origin| {
-            !is_majority(members, |id| {
-                blockers(id).all(|fault| fault.origin == Some(*origin))
-            })
+            let is_freed = |voter| {
+                let mut blockers = obstacles.get(&voter).into_iter().flatten();
+                blockers.all(|blocker| blocker.origin == Some(*origin))
+            };
+            !is_majority(members, is_freed)
         });
 
         ReachableVoters {

@@ -9,6 +9,7 @@ use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, 
 
 use super::ClusterOutlook;
 use crate::explain::cause::StoryLineId;
+use crate::explain::faults::needed::{VoterObstacle, outlast};
 use crate::explain::faults::reach::is_majority;
 use crate::explain::faults::{FaultKind, SLOW_MESSAGE, SLOW_SYNC};
 use crate::explain::memory::traffic::{UndeliveredEntryRange, concerned};
@@ -326,6 +327,27 @@ impl<'a> AwaitedReplicationAck<'a> {
             ReplicationStage::Request(left) => left + self.outlook.faults().sync_time(voter).min() + back,
             _ => Duration::MAX,
         }
+    }
+
+    /// Returns the faults that have held it up for the time `waited`, or would have. `kind` and `origin`
+    /// describe its present [holdup](Self::holdup).
+    pub(super) fn obstacles(
+        &self,
+        kind: ReplicationDelayReason,
+        origin: Option<StoryLineId>,
+        waited: Duration,
+    ) -> Vec<VoterObstacle> {
+        let (leader, voter) = (self.leader.id, self.voter.id);
+        let faults = self.outlook.faults();
+
+        // The entry may not have reached a slow part yet, or a crash may hide that.
+        let mut obstacles = faults.delaying_obstacles(leader, voter);
+        if kind == ReplicationDelayReason::Blocked {
+            obstacles.extend(faults.blocking_obstacles(leader, voter));
+        } else if !outlast(&obstacles, waited) {
+            obstacles.push(VoterObstacle::blocking(origin));
+        }
+        obstacles
     }
 
     /// Returns what holds it up at its stage, with the line of the fault.

@@ -1,5 +1,7 @@
 //! The situation of the whole cluster: which servers lead, and whether that helps.
 
+use std::time::Duration;
+
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, Term};
 
@@ -73,7 +75,7 @@ impl<'a> ClusterOutlook<'a> {
 
     /// True if a leader's reach keeps it from committing its last entry. Confirmations can be under way.
     pub fn is_stalled(&self, leader: &'a NodeView) -> bool {
-        let wait = self.wait_at(leader, leader.log.last_index());
+        let wait = self.wait_at(leader, leader.log.last_index(), Duration::MAX);
         wait.is_some_and(|wait| {
             matches!(
                 wait.kind,

@@ -2,12 +2,14 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId};
 
 use super::ClusterOutlook;
 use super::commit::{ReplicationDelayReason, ReplicationStage, first_of_own_term};
 use crate::explain::cause::StoryLineId;
+use crate::explain::faults::needed::needed_faults;
 use crate::explain::faults::reach::{ReachableVoters, decisive, is_majority};
 use crate::explain::faults::{FaultHistory, FaultKind, SLOW_MESSAGE};
 use crate::explain::line_facts::{LifelineRole, LineFacts, RequestContent};
@@ -97,7 +99,7 @@ impl<'a> ClusterOutlook<'a> {
     /// Returns why a request waits now. `None` if neither the cluster nor the record shows a reason.
     pub fn wait(&self, request: &TrackedRequest) -> Option<WaitReason> {
         if let Some(entry) = &request.entry {
-            return self.wait_of_entry(entry.position, request.is_withheld());
+            return self.wait_of_entry(entry.position, request);
         }
 
         let server = self.cluster.node(request.server()?)?;
@@ -147,7 +149,8 @@ impl<'a> ClusterOutlook<'a> {
         })
     }
 
-    fn wait_of_entry(&self, entry: LogPosition, is_withheld: bool) -> Option<WaitReason> {
+    fn wait_of_entry(&self, entry: LogPosition, request: &TrackedRequest) -> Option<WaitReason> {
+        let waited = self.cluster.now.since(request.at);
         let mut leaders = self.cluster.leaders();
         leaders.retain(|leader| leader.term >= entry.term);
         let has_it = |leader: &&&NodeView| leader.log.term_at(entry.index) == Some(entry.term);
@@ -161,22 +164,29 @@ impl<'a> ClusterOutlook<'a> {
             (None, None) => return Some(WaitReason::new(WaitReasonKind::NoLeader, None)),
         };
         if self.counts_copies(leader, entry.index) {
-            return self.wait_at(leader, entry.index);
+            return self.wait_at(leader, entry.index, waited);
         }
 
         let earlier_term = WaitReason::new(WaitReasonKind::EarlierTerm(leader.id), None);
-        let of_own = first_of_own_term(leader).and_then(|own| self.wait_at(leader, own));
-        let of_own = of_own.filter(|own| own.kind != WaitReasonKind::OnTheWay || !is_withheld);
+        let of_own = first_of_own_term(leader).and_then(|own| self.wait_at(leader, own, waited));
+        let of_own = of_own.filter(|own| own.kind != WaitReasonKind::OnTheWay || !request.is_withheld());
         Some(of_own.unwrap_or(earlier_term))
     }
 
-    /// Returns why a leader has too few confirmations of an entry.
-    pub(super) fn wait_at(&self, leader: &'a NodeView, index: LogIndex) -> Option<WaitReason> {
+    /// Returns why a leader has too few confirmations of an entry, for which it has `waited` so far.
+    pub(super) fn wait_at(
+        &self,
+        leader: &'a NodeView,
+        index: LogIndex,
+        waited: Duration,
+    ) -> Option<WaitReason> {
         if leader.condition == Condition::Frozen {
             return Some(WaitReason::frozen(leader.id, self.faults()));
         }
 
-        let (mut stages, mut holdups) = (BTreeMap::new(), BTreeMap::new());
+        let mut stages = BTreeMap::new();
+        let mut holdups = BTreeMap::new();
+        let mut obstacles = BTreeMap::new();
         for awaited in self.awaited(leader, index) {
             let (id, stage) = (awaited.voter.id, awaited.stage());
             stages.insert(id, stage);
@@ -189,6 +199,7 @@ impl<'a> ClusterOutlook<'a> {
                     _ => (kind, Reverse::default()),
                 };
                 holdups.insert(id, (rank, kind, origin));
+                obstacles.insert(id, awaited.obstacles(kind, origin, waited));
             }
         }
 
@@ -200,7 +211,23 @@ impl<'a> ClusterOutlook<'a> {
             return Some(WaitReason::out_of_reach(leader.id, reach));
         }
         if let Some((_, kind, origin)) = holdup {
-            return Some(WaitReason::new(WaitReasonKind::HeldUp(leader.id, kind), origin));
+            let Some(origin) = origin else {
+                return Some(WaitReason::new(WaitReasonKind::HeldUp(leader.id, kind), None));
+            };
+
+            // The reason must be about a fault that is needed, and that fault is the main cause.
+            let mut causes = needed_faults(&members, &obstacles, waited);
+            let others = holdups
+                .values()
+                .filter_map(|&(_, kind, origin)| Some((kind, origin?)));
+            let mut candidates = [(kind, origin)].into_iter().chain(others);
+            let (kind, origin) = candidates
+                .find(|(_, origin)| causes.contains(origin))
+                .unwrap_or((kind, origin));
+
+            causes.retain(|cause| *cause != origin);
+            causes.insert(0, origin);
+            return Some(WaitReason::new(WaitReasonKind::HeldUp(leader.id, kind), causes));
         }
 
         let moves = |stage: &ReplicationStage| {
