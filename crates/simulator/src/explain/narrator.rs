@@ -246,6 +246,7 @@ impl Narrator {
     /// Returns the line of a record in the Story, or `None` if it is routine.
     fn story_line(&self, record: &Record) -> Option<LineDraft> {
         let line = self.line(record, self.story_words())?;
+        let line = line.under_rules(|rule| self.memory.keeps(rule));
         if let TraceEvent::Delivered { envelope, .. } = &record.what
             && decision::of_late_request(&self.memory, envelope).is_some()
         {
@@ -299,6 +300,8 @@ impl Narrator {
             TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(name(node), reason)),
             // The write is reported when it is on disk.
             TraceEvent::WriteBegun { .. } => None,
+            // The log of another implementation tells only what it has committed. Applying that is our own doing.
+            TraceEvent::Applied { .. } if memory.are_disks_unknown => None,
             TraceEvent::Applied {
                 node,
                 position,

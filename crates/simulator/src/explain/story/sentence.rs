@@ -1,5 +1,6 @@
 //! The words for a row of the Story.
 
+mod closed;
 mod request;
 
 use std::collections::BTreeSet;

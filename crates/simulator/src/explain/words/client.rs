@@ -155,7 +155,7 @@ pub(crate) fn answered(
                 ))
                 .because("A later leader can overwrite uncommitted entries", "§5.3")
                 .value(format!("another entry is committed as entry {index}"))
-                .otherwise("A committed entry can never be overwritten.")
+                .otherwise("A committed entry must never be overwritten.")
                 .about(*index),
         ),
         ClientAnswer::Unknown => Some(unknown(own, memory.node(own.id).is_down)),

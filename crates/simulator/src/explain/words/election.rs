@@ -43,8 +43,12 @@ pub(crate) fn started(
             "§5.2",
         )
         .value(format!("{own}'s term: {} before, {term} now", node.term))
-        .value(format!("{own}'s last entry: {last}"))
-        .value(format!("{own}'s own vote counts once it is saved to disk"));
+        .value(format!("{own}'s last entry: {last}"));
+    let draft = if memory.keeps(Rule::PersistVoteBeforeAnswering) {
+        draft.value(format!("{own}'s own vote counts once it is saved to disk"))
+    } else {
+        draft
+    };
     if node.is_forced {
         return draft
             .value("its timer was made to expire".to_owned())
@@ -55,6 +59,10 @@ pub(crate) fn started(
         Some(waited) => draft.value(format!("its election timeout was {}", duration(waited))),
         None => draft,
     };
+    if again {
+        return draft
+            .otherwise("With the votes of a majority in that time, it would have become the leader.");
+    }
     draft.otherwise("With a heartbeat in that time, it would have remained a follower.")
 }
 
@@ -145,7 +153,8 @@ pub(crate) fn asks(memory: &NarratorMemory, names: &ServerNames, envelope: &Enve
             "{own}'s last entry, which voters compare with theirs: {}",
             request.last
         ))
-        .otherwise(otherwise);
+        .otherwise_in_any_case(otherwise);
+
     let down = memory.down_among(asked);
     let cut: BTreeSet<NodeId> = &memory.unreachable_from(own.id, asked) - &down;
     for (some, state) in [(&cut, "cut off"), (&down, "down")] {
@@ -198,25 +207,34 @@ pub(crate) fn vote_granted(
             format!("{candidate}'s log is older than {own}'s, but the rule that checks this is off"),
         ),
     };
-    LineDraft::step(own, format!("{own} votes for {candidate}: {short}"))
+    let voter = memory.node(own.id);
+    let earlier_vote = match voter.vote {
+        Some(vote) if vote != candidate.id && !memory.keeps(Rule::OneVotePerTerm) => {
+            format!(
+                "{own} had already voted for {} in term {}",
+                own.names.of(vote),
+                voter.term
+            )
+        }
+        _ => format!("{own} had not voted for another server in term {}", voter.term),
+    };
+
+    let draft = LineDraft::step(own, format!("{own} votes for {candidate}: {short}"))
         .long(format!("{own} votes for {candidate}: {long}"))
         .rule(Rule::UpToDateCheck)
         .value(format!("{candidate}'s last entry: {theirs}"))
         .value(format!("{own}'s last entry: {its}"))
-        .value(format!(
-            "{own} had not voted for another server in term {}",
-            memory.node(own.id).term
-        ))
-        .otherwise(match theirs.cmp(&its) {
-            Ordering::Equal | Ordering::Greater => {
-                "If the voter's last entry had a later term, or the same term and a higher index, it would have \
-                 denied the vote."
-            }
-            Ordering::Less => {
-                "The rule is broken on purpose. Otherwise it would have denied the vote."
-            }
-        })
-        .about(its.index)
+        .value(earlier_vote)
+        .about(its.index);
+    if theirs < its {
+        return draft.otherwise_in_any_case(
+            "The rule is broken on purpose. Otherwise it would have denied the vote.",
+        );
+    }
+    draft.otherwise(
+        "If the voter's last entry had a later term, or the same term and a higher index, it would have \
+         denied the vote.",
+    )
 }
 
 pub(crate) fn vote_refused(own: ServerName<'_>, candidate: ServerName<'_>, reason: VoteRefusal) -> LineDraft {
@@ -344,6 +362,7 @@ pub(crate) fn leads(
                 "§6",
             )
             .otherwise("With only one of the two majorities, it would still be waiting.")
+            .assuming(Rule::JointNeedsBothMajorities)
     } else {
         draft
             .long(format!("{own} leads term {term}, elected by {votes} ({count})"))

@@ -149,7 +149,7 @@ fn words(
         } => forwarding::waits_ended(own, *requests, *commit, *is_removed),
         Event::Stamped { index, time } => session::stamped(own, *index, *time),
         Event::ReadAppended { index } => reads::appended(own, *index),
-        Event::ReadWaits { round, index } => reads::waits(wording, own, *round, *index),
+        Event::ReadWaits { round, index } => reads::waits(memory, wording, own, *round, *index),
         Event::RoundConfirmed { round, by } => reads::round_confirmed(wording, own, *round, by),
         Event::ReadConfirmed { index } => reads::confirmed(own, *index),
         Event::ReadByLease { index, left_nanos } => reads::by_lease(own, *index, *left_nanos),

@@ -18,6 +18,8 @@ pub(crate) struct LineDraft {
     mark: Option<Mark>,
     why: Why,
     rule: Option<Rule>,
+    /// The rule without which the prediction in `why.otherwise` is false.
+    premise: Option<Rule>,
     made: Option<Made>,
 }
 
@@ -31,6 +33,7 @@ impl LineDraft {
             mark: None,
             why: Why::default(),
             rule: None,
+            premise: None,
             made: None,
         }
     }
@@ -112,10 +115,12 @@ impl LineDraft {
         Self { mark, ..self }
     }
 
-    /// Sets the rule, from the list of rules that can be broken.
+    /// Sets the rule, from the list of rules that can be broken. It is also the premise of the
+    /// [prediction](Self::otherwise).
     pub(crate) fn rule(self, rule: Rule) -> Self {
         Self {
             rule: Some(rule),
+            premise: Some(rule),
             ..self.because(rule.sentence(), rule.section())
         }
     }
@@ -160,6 +165,34 @@ impl LineDraft {
     /// Sets what would have changed the result.
     pub(crate) fn otherwise(mut self, otherwise: impl Into<String>) -> Self {
         self.why.otherwise = otherwise.into();
+        self
+    }
+
+    /// Makes the prediction depend on a rule that the line does not quote.
+    pub(crate) fn assuming(self, rule: Rule) -> Self {
+        Self {
+            premise: Some(rule),
+            ..self
+        }
+    }
+
+    /// Sets a prediction that holds whether the quoted rule is on or off. Must be called after
+    /// [`rule`](Self::rule).
+    pub(crate) fn otherwise_in_any_case(self, otherwise: impl Into<String>) -> Self {
+        Self {
+            premise: None,
+            ..self.otherwise(otherwise)
+        }
+    }
+
+    /// Marks the quoted rule if it is off, and drops a prediction that needs such a rule.
+    pub(crate) fn under_rules(mut self, is_kept: impl Fn(Rule) -> bool) -> Self {
+        if self.rule.is_some_and(|rule| !is_kept(rule)) {
+            self.why.rule = format!("This rule is off: {}", self.why.rule);
+        }
+        if self.premise.is_some_and(|rule| !is_kept(rule)) {
+            self.why.otherwise.clear();
+        }
         self
     }
 

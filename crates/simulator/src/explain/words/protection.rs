@@ -35,7 +35,7 @@ pub(crate) fn pre_vote_started(
         ))
         .value(format!("{own}'s last entry: {last}"))
         .otherwise(
-            "Without PreVote it would be a candidate now, and its term would depose a leader that it can't hear.",
+            "Without PreVote it would be a candidate now, and its term could depose a leader that it can't hear.",
         )
 }
 

@@ -10,6 +10,7 @@ use super::forwarding::refusal;
 use super::line_draft::LineDraft;
 use super::replication::refused_by_outsider;
 use super::{duration, label, last_label, nodes};
+use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
 
@@ -25,11 +26,27 @@ pub(crate) fn appended(own: ServerName<'_>, index: LogIndex) -> LineDraft {
 }
 
 pub(crate) fn waits(
+    memory: &NarratorMemory,
     wording: Wording<'_>,
     own: ServerName<'_>,
     round: Round,
     index: Option<LogIndex>,
 ) -> LineDraft {
+    let asks_others = memory.keeps(Rule::ReadIndexQuorum);
+    if let Some(index) = index
+        && !asks_others
+    {
+        return LineDraft::step(own, format!("{own} assumes that it still leads"))
+            .long(format!(
+                "{own} assumes that it still leads, and waits for no other server"
+            ))
+            .rule(Rule::ReadIndexQuorum)
+            .value(format!("the commit index when the read arrived: {index}"))
+            .otherwise_in_any_case(
+                "With the rule, it would answer only after a majority has confirmed that.",
+            );
+    }
+
     let (asks, awaited) = if wording.has_words {
         (
             format!("{own} asks the others if it still leads, before it answers the read"),
@@ -55,6 +72,9 @@ pub(crate) fn waits(
             ))
             .rule(Rule::NoopBeforeReads),
     };
+    if !asks_others {
+        return draft;
+    }
     draft
         .value(format!("the read waits for {awaited} of heartbeats"))
         .otherwise("Without this, a leader that was deposed without noticing would return old data.")
@@ -131,7 +151,7 @@ pub(crate) fn refused(own: ServerName<'_>, reason: ProposalRefusal) -> LineDraft
         .long(format!(
             "{own} refuses the read, because it is not the leader: {why}"
         ))
-        .because("Only the leader knows what is committed", "§8")
+        .because("A server that does not lead may not know the latest commit", "§8")
         .value(why)
         .otherwise("Its own state can lack acknowledged writes.")
 }
@@ -142,7 +162,7 @@ pub(crate) fn waiting_refused(own: ServerName<'_>, count: usize) -> LineDraft {
         .long(format!(
             "{own} refuses {count} waiting {reads}: it is no longer the leader"
         ))
-        .because("Only the leader knows what is committed", "§8")
+        .because("A server that does not lead may not know the latest commit", "§8")
         .value("no majority had confirmed that it still led".to_owned())
         .otherwise("Another leader can have committed writes that it does not have.")
 }
@@ -162,7 +182,7 @@ pub(crate) fn answered(
             "{own} answers the read with “{answer}”, its value as of entry {applied}"
         ))
         .because(
-            "A read sees every write that was acknowledged before it began",
+            "A read must see every write that was acknowledged before it began",
             "§8",
         )
         .value(format!("applied: up to {applied}"))

@@ -50,6 +50,7 @@ fn noop_appended(own: ServerName<'_>, index: LogIndex, term: Term) -> LineDraft 
             "§8, §5.4.2",
         )
         .otherwise("Without it, entries of earlier terms would stay uncommitted until the next proposal.")
+        .assuming(Rule::CommitOwnTermOnly)
 }
 
 fn command_appended(
@@ -194,13 +195,16 @@ pub(crate) fn stored(
     } else {
         "; not on disk yet"
     };
+    let comparison = if memory.keeps(Rule::CheckPreviousEntry) {
+        "of the same term in both logs"
+    } else {
+        "whose term was not compared"
+    };
+
     LineDraft::routine(own, format!("{own} appends {what} from {leader}"))
         .long(format!("{own} appends {what} from {leader}{rest}"))
         .rule(Rule::CheckPreviousEntry)
-        .value(format!(
-            "the entry before: {}, of the same term in both logs",
-            first.previous()
-        ))
+        .value(format!("the entry before: {}, {comparison}", first.previous()))
         .otherwise("Without the previous entry, it would have rejected the message.")
         .about(first)
 }
@@ -266,7 +270,7 @@ pub(crate) fn flushed(
                 // come from.
                 .makes(Made::Entries { first, last: through })
                 .value(acknowledged.to_owned())
-                .otherwise(otherwise)
+                .otherwise_in_any_case(otherwise)
         }
     };
     let before = node.durable;
@@ -308,7 +312,9 @@ pub(crate) fn truncated(
             .value(format!("all entries after {from} are deleted too"))
             .otherwise("With the same term, it would be the same entry, and would stay.")
     } else {
-        draft.otherwise("The rule is broken on purpose. Otherwise nothing would have been deleted.")
+        draft.otherwise_in_any_case(
+            "The rule is broken on purpose. Otherwise nothing would have been deleted.",
+        )
     }
 }
 
@@ -438,6 +444,7 @@ pub(crate) fn committed(
             .long(format!("{own} commits {what}: {counted} have {it} (§6)"))
             .value(format!("acknowledged by {counted}"))
             .otherwise("In a joint configuration, a single majority commits nothing.")
+            .assuming(Rule::JointNeedsBothMajorities)
     } else if copies == 0 {
         // The log of another implementation does not say which servers have it.
         LineDraft::turn(own, format!("{own} commits {short}")).long(format!("{own} commits {what}"))
@@ -450,14 +457,11 @@ pub(crate) fn committed(
                 "{own} would have waited if fewer than {} voters had the entry, or if it were from an earlier term.",
                 voters / 2 + 1
             ))
+            .assuming(Rule::CommitOwnTermOnly)
     } else {
-        LineDraft::turn(own, format!("{own} commits {short}: unsafe"))
-            .long(format!(
-                "{own} commits {what} of term {of}, because {copies} of {voters} voters acknowledged {it}: unsafe"
-            ))
-            .otherwise(
-                "The rule is broken on purpose. Otherwise it would have waited for an entry of its own term.",
-            )
+        LineDraft::turn(own, format!("{own} commits {short}: unsafe")).long(format!(
+            "{own} commits {what} of term {of}, because {copies} of {voters} voters acknowledged {it}: unsafe"
+        ))
     };
     let has_earlier = memory.entry(own.id, first).is_some_and(|entry| entry.term < of);
     let draft = if of == term {
@@ -468,7 +472,14 @@ pub(crate) fn committed(
         };
         draft.because(rule, Rule::CommitOwnTermOnly.section())
     } else {
-        draft.rule(Rule::CommitOwnTermOnly)
+        let draft = draft.rule(Rule::CommitOwnTermOnly);
+        if outgoing.is_none() && copies > 0 {
+            draft.otherwise_in_any_case(
+                "The rule is broken on purpose. Otherwise it would have waited for an entry of its own term.",
+            )
+        } else {
+            draft
+        }
     };
     draft
         .mark(Mark::Commit)
@@ -549,6 +560,7 @@ pub(crate) fn commit_learned(
         .value(format!("{leader}'s commit index: {leaders}"))
         .value(format!("{own}'s commit index now: {through}"))
         .otherwise("A follower commits only entries that it knows to match the leader's log.")
+        .assuming(Rule::CheckPreviousEntry)
         .about(through)
 }
 
@@ -639,10 +651,11 @@ pub(crate) fn ignored(
     } else {
         LineDraft::routine(own, short)
     };
-    draft
-        .long(format!("{own} ignores {whose}: {why}"))
-        .because(rule.0, rule.1)
-        .value(why)
+    let draft = draft.long(format!("{own} ignores {whose}: {why}")).value(why);
+    match reason {
+        IgnoreReason::RuleBroken => draft.rule(Rule::StepDownOnHigherTerm),
+        _ => draft.because(rule.0, rule.1),
+    }
 }
 
 fn with_article(role: RoleName) -> String {

@@ -131,7 +131,7 @@ fn details(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
 }
 
 /// Returns each head with each detail. The result matters most, so it is in all of them.
-fn combined(
+pub(super) fn combined(
     heads: &[StyledSentence],
     joint: &str,
     result: &SentencePart,
@@ -205,12 +205,10 @@ pub(super) fn of_request(request: &TrackedRequest, row: &StoryRow) -> Vec<Styled
     combined(&heads(request, row), ": ", &result, &details(request, row))
 }
 
-pub(super) fn of_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<StyledSentence> {
+/// Names the requests of a row of results, longest first.
+pub(super) fn heads_of_results(requests: &[TrackedRequest]) -> Vec<StyledSentence> {
     let count = requests.len();
     let last = &requests[count - 1];
-    if let Some(found) = found(last) {
-        return vec![vec![plain("The read returns: "), found]];
-    }
 
     let mut heads = Vec::new();
     if last.is_repeated && !matches!(last.content, RequestContent::Retry(_)) {
@@ -221,6 +219,15 @@ pub(super) fn of_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<Sty
     if count > 2 {
         heads.push(vec![name(&requests[0]), plain(" … "), name(last)]);
     }
+    heads
+}
+
+pub(super) fn of_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<StyledSentence> {
+    let count = requests.len();
+    let last = &requests[count - 1];
+    if let Some(found) = found(last) {
+        return vec![vec![plain("The read returns: "), found]];
+    }
 
     // A detail must be true of each one.
     let mut common = details(last, row);
@@ -229,5 +236,10 @@ pub(super) fn of_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<Sty
         common.retain(|detail| own.contains(detail));
     }
     common.push(String::new());
-    combined(&heads, " ", &last.status().predicate(count), &common)
+    combined(
+        &heads_of_results(requests),
+        " ",
+        &last.status().predicate(count),
+        &common,
+    )
 }
