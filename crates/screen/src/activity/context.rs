@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::LogIndex;
-use raft_simulator::playground::ClusterView;
+use raft_simulator::playground::{ClusterView, Command};
 
 use super::autosave::AutosaveState;
 use super::notes::with_steps;
@@ -132,7 +132,21 @@ impl<W: Playable> ActivityContext<'_, W> {
 
     /// Returns a value for `x` that is higher than all earlier ones.
     pub(crate) fn next_value(&self) -> u64 {
-        (*self.proposed).max(highest_proposed(self.session.snapshot())) + 1
+        // A lost write is in no log, and `proposed` is not saved. But a save has the commands.
+        let example = self.session.story().machine_vtable().example;
+        let mut highest = 0;
+        for timed in self.session.commands() {
+            if let Command::Propose { command, .. } = &timed.command {
+                let next = highest + 1;
+                let number = value_of_x(command).or_else(|| (*command == example(next)).then_some(next));
+                highest = highest.max(number.unwrap_or(0));
+            }
+        }
+
+        highest
+            .max(*self.proposed)
+            .max(highest_proposed(self.session.snapshot()))
+            + 1
     }
 
     /// Replaces the cluster, and pauses. The caller has [kept](Self::keep_before_opening) the current
@@ -170,13 +184,15 @@ pub(super) fn highest_proposed(cluster: &ClusterView) -> u64 {
         let last = node.log.last_index().number();
         (first.number()..=last).filter_map(|index| {
             let command = node.log.entry(LogIndex::new(index))?.payload.command()?;
-            let number = std::str::from_utf8(command).ok()?.strip_prefix("x=")?;
-            number.parse().ok()
+            value_of_x(std::str::from_utf8(command).ok()?)
         })
     });
+    numbers.max().unwrap_or(0)
+}
+
+/// Returns 7 for `x=7`.
+fn value_of_x(command: &str) -> Option<u64> {
+    let number = command.strip_prefix("x=")?.parse().ok()?;
     // The user can propose any number, but the next one must not overflow.
-    numbers
-        .filter(|number| *number < u64::from(u32::MAX))
-        .max()
-        .unwrap_or(0)
+    (number < u64::from(u32::MAX)).then_some(number)
 }
