@@ -295,7 +295,7 @@ fn homework() {
     person.types(":answer 2 3\r").sees("Answer 2 is stored");
     person.types(":answer 1 it was not committed\r");
     person.sees("Answer 1 is stored");
-    person.types(":wait 1s\r").sees("S3 ★ (stale)");
+    person.types(":wait 1s\r").sees("(S3: stale)");
     person.types(" ").sees("RUNNING");
     // After quitting, the user continues at the same point. The grade includes everything since the
     // start of the task.
@@ -303,7 +303,7 @@ fn homework() {
     person.leaves(0);
     let mut person = person.starts_again(&["--load", "last"]);
     person.sees("RUNNING").types(" ").sees("PAUSED");
-    person.sees("S3 ★ (stale)").sees("x=lost");
+    person.sees("(S3: stale)").sees("x=lost");
     // The majority needs a leader before it can accept the command.
     person.sees_any(&["★ S2", "★ S4", "★ S5"]);
     person.types("N").types("x=kept\r").sees("x=kept");

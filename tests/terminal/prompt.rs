@@ -134,7 +134,7 @@ fn a_program_of_a_student_is_explained_and_goes_on() {
     person
         .sees("You crash S2")
         .types("\r")
-        .sees("Esc: back")
+        .sees("Esc back")
         .types("qq")
         .leaves(0);
 }

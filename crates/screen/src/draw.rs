@@ -188,7 +188,14 @@ fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyH
     let faults = frame.faults();
     let shows_counts = !(layout.is_bare && frame.slide.is_some_and(|slide| slide.hides_counts));
     if !layout.is_bare {
-        header::draw(frame, &faults, theme, layout.header, buffer);
+        header::draw(
+            frame,
+            &faults,
+            layout.cluster.is_some(),
+            theme,
+            layout.header,
+            buffer,
+        );
         timeline::draw(input, theme, layout.timeline, buffer);
         key_bar::draw(input, theme, bar, layout.keys, buffer);
     }
@@ -205,10 +212,10 @@ fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyH
     if let Some(area) = layout.caption {
         notes::draw_headline(input, theme, area, buffer);
     }
-    let mut has_client = false;
-    if let Some(area) = layout.cluster {
-        has_client = cluster::draw(input, &faults, shows_counts, theme, area, buffer);
-    }
+    let drawn = match layout.cluster {
+        Some(area) => cluster::draw(input, &faults, shows_counts, theme, area, buffer),
+        None => cluster::DrawnClusterParts::default(),
+    };
     if let Some(area) = layout.story {
         story::draw(input, theme, area, buffer);
     }
@@ -221,13 +228,15 @@ fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyH
         } else if layout.is_large {
             logs::draw(
                 input,
-                &LogTableLayout::of(input, area, true).with_counts(shows_counts),
+                &LogTableLayout::of(input, area, true)
+                    .with_counts(shows_counts)
+                    .without_remarks_on(drawn.remarked),
                 theme,
                 buffer,
             );
         } else {
-            logs::draw_pane(input, theme, area, buffer);
-            if !has_client {
+            logs::draw_pane(input, drawn.remarked, theme, area, buffer);
+            if !drawn.has_client {
                 status::draw_on_edge(input, theme, pane::edge(area, area.bottom() - 1), buffer);
             }
         }

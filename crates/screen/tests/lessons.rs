@@ -219,7 +219,7 @@ fn until_stops_at_what_a_teacher_says_about_a_slide() {
         (VOTES, "elect 1\nuntil S2 refuses", "S2 denies"),
         (VOTES, "elect 1\nuntil S4 votes for S1", "voted for S1"),
         (VOTES, "elect 1\nuntil S1 has 2 votes", "2 of 5: S1 S"),
-        (VOTES, "elect 2\nisolate 2\nuntil a new leader", "S2 ★ (stale)"),
+        (VOTES, "elect 2\nisolate 2\nuntil a new leader", "(S2 is stale)"),
         (
             VOTES,
             "elect 2\nisolate 2\nuntil a new leader\nheal\nuntil S2 steps down",

@@ -120,7 +120,7 @@ fn the_partition_of_the_tour() {
     camera.wait(40).press("n").wait(40);
     camera.press("c").wait(40).press("r").wait(40);
     camera.press("p Enter n").wait(80);
-    camera.assert_shows("partition", &["stale leader", "x=2", "4 of 5"]);
+    camera.assert_shows("partition", &["is stale", "x=2", "4 of 5"]);
 }
 
 #[test]

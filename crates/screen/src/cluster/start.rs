@@ -14,8 +14,6 @@ pub(crate) struct InitialClusterFacts {
     pub(crate) at: VirtualTime,
     /// The last index of the logs if an author has typed them, or else 0.
     pub(crate) typed: u64,
-    /// True if the logs are typed, and no entry has a command.
-    pub(crate) has_only_terms: bool,
 }
 
 impl InitialClusterFacts {
@@ -26,10 +24,6 @@ impl InitialClusterFacts {
         let last = logs().map(|log| log.last_index().number()).max();
         Self {
             at: cluster.now,
-            has_only_terms: is_typed
-                && logs()
-                    .flat_map(Log::iter)
-                    .all(|(_, entry)| entry.payload == Payload::Noop),
             typed: last.filter(|_| is_typed).unwrap_or(0),
         }
     }

@@ -23,7 +23,7 @@ pub(crate) struct DecisionAnnotations {
     /// The decision and its reason in several lengths, longest first.
     #[serde(skip)]
     pub(crate) sentences: Vec<String>,
-    /// The servers whose logs matter. The others are dimmed.
+    /// The servers whose logs matter. The names of the others are dimmed.
     pub(crate) servers: BTreeSet<NodeId>,
     /// The places that decided. A log can end before its place.
     pub(crate) marks: Vec<LogMark>,

@@ -1,7 +1,9 @@
 //! The situation of the cluster, in one sentence.
 
-use raft_consensus::ReplicationState;
+mod trouble;
+
 use raft_consensus::types::{LogPosition, NodeId};
+use raft_consensus::{ReplicationState, Rule};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
     ClusterOutlook, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters, list_of,
@@ -35,6 +37,15 @@ pub(crate) fn situation(
     let text = match outlook.situation(story.history(), passed) {
         LeadershipSituation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
         LeadershipSituation::NoLeader(None) => format!("No leader. {}.", candidates(cluster, names)),
+        LeadershipSituation::Outdated(old, _)
+            if old.is_up() && !cluster.settings.rules.keeps(Rule::StepDownOnHigherTerm) =>
+        {
+            format!(
+                "No working leader. {} stays in term {}, because it ignores higher terms.",
+                name(old),
+                old.term
+            )
+        }
         LeadershipSituation::Outdated(old, _) if old.is_up() => format!(
             "No working leader. {} does not know yet that term {} is over.",
             name(old),
@@ -56,6 +67,10 @@ pub(crate) fn situation(
         ),
         LeadershipSituation::Led(leaders) => {
             return match &leaders[..] {
+                [(leader, reach)] if reach.is_enough => match trouble::find(&outlook, story, passed) {
+                    Some(trouble) => vec![plain(format!("{} leads, {trouble}.", name(leader)))],
+                    None => with_leader(leader, reach, &outlook, story, status_of),
+                },
                 [(leader, reach)] => with_leader(leader, reach, &outlook, story, status_of),
                 _ => with_leaders(&leaders, &outlook, story, status_of),
             };

@@ -11,6 +11,7 @@ pub(crate) mod subject;
 use std::time::Duration;
 
 use raft_consensus::Rule;
+use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::{
     ClusterOutlook, ElectionFailure, ElectionFailureKind, ExplainedViolation, FaultKind, StoryEvent,
     UnsafeStep, WaitReason, WaitReasonKind,
@@ -25,7 +26,7 @@ use self::chain::CauseChain;
 use crate::cluster::story::Story;
 
 /// A healthy cluster commits within this time.
-const USUAL_TIME: Duration = Duration::from_millis(40);
+pub(super) const USUAL_TIME: Duration = Duration::from_millis(40);
 
 /// The cause of a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,6 +54,8 @@ pub(crate) struct CauseStep {
     pub(crate) line: usize,
     /// A sentence without a full stop.
     pub(crate) text: String,
+    /// The forms of a command for a narrow place, longest first.
+    pub(crate) short_texts: Vec<String>,
     /// The first source of its rule, such as `§5.2`. A command follows no rule.
     pub(crate) section: String,
 }
@@ -73,7 +76,7 @@ impl RowExplanation {
         let mut chain = CauseChain::new(story);
         let mut verdict = None;
         match row.after(passed) {
-            RowContent::Election(election) => verdict = of_election(&mut chain, row, election, passed),
+            RowContent::Election(election) => verdict = of_election(&mut chain, row, election, passed, now),
             RowContent::Violation(violation) => of_violation(&mut chain, violation, deciding),
             RowContent::Repair(repair) => of_repair(&mut chain, row, repair, passed),
             RowContent::Event(RowEventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
@@ -191,6 +194,7 @@ fn of_election(
     row: &StoryRow,
     election: &ElectionSummary,
     passed: usize,
+    now: &ClusterOutlook<'_>,
 ) -> Option<String> {
     let story = chain.story;
     let names = story.names();
@@ -201,7 +205,9 @@ fn of_election(
         )
     });
     if election.winner.is_some() {
-        chain.follow(row.deciding_line(passed));
+        let win = row.deciding_line(passed);
+        chain.follow(win);
+        chain.add_ends_of_faults(win);
         return of_outsider;
     }
 
@@ -230,6 +236,18 @@ fn of_election(
     chain.follow(campaign);
 
     let failure = election.failure?;
+    if let ElectionFailureKind::TooFew { .. } = failure.kind
+        && let Some(candidate) = now.cluster.node(failure.candidate)
+    {
+        let reach = story
+            .meaning(campaign)
+            .faults
+            .reach(candidate.id, &now.members(candidate));
+        if !reach.is_enough {
+            chain.follow_all(reach.origins.into_iter().map(Some));
+        }
+    }
+
     let is_told = timeout.is_some_and(|timeout| timeout.silence.is_none());
     match failure.kind {
         ElectionFailureKind::Removed => of_outsider,
@@ -269,6 +287,25 @@ fn of_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, deci
     if violation.property == Some(Property::ReadsSeeAcknowledged) {
         stale::explain(chain, deciding);
     }
+    if let Some(UnsafeStep::OldLog { candidate, .. }) = violation.unsafe_step {
+        add_missed_write(chain, candidate, deciding);
+    }
+}
+
+/// Adds the latest committed write that a server lacks, and the fault that has kept it from that server.
+fn add_missed_write(chain: &mut CauseChain<'_>, server: NodeId, before: usize) -> Option<()> {
+    let story = chain.story;
+    let mut requests = story.history().requests(before);
+    let write = requests.find(|request| request.is_committed() && !request.holders.contains(&server))?;
+
+    let appended = chain.line(write.lines.appended)?;
+    let fault = story
+        .meaning(appended)
+        .faults
+        .blocking(write.server()?, server)
+        .next()?;
+    chain.follow_all([fault.origin, Some(write.lines.sent)]);
+    Some(())
 }
 
 fn of_repair(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepairSummary, passed: usize) {

@@ -8,6 +8,9 @@ mod route;
 mod seating;
 mod wires;
 
+use std::collections::BTreeSet;
+
+use raft_consensus::types::NodeId;
 use raft_simulator::playground::ClusterView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -66,7 +69,14 @@ pub(super) fn fits(input: &PaneInput<'_>, area: Rect) -> bool {
     ClusterPaneLayout::of(input, area).is_some()
 }
 
-/// Draws the pane. Returns true if it has room for the client.
+/// The facts that the pane has found room for. The logs need not repeat them.
+#[derive(Default)]
+pub(super) struct DrawnClusterParts {
+    pub(super) has_client: bool,
+    /// The servers with a remark such as `(stale)` beside their card.
+    pub(super) remarked: BTreeSet<NodeId>,
+}
+
 pub(super) fn draw(
     input: &PaneInput<'_>,
     faults: &[FaultLabel],
@@ -74,20 +84,23 @@ pub(super) fn draw(
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
-) -> bool {
+) -> DrawnClusterParts {
     let Some(parts) = ClusterPaneLayout::of(input, area) else {
-        return false;
+        return DrawnClusterParts::default();
     };
     if parts.has_frame {
         pane::draw("Cluster", &legend(input), theme, area, buffer);
     }
 
-    draw_seating(input, &parts.layout, faults, theme, buffer);
+    let remarked = draw_seating(input, &parts.layout, faults, theme, buffer);
     if let Some(client) = &parts.client {
         client.draw_texts(input, shows_counts, theme, buffer);
         client.draw(input, &parts.layout, parts.inner, theme, buffer);
     }
-    parts.client.is_some()
+    DrawnClusterParts {
+        has_client: parts.client.is_some(),
+        remarked,
+    }
 }
 
 /// Explains the signs that stay on the screen for a while. A message explains itself.
@@ -104,9 +117,9 @@ fn legend(input: &PaneInput<'_>) -> String {
         "only these links work".to_owned()
     } else if !input.cut_links().is_empty() {
         format!("{} cut link", glyph::DOWN)
-    } else if has_verdict(input) {
-        "in parentheses: what only you know".to_owned()
-    } else if is_tied(cluster) {
+    } else if let Some(server) = input.focused_servers().first() {
+        format!("only the links of {}", input.story.names().of(*server))
+    } else if is_tied(cluster) || !input.votes_for_rivals().is_empty() {
         "line: a vote".to_owned()
     } else if cluster.is_observed {
         String::new()
@@ -117,28 +130,21 @@ fn legend(input: &PaneInput<'_>) -> String {
     }
 }
 
-/// True if a verdict on a role or a request is in the picture.
-fn has_verdict(input: &PaneInput<'_>) -> bool {
-    let mut nodes = input.snapshot.nodes.iter();
-    let mut requests = input.view.shown_requests().iter();
-    nodes.any(|node| input.verdict_on_role(node).is_some())
-        || requests.any(|bar| input.verdict_on_request(bar).is_some())
-}
-
 /// True if several candidates have votes of other servers.
 fn is_tied(cluster: &ClusterView) -> bool {
     let votes = election::votes(cluster);
     votes.iter().any(|vote| vote.candidate != votes[0].candidate)
 }
 
-/// Draws the islands with their servers and messages.
+/// Draws the islands with their servers and messages. Returns the servers that have got a remark on their role.
 pub(super) fn draw_seating(
     input: &PaneInput<'_>,
     layout: &ServerLayout,
     faults: &[FaultLabel],
     theme: &Theme,
     buffer: &mut Buffer,
-) {
+) -> BTreeSet<NodeId> {
+    let mut remarked = BTreeSet::new();
     for island in &layout.islands {
         if let Some(frame) = island.frame {
             draw_island(&island.group, theme, frame, buffer);
@@ -152,8 +158,9 @@ pub(super) fn draw_seating(
                 card::draw(input, node, fault, theme, *area, buffer);
             }
         }
-        wires::draw(input, island, faults, theme, buffer);
+        remarked.extend(wires::draw(input, island, faults, theme, buffer));
     }
+    remarked
 }
 
 fn draw_island(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {

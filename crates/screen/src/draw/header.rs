@@ -58,12 +58,23 @@ impl HeaderPart {
     }
 }
 
-pub fn draw(frame: &FrameInput<'_>, faults: &[FaultLabel], theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the header. It names a stale leader only if the screen has no cards, which would say that.
+pub fn draw(
+    frame: &FrameInput<'_>,
+    faults: &[FaultLabel],
+    has_cards: bool,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     let input = &frame.pane_input;
     buffer.set_style(area, theme.bar);
     let (safe, safe_style) = safe(input, frame.has_failed, theme);
     let mut parts = time(input, theme);
     parts.extend(leaders(input, theme));
+    if !has_cards {
+        parts.extend(stale_leaders(input, theme));
+    }
     parts.extend(of_faults(faults, input.story.names(), theme));
     parts.extend(settings(input, theme));
     parts.extend(pressed_key(input, theme));
@@ -304,14 +315,24 @@ fn settings(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
 }
 
 fn leaders(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
-    let leaders = input.snapshot.leaders();
+    let (stale, leaders): (Vec<_>, Vec<_>) = input
+        .snapshot
+        .leaders()
+        .into_iter()
+        .partition(|leader| is_stale(leader, input.snapshot));
     if leaders.is_empty() {
+        let text = if stale.is_empty() {
+            " no leader "
+        } else {
+            " no working leader "
+        };
         return vec![HeaderPart::optional(
             2,
             on_ground(theme.warn, theme),
-            [" no leader ".to_owned()],
+            [text.to_owned()],
         )];
     }
+
     let part = |leader: &NodeView| {
         let term = leader.term;
         let name = input.story.names().of(leader.id).to_string();
@@ -321,19 +342,28 @@ fn leaders(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
         } else {
             ""
         };
-        if is_stale(leader, input.snapshot) {
-            let forms = [
-                format!(" ({name} is a stale leader) "),
-                format!(" ({brief}: stale) "),
-            ];
-            return HeaderPart::optional(6, on_ground(theme.verdict(), theme), forms);
-        }
         let sign = glyph::LEADER;
         let forms = [
             format!(" {sign} {name} leads term {term}{frozen} "),
             format!(" {sign} {brief} t{term}{frozen} "),
         ];
         HeaderPart::new(3, theme.term_block(term), forms)
+    };
+    leaders.into_iter().map(part).collect()
+}
+
+fn stale_leaders(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let mut leaders = input.snapshot.leaders();
+    leaders.retain(|leader| is_stale(leader, input.snapshot));
+
+    let part = |leader: &NodeView| {
+        let name = input.story.names().of(leader.id).to_string();
+        let brief = fit(&name, label::ORDINARY_NAME);
+        let forms = [
+            format!(" ({name} is a stale leader) "),
+            format!(" ({brief}: stale) "),
+        ];
+        HeaderPart::optional(6, on_ground(theme.verdict(), theme), forms)
     };
     leaders.into_iter().map(part).collect()
 }

@@ -127,10 +127,9 @@ impl Layout {
 
     fn without_slide(area: Rect, frame: &FrameInput<'_>) -> Option<Self> {
         let input = &frame.pane_input;
-        let (mut layout, mut rest) = Self::empty(area, input)?;
-        if input.view.mode() == Mode::Why {
-            return Some(layout.explaining(frame, area, rest));
-        }
+        let (empty, below_header) = Self::empty(area, input)?;
+        let (mut layout, mut rest) = (empty, below_header);
+        let is_explaining = input.view.mode() == Mode::Why;
 
         let notes = &input.view.notes;
         let has_notes = !notes.hidden && !notes.steps.is_empty() && area.height >= NOTES_FROM;
@@ -145,7 +144,8 @@ impl Layout {
         layout.banner = has_banner.then(|| take_top(&mut rest, banner_rows));
         let rows = if is_crowded { 1 } else { notes::rows(input, area) };
         layout.notes = has_notes.then(|| take_top(&mut rest, rows));
-        let has_caption = (!has_notes || input.is_stepping()) && !has_banner && area.height >= STACKED_FROM;
+        let is_stepping = input.is_stepping() && !is_explaining;
+        let has_caption = (!has_notes || is_stepping) && !has_banner && area.height >= STACKED_FROM;
         layout.caption = has_caption.then(|| take_top(&mut rest, 1));
         // Otherwise the picture would move by a row at the first step.
         let still_from = if input.is_about_logs() {
@@ -155,6 +155,10 @@ impl Layout {
         };
         if !has_caption && !has_banner && !layout.is_large && area.height >= still_from {
             take_top(&mut rest, 1);
+        }
+
+        if is_explaining {
+            return Some(empty.explaining(frame, area, below_header, rest.y - below_header.y));
         }
 
         if input.story.machine_vtable().is_custom_machine() {
@@ -192,7 +196,7 @@ impl Layout {
         // On a low screen, the cards need the row of the timeline more than they need to stay still.
         rest.height += u16::from(layout.is_bare && !slide_layout.is_roomy);
         if input.view.mode() == Mode::Why {
-            return Some(layout.explaining(frame, area, rest));
+            return Some(layout.explaining(frame, area, rest, 1));
         }
 
         if input.view.violation.is_some() {

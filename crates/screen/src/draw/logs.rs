@@ -12,9 +12,10 @@ mod heading;
 mod marks;
 pub(super) mod table;
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use raft_consensus::types::LogIndex;
+use raft_consensus::types::{LogIndex, NodeId};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
@@ -32,9 +33,15 @@ use crate::draw::theme::{Theme, glyph};
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, PaneInput};
 
-/// Draws the pane with its frame.
-pub(super) fn draw_pane(input: &PaneInput<'_>, theme: &Theme, mut area: Rect, buffer: &mut Buffer) {
-    let table = LogTableLayout::of(input, pane::inner(area), true);
+/// Draws the pane with its frame. The servers in `remarked` have their remarks beside their cards.
+pub(super) fn draw_pane(
+    input: &PaneInput<'_>,
+    remarked: BTreeSet<NodeId>,
+    theme: &Theme,
+    mut area: Rect,
+    buffer: &mut Buffer,
+) {
+    let table = LogTableLayout::of(input, pane::inner(area), true).without_remarks_on(remarked);
     let hint = hint(input, &table, theme, area.width.saturating_sub(12));
     pane::draw("Logs", &theme.spelled(&hint), theme, area, buffer);
     draw(input, &table, theme, buffer);
@@ -96,7 +103,7 @@ fn hint(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, room: 
         has(glyph::CHECK).then(|| format!("{} marked as committed", glyph::CHECK)),
         (is_course && table.columns.iter().any(|column| column.widths.number > 0))
             .then(|| "t1: term 1".to_owned()),
-        (!is_course && cells.iter().any(|cell| cell.is_committed && !cell.is_figure)).then_some(commits),
+        (!is_course && cells.iter().any(|cell| cell.is_committed)).then_some(commits),
         shorthand(input, table),
         has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
         (!is_course && is_folded).then(|| "×2: two entries (press [)".to_owned()),
@@ -142,7 +149,8 @@ pub(super) fn draw(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Th
         draw_titles(input, table, theme, titles, buffer);
     }
     for lane in &table.lanes {
-        table.heading.draw(input, lane, theme, buffer);
+        let has_remark = !table.remarked.contains(&lane.node.id);
+        table.heading.draw(input, lane, has_remark, theme, buffer);
         let covered = draw_snapshot(input, table, lane, theme, buffer);
         for column in &table.columns[covered..] {
             draw_cell(input, table, lane, column, theme, buffer);
@@ -250,23 +258,14 @@ fn draw_snapshot(
         None => theme.term_tinted(term),
     };
     buffer.set_style(area, style);
-    heighten(table, lane, style, theme, area, buffer);
+    heighten(table, style, theme, area, buffer);
     Pen::new(buffer, area, 0).write(&longest(&forms, area.width), style);
     count
 }
 
-/// Makes a cell as high as the table allows. A lane that a decision dims has no fills.
-fn heighten(
-    table: &LogTableLayout<'_>,
-    lane: &ServerLogLane<'_>,
-    style: Style,
-    theme: &Theme,
-    area: Rect,
-    buffer: &mut Buffer,
-) {
-    let is_dimmed =
-        |decision_annotations: &DecisionAnnotations| !decision_annotations.servers.contains(&lane.node.id);
-    if !theme.is_ascii && !table.decision_annotations.as_ref().is_some_and(is_dimmed) {
+/// Makes a cell as high as the table allows.
+fn heighten(table: &LogTableLayout<'_>, style: Style, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    if !theme.is_ascii {
         cell::heighten(style, table.pitch, area, buffer);
     }
 }
@@ -288,10 +287,15 @@ fn draw_cell(
     let is_pointed_at = is_selected && input.view.finger() == Some(Some(last));
     match LogCell::of(input, node, column.span) {
         Some(cell) => {
-            let style = if is_pointed_at {
-                theme.chosen
-            } else {
-                cell.style(node, theme)
+            // Large cells with a tint would look filled.
+            let is_large = table::reach(table.pitch) > 0 || input.is_about_logs();
+            let outlined_term = cell
+                .open_term()
+                .filter(|_| is_large && theme.has_colours() && !is_pointed_at);
+            let style = match outlined_term {
+                _ if is_pointed_at => theme.chosen,
+                Some(term) => theme.term(term),
+                None => cell.style(node, theme),
             };
             let divider = cell::divider(input, theme);
             cell.draw(
@@ -304,7 +308,11 @@ fn draw_cell(
                 area,
                 buffer,
             );
-            heighten(table, lane, style, theme, area, buffer);
+            if outlined_term.is_some() {
+                cell::outline(style, table.pitch, column.widths, area, buffer);
+            } else {
+                heighten(table, style, theme, area, buffer);
+            }
         }
         None if is_pointed_at => buffer.set_style(area, theme.chosen),
         None => {}

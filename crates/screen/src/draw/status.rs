@@ -1,5 +1,7 @@
 //! The requests of clients in a line of text, for places without room for the client's card.
 
+use raft_consensus::types::LogPosition;
+use raft_simulator::__private::story::RequestStatus;
 use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -73,8 +75,17 @@ fn parts(input: &PaneInput<'_>, theme: &Theme, room: u16) -> Vec<RequestStatusSp
 pub(super) fn progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
     let (view, cluster) = (input.view, input.snapshot);
     let leader = cluster.node(view.proposal_goal(cluster)?)?;
-    let would_distract = view.presents && input.decision_annotations().is_some();
-    let is_unwritten = counted(leader, cluster).is_some_and(|own| own.index.number() <= input.unwritten());
+    let would_distract =
+        (view.presents && input.decision_annotations().is_some()) || !input.votes_for_rivals().is_empty();
+    let index = counted(leader, cluster).map(|counted| counted.index);
+    let is_unwritten = index.is_some_and(|index| index.number() <= input.unwritten());
+
+    // More copies would not help an entry that will be lost.
+    let position = index.and_then(|index| Some(LogPosition::new(index, leader.log.term_at(index)?)));
+    if position.and_then(|position| input.status_of_entry(position)) == Some(RequestStatus::Doomed) {
+        return None;
+    }
+
     let is_shown = view.course.is_none() && !view.notes.hide_answer() && !would_distract && !is_unwritten;
     server::progress(leader, cluster, input.story, view.notes.ask()).filter(|_| is_shown)
 }

@@ -186,7 +186,7 @@ fn draw_line(
     let (signs, forms) = match *item {
         StoryPaneItem::Row(row) => (
             RowLifelineSigns::of(story.history(), row, passed),
-            story.rows().all()[row].sentences(passed),
+            story.rows().all()[row].sentences_in_list(passed),
         ),
         StoryPaneItem::Event(_) | StoryPaneItem::Match(_) => {
             let forms = of_event(line, story.meaning(index));

@@ -1,6 +1,7 @@
 //! Snapshots of screens at common sizes, mouse targets, and random sizes.
 
 mod colours;
+mod fill;
 mod names;
 mod read_back;
 mod reader;

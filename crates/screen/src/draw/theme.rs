@@ -319,14 +319,6 @@ impl Theme {
         }
     }
 
-    /// Returns the style for an entry as the paper prints it: black on a light colour.
-    pub(crate) fn term_in_figure(&self, term: Term) -> Style {
-        match self.palette {
-            RaftTermPalette::Colours(_, BLACK) => self.term_block(term),
-            RaftTermPalette::Colours(..) | RaftTermPalette::Plain => self.term_pale(term),
-        }
-    }
-
     /// Returns the style for committed entries of several terms.
     pub(crate) fn committed_terms(&self) -> Style {
         match self.palette {

@@ -59,7 +59,7 @@ impl PaneInput<'_> {
     }
 
     /// Returns the line of the Story at which time stands.
-    fn event(&self) -> Option<usize> {
+    pub(super) fn event(&self) -> Option<usize> {
         if self.view.course.is_some() {
             return None;
         }

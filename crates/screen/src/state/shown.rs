@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::__private::is_plain_figure_2;
-use raft_consensus::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
+use raft_consensus::types::{Entries, LogIndex, LogPosition, Message, NodeId, Payload, VirtualTime};
 use raft_simulator::__private::detail_with_names;
 use raft_simulator::__private::explain::{ClusterOutlook, StoryEvent, UnsafeStep, list_of};
 use raft_simulator::__private::story::{RequestStatus, RowContent, StyledSentence, TrackedRequest};
@@ -101,12 +101,6 @@ impl<'a> PaneInput<'a> {
     /// True if the logs are the subject of the picture. That never changes during a run.
     pub(crate) fn is_about_logs(&self) -> bool {
         self.typed() > 0
-    }
-
-    /// True if the author has typed only terms, as in Figure 7. Then each entry has the colour of its term, as
-    /// in the paper, and a check marks the committed ones.
-    pub(crate) fn is_figure(&self) -> bool {
-        self.is_about_logs() && self.story.start.is_some_and(|start| start.has_only_terms)
     }
 
     /// True until time first runs or the user first acts. Going back in time does not make it true again,
@@ -245,6 +239,23 @@ impl<'a> PaneInput<'a> {
     /// If a term has two leaders, each names the votes that it has counted. Its own vote would mislead,
     /// because a voter remembers only the last one. The longest form is first.
     pub(crate) fn electors(&self, node: &NodeView) -> Option<Vec<String>> {
+        let others: Vec<_> = self
+            .votes_of_rival(node)?
+            .iter()
+            .filter(|id| **id != node.id)
+            .collect();
+        let names = list_of(self.story.names(), others.iter().copied());
+        (!others.is_empty()).then(|| {
+            vec![
+                format!("elected by {names}"),
+                format!("by {names}"),
+                format!("✓{names}"),
+            ]
+        })
+    }
+
+    /// Returns the votes that a leader has counted, if its term has another leader.
+    pub(super) fn votes_of_rival(&self, node: &NodeView) -> Option<&'a BTreeSet<NodeId>> {
         let is_rival =
             |other: &NodeView| other.term == node.term && matches!(other.role, RoleView::Leader { .. });
         if !is_rival(node) || self.snapshot.nodes.iter().filter(|other| is_rival(other)).count() < 2 {
@@ -254,19 +265,10 @@ impl<'a> PaneInput<'a> {
         let passed = self.journey.passed(self.story.len());
         let (_, line) = subject::wins_before(self.story, passed)
             .find(|(winner, _)| (winner.id, winner.term) == (node.id, node.term))?;
-        let StoryEvent::Won { votes, .. } = &self.story.meaning(line).event else {
-            return None;
-        };
-
-        let others: Vec<_> = votes.iter().filter(|id| **id != node.id).collect();
-        let names = list_of(self.story.names(), others.iter().copied());
-        (!others.is_empty()).then(|| {
-            vec![
-                format!("elected by {names}"),
-                format!("by {names}"),
-                format!("✓{names}"),
-            ]
-        })
+        match &self.story.meaning(line).event {
+            StoryEvent::Won { votes, .. } => Some(votes),
+            _ => None,
+        }
     }
 
     /// Returns the latest requests, as the Story knows them now.
@@ -291,16 +293,25 @@ impl<'a> PaneInput<'a> {
         self.write_of(bar).map(TrackedRequest::status)
     }
 
+    /// Returns what has become of the write with this entry, as far as the picture may tell.
+    pub(crate) fn status_of_entry(&self, position: LogPosition) -> Option<RequestStatus> {
+        let has_entry = |request: &&TrackedRequest| {
+            request
+                .entry
+                .as_ref()
+                .is_some_and(|entry| entry.position == position)
+        };
+        match self.told_requests().find(has_entry)?.status() {
+            RequestStatus::Doomed if !self.shows_verdicts() => Some(RequestStatus::Waits),
+            status => Some(status),
+        }
+    }
+
     /// States the situation in one sentence.
     pub(crate) fn situation(&self) -> StyledSentence {
         let passed = self.journey.passed(self.story.len());
         situation::situation(self.snapshot, self.story, passed, &|position| {
-            let has_it =
-                |own: &&TrackedRequest| own.entry.as_ref().is_some_and(|entry| entry.position == position);
-            match self.told_requests().find(has_it)?.status() {
-                RequestStatus::Doomed if !self.shows_verdicts() => Some(RequestStatus::Waits),
-                status => Some(status),
-            }
+            self.status_of_entry(position)
         })
     }
 
@@ -381,6 +392,9 @@ impl<'a> PaneInput<'a> {
         let knows = self.view.vocabulary();
         let is_shown = |message: &&MessageView| knows.is_none_or(|knows| knows.shows(message, self.snapshot));
         let mut messages: Vec<_> = self.snapshot.messages.iter().filter(is_shown).collect();
+        let hidden = self.hidden_messages();
+        messages.retain(|message| !hidden.contains(&message.id));
+
         let chosen = self.chosen();
         messages
             .sort_by_cached_key(|message| (Some(message.id) != chosen, is_routine(message, self.snapshot)));
@@ -440,7 +454,9 @@ impl<'a> PaneInput<'a> {
             let is_stuck = self.view.course.is_some() && message.whereabouts != Whereabouts::OnTheWire;
             is_here && !is_stuck && (!self.is_dot(message) || self.is_chosen(message))
         };
-        let messages: Vec<&MessageView> = all.iter().filter(competes).collect();
+        let hidden = self.hidden_messages();
+        let mut messages: Vec<&MessageView> = all.iter().filter(competes).collect();
+        messages.retain(|message| !hidden.contains(&message.id));
         election::yielding(&messages, self.chosen(), self.contest(servers))
     }
 

@@ -124,9 +124,13 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
         "{answering}"
     );
 
-    // The header has one more check.
-    let votes = results.iter().filter(|is_granted| **is_granted).count();
-    assert_eq!(answering.matches('✓').count(), votes + 1, "{answering}");
+    // Only the votes of one server are drawn. The header has one more check.
+    let shown = keyboard.app.scene().messages();
+    let votes = shown
+        .iter()
+        .filter(|message| message.envelope.message.result() == Some(true))
+        .count();
+    assert_eq!((votes, answering.matches('✓').count()), (1, 2), "{answering}");
 }
 
 #[test]

@@ -102,17 +102,17 @@ fn a_step_before_a_violation_is_safe() {
 }
 
 #[test]
-fn a_small_screen_has_numbers_to_click() {
+fn a_small_screen_has_steps_to_click() {
     let mut keyboard = typed(LOST);
     let picture = screen(keyboard.press("Enter"), 80, 24);
     let (row, before) = (0..)
         .zip(picture.lines())
-        .find_map(|(row, line)| Some((row, line.split_once(" 1  2  3")?.0)))
+        .find_map(|(row, line)| Some((row, line.split_once("You cut S5 off")?.0)))
         .unwrap();
 
     let column = before.chars().count().try_into().unwrap();
     keyboard.app.update(Action::Press(Place { column, row }));
-    assert!(screen(&mut keyboard, 80, 24).contains("1 of 7  You cut S5 off."));
+    assert!(screen(&mut keyboard, 80, 24).contains("▸You cut S5 off."));
 }
 
 #[test]

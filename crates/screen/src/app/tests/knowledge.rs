@@ -154,9 +154,9 @@ fn a_small_screen_keeps_the_verdicts() {
     let mut keyboard = after(&["isolate 5", "wait 1s", "propose 5 x=2", "wait 50ms"]);
     let screen = screen(&mut keyboard, 80, 24);
     for words in [
-        "S5 ★ (stale)",
+        "(S5: stale)",
         "x=2 → S5: pending (will be lost)",
-        "x=2 has 1 copy",
+        "S5's copies (needs 3)",
     ] {
         assert!(screen.contains(words), "{screen}");
     }

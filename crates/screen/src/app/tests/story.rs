@@ -43,7 +43,7 @@ fn a_lost_write_is_told_by_its_outcomes() {
             "You write x=1 at S5: committed, 5 copies",
             "You cut S5 off",
             "S4 wins term 2",
-            "You write x=2 at S5: will be lost",
+            "You write x=2 at S5: can't be committed",
             "You heal the network",
             "S5 sees term 2, and steps down",
             "S5 deletes x=2, and catches up",

@@ -8,7 +8,7 @@ use crate::state::action::{Action, Place};
 use crate::testing::Keyboard;
 
 /// Returns the open explanation: its title, its steps, and its verdict. The blamed step has a star.
-fn chain(keyboard: &Keyboard) -> String {
+pub(super) fn chain(keyboard: &Keyboard) -> String {
     let explanation = keyboard.app.frame().explanation.expect("a chain is open");
     let mut lines = vec![explanation.titles[0].clone()];
     for step in &explanation.steps {
@@ -23,12 +23,12 @@ fn chain(keyboard: &Keyboard) -> String {
     lines.join("\n")
 }
 
-fn headline(keyboard: &Keyboard) -> String {
+pub(super) fn headline(keyboard: &Keyboard) -> String {
     text_of(&keyboard.app.scene().situation())
 }
 
 /// Gives commands without any time between them, except for `wait` and `until`.
-fn played(lines: &[&str]) -> Keyboard {
+pub(super) fn played(lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::with_leader(5, 42);
     for line in lines {
         let toast = keyboard.app.scene().view.toast.as_ref();

@@ -57,6 +57,35 @@ impl<'a> CauseChain<'a> {
         is_new
     }
 
+    /// Adds the end of each fault in the chain that was over before a line. Without it, a server that is cut off
+    /// would seem to take part.
+    pub(super) fn add_ends_of_faults(&mut self, before: usize) {
+        for (fault, end) in self
+            .story
+            .meaning(before)
+            .faults
+            .ended_after(StoryLineId::default())
+        {
+            let origin = self.line(fault.origin);
+            if self.found.iter().any(|(line, _)| Some(*line) == origin)
+                && let Some(end) = self.line(Some(end))
+            {
+                self.add(end);
+            }
+        }
+    }
+
+    /// Removes some of the user's actions. Requests stay.
+    pub(super) fn drop_actions(&mut self, is_dropped: impl Fn(StoryLineId) -> bool) {
+        let story = self.story;
+        let stays = |line: usize| {
+            let is_action = matches!(story.meaning(line).event, StoryEvent::Action(_));
+            !(is_action && is_dropped(StoryLineId(story[line].ordinal)))
+        };
+        self.found.retain(|(line, _)| stays(*line));
+        self.blamed = self.blamed.filter(|line| stays(*line));
+    }
+
     /// Adds a step with these words.
     pub(super) fn add_as(&mut self, line: usize, text: String) {
         self.add(line);
@@ -139,9 +168,22 @@ impl<'a> CauseChain<'a> {
         let step = |(line, text): (usize, Option<String>)| CauseStep {
             line,
             text: text.unwrap_or_else(|| self.words(line)),
+            short_texts: self.short_texts(line),
             section: self.section(line).to_owned(),
         };
         (found.into_iter().map(step).collect(), self.blamed)
+    }
+
+    fn short_texts(&self, line: usize) -> Vec<String> {
+        let row = self.story.history().row_of_line(line);
+        match row.map(|row| &self.story.rows().all()[row]) {
+            Some(row) if matches!(row.latest(), RowContent::Actions(_)) && self.is_command(line) => row
+                .sentences(usize::MAX)
+                .iter()
+                .map(|form| text_of(form))
+                .collect(),
+            _ => Vec::new(),
+        }
     }
 
     fn section(&self, line: usize) -> &str {

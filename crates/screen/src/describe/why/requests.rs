@@ -1,6 +1,7 @@
 //! The steps that have decided a request.
 
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_consensus::{ReadWay, Rule};
 use raft_simulator::__private::explain::{
     ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
     RequestAnswer, RequestContent, StoryEvent, StoryLineId, WaitReason, WaitReasonKind, list_of,
@@ -8,6 +9,7 @@ use raft_simulator::__private::explain::{
 use raft_simulator::__private::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
 use raft_simulator::playground::Mark;
 
+use super::USUAL_TIME;
 use super::chain::CauseChain;
 use super::subject::{last_change, wins_before};
 
@@ -61,6 +63,7 @@ fn wait(
         None => WaitReason::at_line(request, story.meaning(passed - 1)),
     };
     let mut verdict = "It is pending.".to_owned();
+    let named_faults = wait.as_ref().map(|wait| wait.causes.clone()).unwrap_or_default();
     if let Some(WaitReason { kind, causes }) = wait {
         verdict = format!("It is pending, because {}.", kind.words(story.names()));
         chain.follow_all(causes.into_iter().map(Some));
@@ -85,7 +88,8 @@ fn wait(
             _ => {}
         }
     }
-    follow_obstacles(chain, request, chain.line(request.lines.appended));
+    let until = now.map_or(story[passed - 1].at, |now| now.cluster.now);
+    blame_needed_faults(chain, request, until, &named_faults);
 
     let uncounted = &request.holders - &request.counted_holders().collect();
     if uncounted.is_empty() {
@@ -107,6 +111,41 @@ fn wait(
     )
 }
 
+/// Returns the faults that were on when a request was appended, and keep its leader from a majority until a
+/// time. `None` if they don't.
+fn stalling_faults(
+    chain: &CauseChain<'_>,
+    request: &TrackedRequest,
+    until: VirtualTime,
+) -> Option<Vec<StoryLineId>> {
+    let appended = chain.line(request.lines.appended)?;
+    let then = chain.story.meaning(appended);
+    let waited = until.since(chain.story[appended].at);
+    then.faults
+        .needed_to_stall(request.server()?, &request.voters(&then.lifelines), waited)
+}
+
+/// If the faults from before a request explain its whole wait, adds those that are needed for that, and drops
+/// the others. The faults in `named` stay, because the verdict speaks of them.
+fn blame_needed_faults(
+    chain: &mut CauseChain<'_>,
+    request: &TrackedRequest,
+    until: VirtualTime,
+    named: &[StoryLineId],
+) {
+    let Some(needed) = stalling_faults(chain, request, until) else {
+        return;
+    };
+    // Two sets of faults can each be enough. The one that the verdict names is then shown alone.
+    let is_from_before = |fault: &StoryLineId| *fault < request.lines.sent;
+    if !named.is_empty() && named.iter().all(is_from_before) {
+        return;
+    }
+
+    chain.drop_actions(|fault| is_from_before(&fault) && !needed.contains(&fault) && !named.contains(&fault));
+    chain.follow_all(needed.into_iter().map(Some));
+}
+
 /// Adds the end of the leader that has appended a request, and the obstacle of the elections since then.
 fn follow_fall(chain: &mut CauseChain<'_>, request: &TrackedRequest, passed: usize) {
     let story = chain.story;
@@ -125,6 +164,12 @@ fn follow_fall(chain: &mut CauseChain<'_>, request: &TrackedRequest, passed: usi
 
     let mut recent = meanings.iter().rev().take(SEARCHED);
     chain.follow_all([fall, recent.find_map(|facts| facts.cause.timeout()?.obstacle)]);
+
+    // Without these faults, the leader would have committed it before it fell.
+    if let Some(fall) = chain.line(fall) {
+        let faults = stalling_faults(chain, request, story[fall].at);
+        chain.follow_all(faults.into_iter().flatten().map(Some));
+    }
 }
 
 /// Adds the fault that has lost the first message with a request, or with its entry, before a line.
@@ -163,6 +208,13 @@ fn succeed(chain: &mut CauseChain<'_>, row: &StoryRow, request: &TrackedRequest,
     let story = chain.story;
     let now = story.meaning(deciding);
 
+    // The faults that explain at least half of an unusual wait.
+    let waited = story[deciding].at.since(request.at);
+    if waited > USUAL_TIME {
+        let faults = stalling_faults(chain, request, request.at.after(waited / 2));
+        chain.follow_all(faults.into_iter().flatten().map(Some));
+    }
+
     // It has waited for the end of a fault, or for the next leader.
     if let Some(leader) = request.committer {
         let voters = request.counted_holders();
@@ -171,9 +223,16 @@ fn succeed(chain: &mut CauseChain<'_>, row: &StoryRow, request: &TrackedRequest,
         let term = request.entry.as_ref().map(|entry| entry.position.term);
         let win = wins_before(story, deciding).find(|(winner, _)| winner.id == leader);
         let win = win.filter(|(winner, _)| Some(winner.term) > term);
-        for line in end.into_iter().chain(win.map(|(_, line)| line)) {
-            chain.add(line);
+        if let Some(end) = end {
+            chain.add(end);
         }
+        if let Some((_, win)) = win {
+            chain.follow_briefly(win);
+        }
+    }
+
+    if matches!(request.content, RequestContent::Read(_, ReadWay::Index)) {
+        chain.follow_all([now.faults.origin_of(&FaultKind::RuleOff(Rule::ReadIndexQuorum))]);
     }
 
     // The step before the answer to a read tells how the leader has made sure.

@@ -42,6 +42,13 @@ pub(super) fn explain(chain: &mut CauseChain<'_>, deciding: usize) -> Option<()>
         .last()?;
     chain.follow_briefly(win);
 
+    // These faults have kept the news of that term from the server.
+    let then = story.meaning(sent);
+    let reach = then.faults.reach(server, &read.voters(&then.lifelines));
+    if !reach.is_enough {
+        chain.follow_all(reach.origins.into_iter().map(Some));
+    }
+
     // The server has never heard of a later term, so it lacks all entries of one.
     let missed = requests().filter(|write| {
         write

@@ -1,11 +1,7 @@
-//! The client as a card, with what it was told. Its latest request travels to a server, and the answer
-//! returns.
+//! The client as a card, with what it was told. While a request waits, a dotted line leads to its server.
 //!
-//! In the simulator, a request takes no time. So its way is only drawn, in the moments after it.
+//! In the simulator, a request takes no time to arrive, so nothing travels on that line.
 
-use std::time::Duration;
-
-use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -20,8 +16,6 @@ use crate::draw::theme::{Theme, glyph};
 use crate::draw::{pane, status};
 use crate::state::view::PaneInput;
 
-/// The virtual time for the way between the client and a server.
-const TRAVEL: Duration = Duration::from_millis(12);
 /// Width of an area from which the client is beside the servers.
 const BESIDE_FROM: u16 = 76;
 /// Width of the card beside the servers, and of the gap after it.
@@ -41,6 +35,8 @@ pub(super) struct ClientCardAreas {
     verdicts: Rect,
     /// For the copies that the leader waits for. If this is the area of the verdicts, it gets their rest.
     remark: Rect,
+    /// True if the verdicts are beside the card, so that each one can have the row of its request.
+    has_texts_beside: bool,
 }
 
 impl ClientCardAreas {
@@ -57,6 +53,7 @@ impl ClientCardAreas {
                 card,
                 verdicts: below,
                 remark,
+                has_texts_beside: false,
             });
         }
 
@@ -69,6 +66,7 @@ impl ClientCardAreas {
             card,
             verdicts: remark,
             remark,
+            has_texts_beside: true,
         })
     }
 
@@ -80,18 +78,53 @@ impl ClientCardAreas {
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
+        let mut rest = if self.has_texts_beside {
+            self.draw_verdicts_beside(input, theme, buffer)
+        } else {
+            self.draw_verdicts_below(input, theme, buffer)
+        };
+        let remark = status::progress(input).filter(|_| has_remark).unwrap_or_default();
+        write_whole(&remark, theme.base, &mut rest, buffer);
+    }
+
+    /// Returns the requests that have a row in the card.
+    fn shown_requests<'a>(&self, input: &PaneInput<'a>) -> &'a [ClientBar] {
+        let requests = input.view.shown_requests();
+        let rows = usize::from(pane::inner(self.card).height);
+        &requests[requests.len().saturating_sub(rows)..]
+    }
+
+    /// Returns the area for the remark.
+    fn draw_verdicts_below(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
         let mut rest = self.verdicts;
-        for bar in input.view.shown_requests() {
+        for bar in self.shown_requests(input) {
             if let Some(verdict) = input.verdict_on_request(bar) {
                 write_whole(verdict.forms(), theme.verdict(), &mut rest, buffer);
             }
         }
-
-        if self.remark != self.verdicts {
-            rest = self.remark;
+        if self.remark == self.verdicts {
+            rest
+        } else {
+            self.remark
         }
-        let remark = status::progress(input).filter(|_| has_remark).unwrap_or_default();
-        write_whole(&remark, theme.base, &mut rest, buffer);
+    }
+
+    /// Writes each verdict in the row of its request. Returns the area for the remark, which begins in the
+    /// row of the request that waits, or else below all requests.
+    fn draw_verdicts_beside(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
+        let mut rest = self.verdicts;
+        let mut from_waiting_request = None;
+        for bar in self.shown_requests(input) {
+            let from_this_row = rest;
+            let mut row = take_top(&mut rest, 1);
+            if let Some(verdict) = input.verdict_on_request(bar) {
+                write_whole(&[verdict.brief().to_owned()], theme.verdict(), &mut row, buffer);
+                from_waiting_request = None;
+            } else if bar.end == BarEnd::Waiting {
+                from_waiting_request.get_or_insert(from_this_row);
+            }
+        }
+        from_waiting_request.unwrap_or(rest)
     }
 
     /// Draws the client. Its link uses the cells that the servers and the texts leave, so they come first.
@@ -103,7 +136,7 @@ impl ClientCardAreas {
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
-        let requests = input.view.shown_requests();
+        let requests = self.shown_requests(input);
         if requests.is_empty() {
             return;
         }
@@ -117,8 +150,7 @@ impl ClientCardAreas {
         Pen::new(buffer, pane::edge(self.card, self.card.y), 0).write(" client ", theme.accent);
 
         let inner = pane::inner(self.card);
-        let shown = &requests[requests.len().saturating_sub(inner.height.into())..];
-        for (row, bar) in (0..).zip(shown) {
+        for (row, bar) in (0..).zip(requests) {
             let left = inner.width.saturating_sub(width(&request::sent(bar)) + 3);
             let (outcome, style) = status::outcome(bar, theme, left.max(inner.width / 2 + 4));
             let room = inner.width.saturating_sub(width(&outcome) + 3);
@@ -130,13 +162,14 @@ impl ClientCardAreas {
         }
 
         if let Some(latest) = requests.last()
+            && latest.end == BarEnd::Waiting
             && let Some(seat) = request::receiver(latest).and_then(|id| layout.seat(id))
         {
             let is_card = |cell| {
                 self.card.contains(cell) || self.remark.contains(cell) || layout.node_at(cell).is_some()
             };
             let way = route::between([self.card, seat], area, is_card);
-            draw_link(latest, input.snapshot.now, &way, area, theme, buffer);
+            draw_link(&way, area, theme, buffer);
         }
     }
 }
@@ -150,51 +183,16 @@ fn write_whole(forms: &[String], style: Style, area: &mut Rect, buffer: &mut Buf
     }
 }
 
-fn draw_link(
-    bar: &ClientBar,
-    now: VirtualTime,
-    way: &[LinkRouteCell],
-    area: Rect,
-    theme: &Theme,
-    buffer: &mut Buffer,
-) {
-    let travelled = |since: VirtualTime| {
-        let share = now.since(since).as_nanos() * way.len() as u128 / TRAVEL.as_nanos();
-        usize::try_from(share).ok().filter(|stops| *stops < way.len())
-    };
-    let sent = bar.tries.last().map_or(bar.called, |(at, _)| *at);
-    let message = match bar.end.at() {
-        Some(answered) => travelled(answered).map(|stops| (way.len() - 1 - stops, request::outcome(bar))),
-        None => travelled(sent).map(|stops| (stops, request::sent(bar))),
-    };
-    if message.is_none() && bar.end != BarEnd::Waiting {
-        return;
-    }
-
+fn draw_link(way: &[LinkRouteCell], area: Rect, theme: &Theme, buffer: &mut Buffer) {
     // The spaces in a title, a label or a verdict are not free.
     let is_free = |buffer: &Buffer, cell: Position| {
         let is_in_text = |modifier: Modifier| modifier.intersects(Modifier::BOLD | Modifier::ITALIC);
         area.contains(cell) && buffer[cell].symbol() == " " && !is_in_text(buffer[cell].modifier)
     };
 
-    let mut label = Rect::ZERO;
-    if let Some((at, text)) = message {
-        let text = fit(&text, 8);
-        let mut stops: Vec<(usize, &LinkRouteCell)> = way.iter().enumerate().collect();
-        stops.sort_by_key(|(place, _)| place.abs_diff(at));
-
-        let mut places = stops
-            .iter()
-            .map(|(_, stop)| Rect::new(stop.cell.x, stop.cell.y, width(&text), 1));
-        if let Some(place) = places.find(|place| place.positions().all(|cell| is_free(buffer, cell))) {
-            Pen::new(buffer, place, 0).write(&text, theme.chosen);
-            label = place;
-        }
-    }
-
     let style = theme.accent.remove_modifier(Modifier::BOLD);
     for LinkRouteCell { cell, .. } in way {
-        if is_free(buffer, *cell) && !label.contains(*cell) {
+        if is_free(buffer, *cell) {
             Pen::new(buffer, Rect::new(cell.x, cell.y, 1, 1), 0).put(glyph::DOT, style);
         }
     }

@@ -62,11 +62,26 @@ pub(super) fn lines_of_roles(
 ) -> BTreeMap<UndirectedLink, Style> {
     let cluster = input.snapshot;
     let mut lines = BTreeMap::new();
+    let focus = input.focused_server(&island.group.servers);
     let mut join = |one: NodeId, other: NodeId, style| {
-        if island.has_link((one, other)) {
+        if island.has_link((one, other)) && focus.is_none_or(|server| server == one || server == other) {
             lines.insert((one.min(other), one.max(other)), style);
         }
     };
+
+    let vote_style = |candidate: NodeId| {
+        let term = cluster.node(candidate).map(|node| node.term);
+        theme.term(term.unwrap_or_default()).add_modifier(Modifier::BOLD)
+    };
+
+    // These lines alone show which server has voted for two leaders.
+    let rival_votes = input.votes_for_rivals();
+    if !rival_votes.is_empty() {
+        for vote in rival_votes {
+            join(vote.voter, vote.candidate, vote_style(vote.candidate));
+        }
+        return lines;
+    }
 
     // A beginner takes the lines for cables, so a candidate of the course has all of them.
     let joins_all = |node: &&NodeView| {
@@ -81,9 +96,7 @@ pub(super) fn lines_of_roles(
     }
 
     for vote in election::votes(cluster) {
-        let term = cluster.node(vote.candidate).map(|node| node.term);
-        let style = theme.term(term.unwrap_or_default());
-        join(vote.voter, vote.candidate, style.add_modifier(Modifier::BOLD));
+        join(vote.voter, vote.candidate, vote_style(vote.candidate));
     }
     lines
 }

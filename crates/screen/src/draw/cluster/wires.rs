@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{Message, NodeId};
 use raft_simulator::playground::MessageView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -40,13 +40,14 @@ struct NetworkLinkCanvas<'a> {
     buffer: &'a mut Buffer,
 }
 
+/// Returns the servers that have got a remark on their role.
 pub(super) fn draw(
     input: &PaneInput<'_>,
     island: &PartitionGroupLayout,
     faults: &[FaultLabel],
     theme: &Theme,
     buffer: &mut Buffer,
-) {
+) -> BTreeSet<NodeId> {
     let cluster = input.snapshot;
     let is_here = |from, to| island.has_link((from, to));
     let is_course = input.view.course.is_some();
@@ -59,7 +60,7 @@ pub(super) fn draw(
         rise: if is_course { 2 } else { 0 },
         buffer,
     };
-    wires.put_beside_cards(input, theme);
+    let remarked = wires.put_beside_cards(input, theme);
 
     let mut lines = lines_of_roles(input, island, theme);
     let mut cuts = input.cut_links();
@@ -113,6 +114,7 @@ pub(super) fn draw(
 
     wires.put_messages(input, &messages, &lines, is_contested, theme);
     wires.draw_lines(&lines, is_plain(input, theme));
+    remarked
 }
 
 /// How much a message says.
@@ -181,14 +183,19 @@ impl NetworkLinkCanvas<'_> {
         way
     }
 
-    /// Writes the verdicts, and the votes of each candidate whose card is too small for them.
-    fn put_beside_cards(&mut self, input: &PaneInput<'_>, theme: &Theme) {
+    /// Writes the verdicts, and the votes of each candidate whose card is too small for them. Returns the
+    /// servers whose verdict on their role has found a place.
+    fn put_beside_cards(&mut self, input: &PaneInput<'_>, theme: &Theme) -> BTreeSet<NodeId> {
+        let mut remarked = BTreeSet::new();
         for &(id, card) in &self.island.seats {
             let Some(node) = input.snapshot.node(id) else {
                 continue;
             };
             for verdict in input.verdicts(node) {
-                self.put_beside(id, verdict.forms(), true, theme.verdict());
+                let is_placed = self.put_beside(id, verdict.forms(), true, theme.verdict());
+                if is_placed && input.verdict_on_role(node) == Some(verdict) {
+                    remarked.insert(id);
+                }
             }
 
             if card.height == 1
@@ -200,10 +207,11 @@ impl NetworkLinkCanvas<'_> {
                 self.put_beside(id, &forms, false, style);
             }
         }
+        remarked
     }
 
-    /// `has_name` is true if all forms but the last one name their server.
-    fn put_beside(&mut self, id: NodeId, forms: &[String], has_name: bool, style: Style) {
+    /// `has_name` is true if all forms but the last one name their server. Returns false if no form fits.
+    fn put_beside(&mut self, id: NodeId, forms: &[String], has_name: bool, style: Style) -> bool {
         let others = self.island.seats.iter().filter(|(other, _)| *other != id);
         let ways = others.flat_map(|(other, _)| self.way(id, *other));
         let links: BTreeSet<Position> = ways.map(|stop| stop.cell).collect();
@@ -214,10 +222,12 @@ impl NetworkLinkCanvas<'_> {
             links: &links,
             signs: &self.signs,
         };
-        if let Some((area, form)) = surroundings.place(forms, has_name) {
-            self.signs.extend(area.positions());
-            Pen::new(self.buffer, area, 0).write(form, style);
-        }
+        let Some((area, form)) = surroundings.place(forms, has_name) else {
+            return false;
+        };
+        self.signs.extend(area.positions());
+        Pen::new(self.buffer, area, 0).write(form, style);
+        true
     }
 
     fn put_messages(
@@ -358,6 +368,9 @@ impl NetworkLinkCanvas<'_> {
         } else if ElectionMessageRole::of(message) == ElectionMessageRole::Refusal {
             // Only the votes decide, so a refusal must not stand out like one.
             theme.term(envelope.term)
+        } else if matches!(envelope.message, Message::AppendEntries(_)) {
+            // A filled `x=1` would look committed.
+            theme.term_tinted(envelope.term)
         } else {
             theme.term_block(envelope.term)
         };

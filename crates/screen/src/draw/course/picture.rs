@@ -1,5 +1,7 @@
 //! The picture of the course. It has only what the introduced words explain.
 
+use std::collections::BTreeSet;
+
 use raft_consensus::types::NodeId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -52,7 +54,7 @@ pub(super) fn draw(
     };
     let pane = take_top(&mut side, rows);
     if input.has_logs() {
-        logs::draw_pane(input, theme, pane, buffer);
+        logs::draw_pane(input, BTreeSet::new(), theme, pane, buffer);
     }
     let mut cells = pane.positions().filter_map(|place| buffer.cell(place));
     let has_fold = cells.any(|cell| cell.symbol().starts_with(glyph::ELLIPSIS));

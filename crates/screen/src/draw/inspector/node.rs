@@ -441,13 +441,13 @@ fn what_runs(node: &NodeView, cluster: &ClusterView) -> QuestionAndAnswer {
             RoleView::Leader { .. } => format!("sends heartbeats in {left}"),
             RoleView::PreCandidate { .. } => {
                 format!(
-                    "asks for pre-votes again in {left} (timeout {})",
+                    "asks for pre-votes again in {left} (timeout {}), unless it gets enough or gives up",
                     short(timer.duration)
                 )
             }
             RoleView::Candidate { .. } => {
                 format!(
-                    "starts the next election in {left} (timeout {})",
+                    "starts the next election in {left} (timeout {}), unless it wins or gives up",
                     short(timer.duration)
                 )
             }
@@ -455,7 +455,10 @@ fn what_runs(node: &NodeView, cluster: &ClusterView) -> QuestionAndAnswer {
                 "it is not a voter, so it starts no election".to_owned()
             }
             RoleView::Follower { .. } => {
-                format!("starts an election in {left} (timeout {})", short(timer.duration))
+                format!(
+                    "starts an election in {left} (timeout {}), unless it hears a leader or grants a vote",
+                    short(timer.duration)
+                )
             }
         }
     });

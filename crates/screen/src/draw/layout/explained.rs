@@ -1,19 +1,21 @@
 //! The layout while an explanation is open. Notes, the banner, a task and the inspector make way for it.
+//!
+//! It takes the pane of the Story, so the cards keep their places. If there is no such pane, or if that is
+//! too low, it gets one above the picture.
 
-use ratatui::layout::{Rect, Size};
+use ratatui::layout::Rect;
 
 use super::{Layout, TOP_ROWS, take_top};
 use crate::draw::logs::table;
+use crate::draw::story::opened;
 use crate::draw::why::{self, ExplanationPosition};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Pane, PaneInput, Selection, Tab, View};
 
-/// The smallest screen on which the Story has room for a whole chain.
-const CHAIN_FROM: Size = Size::new(100, 30);
-
 impl Layout {
-    /// Divides `rest` between the explanation and the picture.
-    pub(super) fn explaining(self, frame: &FrameInput<'_>, screen: Rect, rest: Rect) -> Self {
+    /// Divides `rest` between the explanation and the picture. The headline gets `top_rows`, which the usual
+    /// layout has above the picture.
+    pub(super) fn explaining(self, frame: &FrameInput<'_>, screen: Rect, rest: Rect, top_rows: u16) -> Self {
         let view = View {
             selection: Selection::Leader,
             tab: Tab::Node,
@@ -47,9 +49,9 @@ impl Layout {
             (top, layout.story.take(), layout)
         };
 
-        let (caption, story, usual) = below(1, true);
+        let (caption, story, usual) = below(top_rows, true);
         let in_story = |position| Self {
-            caption: Some(caption),
+            caption: Some(caption).filter(|caption| !caption.is_empty()),
             why: Some(position),
             ..usual
         };
@@ -65,27 +67,22 @@ impl Layout {
             };
         };
 
-        let is_roomy = rest.width >= CHAIN_FROM.width && screen.height >= CHAIN_FROM.height;
-        if let Some(pane) = story.filter(|pane| pane.height > TOP_ROWS)
-            && (is_roomy || view.zoom.is_some())
-        {
+        let fits = |pane: &Rect| {
+            view.zoom.is_some() || opened::least_height(input, explanation, pane.width) <= pane.height
+        };
+        if let Some(pane) = story.filter(fits) {
             return in_story(ExplanationPosition::Chain(pane));
         }
 
-        let with_step = |has_pane| {
-            below(
-                why::rows_of_step(input, explanation, has_pane, rest.width),
-                has_pane,
-            )
-        };
-        let (headline, pane, layout) = match with_step(true) {
-            (top, Some(pane), layout) if pane.height >= TOP_ROWS && layout.cluster.is_some() => {
-                (top, Some(pane), layout)
-            }
-            _ => with_step(false),
-        };
+        // The rows of a banner or of notes may be what is missing.
+        if top_rows > 1 {
+            return self.explaining(frame, screen, rest, 1);
+        }
+
+        let rows = opened::least_height(input, explanation, rest.width).max(rest.height / 3);
+        let (top, _, layout) = below(rows, false);
         Self {
-            why: Some(ExplanationPosition::Step { headline, pane }),
+            why: Some(ExplanationPosition::Chain(top)),
             ..layout
         }
     }

@@ -3,13 +3,14 @@
 use raft_consensus::types::{LogIndex, Payload, Term};
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
+use ratatui::layout::{Margin, Position, Rect};
 use ratatui::style::{Modifier, Style};
 
 use super::columns::LogCellWidths;
 use super::fold::IndexSpan;
 use super::table::reach;
 use crate::describe::content;
+use crate::draw::pane;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
@@ -25,8 +26,6 @@ pub(super) struct LogCell {
     short: Option<String>,
     pub(super) sign: Option<char>,
     pub(super) is_committed: bool,
-    /// True if it is filled in any case, see [`PaneInput::is_figure`].
-    pub(super) is_figure: bool,
 }
 
 impl LogCell {
@@ -61,11 +60,8 @@ impl LogCell {
                 short: Some(short.to_string()),
                 sign: None,
                 is_committed: false,
-                is_figure: false,
             });
         };
-        // Without colours, the mark of the commit index says the same as the checks.
-        let is_figure = input.is_figure() && Theme::of(input.view).has_colours();
         let term = Some(entry.term).filter(|term| node.log.term_at(first) == Some(*term));
         let model = input
             .snapshot
@@ -105,10 +101,9 @@ impl LogCell {
                     Some(glyph::CONFLICT)
                 }
                 None if last > node.durable => Some(glyph::PENDING),
-                None => (is_figure && is_committed).then_some(glyph::CHECK),
+                None => None,
             },
             is_committed,
-            is_figure,
         })
     }
 
@@ -116,11 +111,16 @@ impl LogCell {
         let term = self.term.unwrap_or_default();
         match self.term {
             _ if node.condition == Condition::Down => theme.term(term),
-            Some(term) if self.is_figure => theme.term_in_figure(term),
+
             Some(term) if self.is_committed => theme.committed(term),
             None if self.is_committed => theme.committed_terms(),
             Some(_) | None => theme.term_tinted(term),
         }
+    }
+
+    /// Returns the term, if the cell has entries of one term that are not known to be committed.
+    pub(super) fn open_term(&self) -> Option<Term> {
+        self.term.filter(|_| !self.is_committed)
     }
 
     /// Fills an area with the cell: the term, a divider, the command, and the sign.
@@ -167,9 +167,7 @@ impl LogCell {
 
         // The sign stands after a gap, or else at the edge. Its colour sets it apart, except on a fill.
         let ink = match sign {
-            _ if self.is_committed || self.is_figure || style == theme.chosen || !theme.has_colours() => {
-                style
-            }
+            _ if self.is_committed || style == theme.chosen || !theme.has_colours() => style,
             glyph::CONFLICT => style.patch(theme.bad),
             _ => style.patch(theme.strong),
         };
@@ -198,6 +196,57 @@ pub(super) fn divider(input: &PaneInput<'_>, theme: &Theme) -> char {
     } else {
         // A line would look like the mark of the commit index.
         ':'
+    }
+}
+
+/// Draws a frame around a cell that is drawn already. The frame is as high as a filled cell.
+pub(super) fn outline(style: Style, pitch: u16, widths: LogCellWidths, area: Rect, buffer: &mut Buffer) {
+    let reach = reach(pitch);
+    let has_free_sides = widths.margin > 0 && area.width == widths.width;
+    // Beside a single row with a command, the sides would look like its divider.
+    if !has_free_sides || (reach == 0 && widths.value > 0) {
+        buffer.set_style(area, style.add_modifier(Modifier::UNDERLINED));
+        return;
+    }
+
+    // In a narrow cell, the sign stands at the edge. It matters more than the frame.
+    let edge = Position::new(area.right() - 1, area.y);
+    let sign = buffer[edge].clone();
+    buffer[edge].set_char(' ');
+
+    if reach == 0 {
+        outline_single_row(style, pitch, area, buffer);
+    } else {
+        let frame = Rect {
+            y: area.y - reach,
+            height: 2 * reach + 1,
+            ..area
+        };
+        pane::outline(pane::ROUND, style, frame.intersection(buffer.area), buffer);
+    }
+    if sign.symbol() != " " {
+        buffer[edge] = sign;
+    }
+}
+
+/// A single row has no room for corners. Its edges are underlines: its own, and that of the gap above it.
+fn outline_single_row(style: Style, pitch: u16, area: Rect, buffer: &mut Buffer) {
+    Pen::new(buffer, area, 0)
+        .put('│', style)
+        .align_right(1)
+        .put('│', style);
+
+    let inner = area.inner(Margin::new(1, 0));
+    let underlined = style.add_modifier(Modifier::UNDERLINED);
+    buffer.set_style(inner, Style::new().add_modifier(Modifier::UNDERLINED));
+    if pitch > 1 {
+        buffer.set_style(
+            Rect {
+                y: inner.y - 1,
+                ..inner
+            },
+            underlined,
+        );
     }
 }
 

@@ -201,6 +201,7 @@ impl LogHeadingLayout {
         &self,
         input: &PaneInput<'_>,
         lane: &ServerLogLane<'_>,
+        has_remark: bool,
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
@@ -235,7 +236,7 @@ impl LogHeadingLayout {
         // The symbol is enough for what the server takes itself to be.
         match input
             .verdict_on_role(node)
-            .filter(|own| width(own.brief()) <= pen.left())
+            .filter(|verdict| has_remark && width(verdict.brief()) <= pen.left())
         {
             Some(verdict) => pen.write(verdict.brief(), theme.verdict()),
             None => pen.write(&word, role),

@@ -14,7 +14,8 @@ use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Marks a lane that is drawn already, or dims it.
+/// Marks a lane that is drawn already. If it has no part in the decision, its heading is dimmed. Its entries
+/// keep their fill, which says that they are committed.
 pub(super) fn draw_on(
     lane: &ServerLogLane<'_>,
     decision_annotations: &DecisionAnnotations,
@@ -24,7 +25,11 @@ pub(super) fn draw_on(
 ) {
     let id = lane.node.id;
     if !decision_annotations.servers.contains(&id) {
-        for cell in lane.area.positions() {
+        let heading = Rect {
+            width: table.heading.width().min(lane.area.width),
+            ..lane.area
+        };
+        for cell in heading.positions() {
             buffer[cell].set_style(Style::reset().patch(theme.base).patch(theme.faint));
         }
         return;

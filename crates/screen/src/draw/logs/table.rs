@@ -1,5 +1,8 @@
 //! The layout of the logs. Drawing and the mouse both use it.
 
+use std::collections::BTreeSet;
+
+use raft_consensus::types::NodeId;
 use raft_simulator::playground::NodeView;
 use ratatui::layout::Rect;
 
@@ -38,6 +41,8 @@ pub(in crate::draw) struct LogTableLayout<'a> {
     pub(super) columns: Vec<LogColumn>,
     pub(super) decision_annotations: Option<DecisionAnnotations>,
     pub(super) is_course: bool,
+    /// The servers whose cards have a remark such as `(stale)`. Their rows don't repeat it.
+    pub(super) remarked: BTreeSet<NodeId>,
 }
 
 /// Returns the height that the table needs in this number of blocks.
@@ -124,6 +129,10 @@ impl<'a> LogTableLayout<'a> {
         self
     }
 
+    pub(in crate::draw) fn without_remarks_on(self, remarked: BTreeSet<NodeId>) -> Self {
+        Self { remarked, ..self }
+    }
+
     /// Lays out the table. If it `spreads`, its lanes are as far apart and as high as the area allows.
     pub(in crate::draw) fn of(input: &PaneInput<'a>, area: Rect, spreads: bool) -> Self {
         let groups = input.groups();
@@ -178,6 +187,7 @@ impl<'a> LogTableLayout<'a> {
             heading,
             decision_annotations: input.decision_annotations(),
             is_course: input.view.course.is_some(),
+            remarked: BTreeSet::new(),
         }
     }
 }

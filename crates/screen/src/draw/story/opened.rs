@@ -3,12 +3,13 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{LifelineColumns, StoryPaneItem, draw_line, parts};
+use super::{LIFELINES_FROM, LifelineColumns, StoryPaneItem, draw_line, parts};
 use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::RowExplanation;
 use crate::draw::text::Pen;
 use crate::draw::theme::Theme;
-use crate::draw::why::sheet::{self, ExplanationLine};
+use crate::draw::why::chain::ChainText;
+use crate::draw::why::sheet::ExplanationLine;
 use crate::draw::{pane, why};
 use crate::state::view::PaneInput;
 
@@ -42,16 +43,23 @@ fn parts_of(input: &PaneInput<'_>, explanation: &RowExplanation, area: Rect) -> 
             .map(|(place, line)| ExpandedStoryLine::Title(line, place == 0)),
     );
 
-    let chain = sheet::of_chain(
-        input,
-        explanation,
-        why::columns(area.width),
-        room.saturating_sub(shown.len()),
-    );
+    let chain =
+        ChainText::new(input, explanation, why::columns(area.width)).lines(room.saturating_sub(shown.len()));
     shown.extend(chain.into_iter().map(ExpandedStoryLine::Chain));
 
     let later = (open + 1..input.story.rows().all().len()).map(ExpandedStoryLine::Row);
     shown.into_iter().chain(later).take(room).collect()
+}
+
+/// Returns the height of a pane that shows the user's commands and the chosen step, whichever that is.
+pub(in crate::draw) fn least_height(input: &PaneInput<'_>, explanation: &RowExplanation, width: u16) -> u16 {
+    let title = why::title(explanation, width.saturating_sub(2)).len();
+    let chain = ChainText::new(input, explanation, why::columns(width)).least_rows();
+    let rows = u16::try_from(title + chain).unwrap_or(u16::MAX);
+
+    // A high pane has a row for the numbers of the lifelines, and their columns can wrap the title.
+    let for_lifelines = if rows + 2 > LIFELINES_FROM { 2 } else { 0 };
+    rows + for_lifelines + 2
 }
 
 pub(in crate::draw) fn draw(
@@ -61,7 +69,9 @@ pub(in crate::draw) fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let inner = pane::draw("Story", "", theme, area, buffer);
+    let chosen = ChainText::new(input, explanation, area.width).chosen();
+    let position = format!("step {} of {}", chosen + 1, explanation.steps.len());
+    let inner = pane::draw("Story", &position, theme, area, buffer);
     pane::foot("↑↓ step · Esc back", theme, area, buffer);
 
     let (lifelines, list) = parts(input, area);

@@ -174,19 +174,12 @@ fn colour_blind_people_tell_successive_terms_apart() {
 }
 
 #[test]
-fn the_entries_of_a_figure_differ_by_term_and_an_open_entry_has_no_fill() {
+fn an_open_entry_has_no_coloured_ground() {
     for name in THEMES {
-        let theme = Theme::named(name);
-        let ground = |style: Style| picture::colour(style.bg.unwrap(), "");
-        let fill = |term| ground(theme.term_in_figure(Term::new(term)));
         for term in 1..=8 {
-            assert!(
-                (1..term).all(|other| distance(&fill(term), &fill(other), &EYES[0]) >= 0.13),
-                "{name:?}: term {term}"
-            );
-
-            let open = ground(theme.term_tinted(Term::new(term)));
-            assert_eq!(open[1..], open[1..3].repeat(3), "{name:?}: it must be grey");
+            let style = Theme::named(name).term_tinted(Term::new(term));
+            let ground = picture::colour(style.bg.unwrap(), "");
+            assert_eq!(ground[1..], ground[1..3].repeat(3), "{name:?}: it must be grey");
         }
     }
 }

@@ -1,9 +1,8 @@
-//! The lines of an explanation: its steps, and the rule and the values of the chosen one.
+//! The lines of an explanation: an event with its rule and its values, or a thing in the picture.
 
-use raft_simulator::playground::{Mark, StoryLine, Weight};
+use raft_simulator::playground::{Mark, StoryLine};
 use ratatui::style::{Modifier, Style};
 
-use crate::describe::why::{CauseStep, RowExplanation};
 use crate::draw::text::{Pen, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::explanation::{Because, Cause};
@@ -113,74 +112,6 @@ pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<E
         columns,
     ));
     paragraphs
-}
-
-/// Joins the first paragraph and as many of the next ones as fit whole.
-pub(super) fn fitting(paragraphs: Vec<Vec<ExplanationLine>>, rows: usize) -> Vec<ExplanationLine> {
-    let mut lines = Vec::new();
-    for paragraph in paragraphs {
-        if !lines.is_empty() && lines.len() + paragraph.len() > rows {
-            break;
-        }
-        lines.extend(paragraph);
-    }
-    lines
-}
-
-pub(super) fn sentence(step: &CauseStep) -> String {
-    format!("{}.", step.text.trim_end_matches('.'))
-}
-
-pub(super) fn verdict(explanation: &RowExplanation, indent: &str, columns: u16) -> Vec<ExplanationLine> {
-    paragraph(
-        indent,
-        explanation.verdict.as_deref().unwrap_or_default(),
-        ExplanationTextRole::Main,
-        columns,
-    )
-}
-
-/// Returns up to `rows` lines of a chain. The chosen step is among them, with its rule beneath it.
-pub(in crate::draw) fn of_chain(
-    input: &PaneInput<'_>,
-    explanation: &RowExplanation,
-    columns: u16,
-    rows: usize,
-) -> Vec<ExplanationLine> {
-    let digits = input.story[explanation.last_line()].at.to_string().len();
-    let mut lines = Vec::new();
-    let mut chosen = 0..0;
-    let mut below = Vec::new();
-
-    for step in &explanation.steps {
-        let told = &input.story[step.line];
-        let is_chosen = input.view.explained() == Some(step.line);
-        let (sign, purpose) = match told.weight {
-            _ if is_chosen => (glyph::HERE, ExplanationTextRole::Main),
-            Weight::Act => (' ', ExplanationTextRole::User),
-            _ => (' ', ExplanationTextRole::Plain),
-        };
-
-        let margin = format!(" {sign}{:>digits$} s ", told.at.to_string());
-        let own = paragraph(&margin, &sentence(step), purpose, columns);
-        if is_chosen {
-            chosen = lines.len()..lines.len() + own.len();
-            below = details(told, &" ".repeat(width(&margin).into()), columns);
-        }
-        lines.extend(own.into_iter().map(|line| ExplanationLine {
-            step: Some(step.line),
-            ..line
-        }));
-    }
-    lines.extend(verdict(explanation, "  ", columns));
-
-    let below = fitting(below, rows.saturating_sub(lines.len()));
-    let is_last = input.view.explained() == Some(explanation.last_line());
-    let needed = below.len() + if is_last { lines.len() } else { chosen.end + 1 };
-    lines.splice(chosen.end..chosen.end, below);
-
-    let hidden = needed.saturating_sub(rows).min(chosen.start);
-    lines.into_iter().skip(hidden).take(rows).collect()
 }
 
 /// Returns the lines about a single event, or about a thing in the picture.

@@ -229,7 +229,7 @@ impl PageStoryRow {
             id: row.head.ordinal,
             part: place - history.begun(row.first),
             decided_by: story[deciding].ordinal,
-            sentence: choose(row.sentences(passed), is_single),
+            sentence: choose(row.sentences_in_list(passed), is_single),
             reason: None,
             weight: weight(row.weight(), &row.head),
             is_future,

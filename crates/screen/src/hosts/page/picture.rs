@@ -29,7 +29,11 @@ pub(super) struct PageClusterDiagram {
     labels: Vec<String>,
     /// The messages that get no label, because of an election.
     yielding: BTreeSet<MessageId>,
-    /// The votes for the servers that campaign.
+    /// The messages that are not drawn, because they would hide the ones that matter.
+    hidden: BTreeSet<MessageId>,
+    /// For each large island, the only server whose links are drawn.
+    focused: Vec<NodeId>,
+    /// The votes for the servers that campaign, or for two leaders of one term.
     votes: Vec<CandidateVote>,
     /// The requests of the stage. `None` if the picture has no client.
     client: Option<Vec<PageRequestCard>>,
@@ -46,7 +50,7 @@ pub(super) struct PageClusterDiagram {
     shows_client: bool,
     /// True if an entry without a command shows only its term.
     is_board: bool,
-    /// True if all entries are filled as in the paper, and a check marks the committed ones.
+    /// Always false. It is a part of the released JSON.
     is_figure: bool,
     /// The words for the visible entries about members and sessions, by `index-term`.
     entries: BTreeMap<String, String>,
@@ -170,6 +174,7 @@ impl PageClusterDiagram {
                 input.carried(message)
             }
         });
+        let rival_votes = input.votes_for_rivals();
         let names = input.story.names();
         let cards = input
             .view
@@ -187,7 +192,13 @@ impl PageClusterDiagram {
             islands: page_partition_groups.collect(),
             labels: labels.collect(),
             yielding,
-            votes: election::votes(cluster),
+            hidden: input.hidden_messages(),
+            focused: input.focused_servers(),
+            votes: if rival_votes.is_empty() {
+                election::votes(cluster)
+            } else {
+                rival_votes
+            },
             client: (input.has_client() && !is_quiz).then(|| cards.collect()),
             // The course tells its faults in its own words.
             faults: if knows.is_some() { Vec::new() } else { faults },
@@ -198,7 +209,7 @@ impl PageClusterDiagram {
             deciding: input.decision_annotations(),
             shows_client: knows.is_some() || !input.view.requests.is_empty(),
             is_board: input.is_board(),
-            is_figure: input.is_figure(),
+            is_figure: false,
             entries: entries(input, first),
             unwritten: input.unwritten(),
             typed: input.typed(),
@@ -343,6 +354,8 @@ fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
 
     match &node.role {
         _ if !node.is_up() => None,
+        // Its voters matter more than its copies.
+        RoleView::Leader { .. } if !input.votes_for_rivals().is_empty() => None,
         // Among many candidates, the ones with another server's vote must stand out.
         RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }
             if granted.len() <= 1 && view.course.is_none() && election::has_many_candidates(cluster) =>
