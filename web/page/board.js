@@ -6,7 +6,7 @@
 /** @import { Box, Island, Seat, Stage } from "./stage.js" */
 /** @typedef {{ hues: Hues, server: number | undefined, message: number | undefined, isStill: boolean, isEditing: boolean }} Look */
 
-import { Client } from "client";
+import { drawClient } from "client";
 import { Room, centreOf, contains } from "geometry";
 import { drawLinks, drawLost, drawMessages, waysOf } from "links";
 import { Logs } from "logs";
@@ -28,7 +28,6 @@ export class Board {
     /** @type {Layers} */
     #layers;
     #motion = new Motion();
-    #client = new Client();
     #size = { width: 0, height: 0, unit: 16 };
     #now = Infinity;
     /** The islands of the last frame. @type {(Island & { frame: Box })[]} */
@@ -101,7 +100,7 @@ export class Board {
         const frame = { layers: this.#layers, motion: this.#motion, hues, room, unit, small: smallOf(unit), seats, homes, server, message };
 
         if (areas.client) {
-            this.#client.draw(frame, stage, areas.client, isJump);
+            drawClient(frame, stage, areas.client);
         }
         if (areas.cluster) {
             const ways = waysOf(frame);
@@ -128,7 +127,8 @@ export class Board {
             const moment = {
                 servers,
                 first: stage.first,
-                figures: picture.servers,
+                // A verdict that stands beside its server is not repeated.
+                figures: areas.cluster ? picture.servers.map((figure) => ({ ...figure, roleVerdict: null })) : picture.servers,
                 groups: picture.islands.map((island) => island.servers),
                 hasCommits: picture.hasCommits,
                 isAboutTerms: isQuiz || isEditing || stage.hasTypedLogs,
@@ -137,7 +137,6 @@ export class Board {
                 cursor: stage.open?.entry,
                 deciding: picture.deciding,
                 isBoard: picture.isBoard,
-                isFigure: picture.isFigure,
                 unwritten: picture.unwritten,
                 typed: picture.typed,
             };

@@ -15,6 +15,17 @@ export function ruleOf({ rule, section }) {
 }
 
 /**
+ * Returns the buttons that step through a chain and close it.
+ * @param {string} look their class
+ */
+export const chainControls = (look) => [
+    make("button", { "data-key": "↑", class: look, "aria-label": "Previous step" }, "↑"),
+    make("button", { "data-key": "↓", class: look, "aria-label": "Next step" }, "↓"),
+    make("button", { "data-key": "Esc", class: look }, "Back"),
+    make("button", { "data-key": "Enter", class: look }, "Stay at this moment"),
+];
+
+/**
  * An ancestor of the elements handles clicks on their buttons.
  * @param {Chain} chain
  * @param {Why} why The chosen step.
@@ -25,14 +36,8 @@ export function chainOf({ steps, verdict }, why) {
         const isChosen = id === why.id;
         const look = { class: isAction && "action", "data-visit": id, "aria-current": isChosen && "step" };
         const button = make("button", look, make("time", {}, `${(at / 1000).toFixed(3)} s`), make("span", {}, text));
-        return make("li", {}, button, make("p", { hidden: !isChosen }, isChosen ? [ruleOf(why), remarks] : []));
+        return make("li", { class: !isAction && !isChosen && "minor" }, button, make("p", { hidden: !isChosen }, isChosen ? [ruleOf(why), remarks] : []));
     });
 
-    const ways = [
-        make("button", { "data-key": "↑", class: "link", "aria-label": "Previous step" }, "↑"),
-        make("button", { "data-key": "↓", class: "link", "aria-label": "Next step" }, "↓"),
-        make("button", { "data-key": "Esc", class: "link" }, "Back"),
-        make("button", { "data-key": "Enter", class: "link" }, "Stay at this moment"),
-    ];
-    return [make("ol", {}, items), make("strong", {}, verdict ?? ""), make("div", { class: "ways" }, ways)];
+    return [make("ol", {}, items), make("strong", {}, verdict ?? ""), make("div", { class: "ways" }, chainControls("link"))];
 }

@@ -5,11 +5,11 @@
 /**
  * Returns the attributes of an entry's box, and the colour of its text.
  * @param {Hue} hue
- * @param {boolean | null} isCommitted `null` if the picture must not tell
+ * @param {boolean | null} isCommitted `null` if the picture must not tell. The entry then has a solid outline
  */
 export function chipOf(hue, isCommitted) {
     if (isCommitted === null) {
-        return { box: { fill: hue.pale, stroke: hue.pale, "stroke-width": 1.5 }, ink: "var(--ink)" };
+        return { box: { fill: "var(--pane)", stroke: hue.text, "stroke-width": 2 }, ink: hue.text };
     }
 
     const box = isCommitted

@@ -8,9 +8,6 @@ import { chipOf } from "chip";
 import { around, centreOf, wayOf } from "geometry";
 import { LINE, shortened, verdictLetters, widthOf } from "sheet";
 
-/** The milliseconds of the screen for one way. Requests take no time of the cluster. */
-const TRAVEL = 450;
-
 /**
  * Returns what the client was told, and its colour.
  * @param {Request} request
@@ -22,52 +19,23 @@ export function answerOf({ state, outcome }) {
     return state === "waiting" ? { text: `${outcome} …`, fill: "var(--dim)" } : { text: outcome, fill: "var(--bad)" };
 }
 
-export class Client {
-    /** The latest request, and the times of the screen at which it and its answer have left. */
-    #trip = { name: "", left: -Infinity, answered: -Infinity };
+/**
+ * Draws the client. While a request waits, a line leads to its server. In the simulator, a request takes no
+ * time to arrive, so nothing travels on that line.
+ * @param {Frame} frame
+ * @param {Stage} stage
+ * @param {Box} area
+ */
+export function drawClient(frame, stage, area) {
+    const isBeside = area.height > 3 * frame.unit;
+    const edge = isBeside ? drawCard(frame, stage, area) : drawStrip(frame, stage, area);
 
-    /**
-     * @param {Frame} frame
-     * @param {Stage} stage
-     * @param {Box} area
-     * @param {boolean} isJump true if this moment does not follow the last one
-     */
-    draw(frame, stage, area, isJump) {
-        const isBeside = area.height > 3 * frame.unit;
-        const edge = isBeside ? drawCard(frame, stage, area) : drawStrip(frame, stage, area);
-
-        const request = stage.requests.at(-1);
-        const name = request ? `${request.sent} ${request.to} ${request.at}` : "";
-        const start = isJump ? -Infinity : frame.motion.start;
-        if (name !== this.#trip.name) {
-            this.#trip = { name, left: start, answered: Infinity };
-        }
-        if (request?.state === "waiting") {
-            this.#trip.answered = Infinity;
-        } else if (this.#trip.answered === Infinity) {
-            this.#trip.answered = Math.max(start, this.#trip.left + TRAVEL);
-        }
-        if (request) {
-            this.#drawWay(frame, request, edge);
-        }
-    }
-
-    /** @type {(frame: Frame, request: Request, edge: Point) => void} */
-    #drawWay({ layers, motion, seats, unit }, { to, state }, edge) {
-        const seat = seats.get(to ?? 0);
-        const there = motion.passed(this.#trip.left, TRAVEL);
-        const back = state === "waiting" ? 0 : motion.passed(this.#trip.answered, TRAVEL);
-        if (!seat || back === 1) {
-            return;
-        }
-
-        const way = wayOf({ ...edge, r: 0 }, seat, [...seats.values()]);
-        layers.links.put("way", "path", { d: way.d, fill: "none", stroke: "var(--you)", "stroke-width": 2, "stroke-dasharray": "3 5" });
-        const isAnswer = back > 0 && state !== "unanswered";
-        if (there < 1 || isAnswer) {
-            const { x, y } = way.at(isAnswer ? 1 - back : there);
-            layers.messages.put("parcel", "circle", { cx: x, cy: y, r: unit * 0.45, fill: "var(--you)" });
-        }
+    const request = stage.requests.at(-1);
+    const seat = frame.seats.get(request?.to ?? 0);
+    if (seat && request?.state === "waiting") {
+        const way = wayOf({ ...edge, r: 0 }, seat, [...frame.seats.values()]);
+        frame.room.note(way.at);
+        frame.layers.links.put("way", "path", { d: way.d, fill: "none", stroke: "var(--you)", "stroke-width": 2, "stroke-dasharray": "3 5" });
     }
 }
 

@@ -22,7 +22,21 @@ const isAboutVotes = ({ kind }) => kind === "requestVote" || kind === "voteGrant
  * Returns the messages that are drawn. A refusal without a label would only hide the votes.
  * @param {Stage} stage
  */
-const shownOf = ({ messages, picture, course }) => messages.filter(({ id, kind }) => course || kind !== "voteDenied" || !picture.yielding.includes(id));
+function shownOf({ messages, picture, course }) {
+    const hidden = new Set(picture.hidden);
+    return messages.filter(({ id, kind }) => !hidden.has(id) && (course || kind !== "voteDenied" || !picture.yielding.includes(id)));
+}
+
+/**
+ * False if a large island shows only the links of another server.
+ * @param {Stage["picture"]} picture
+ * @param {number[]} ends
+ */
+function isInFocus({ islands, focused }, ends) {
+    const island = islands.find(({ servers }) => servers.includes(ends[0]));
+    const focus = focused.find((id) => island?.servers.includes(id));
+    return focus === undefined || ends.includes(focus);
+}
 
 /**
  * Returns a function that gives the way between two servers. Both directions share one curve.
@@ -87,7 +101,8 @@ export function drawLinks(frame, stage, ways) {
         // A beginner takes the lines for cables, so they must not come and go.
         const isCable = Boolean(course) && servers.length < 4;
         const isOffered = Boolean(open?.link) || isCable || isCompared || ends.includes(frame.server ?? 0);
-        const way = (sender !== undefined || isAsking || cuts.length || fault || isOffered) && ways(low, high);
+        const isUsed = sender !== undefined && isInFocus(picture, ends);
+        const way = (isUsed || isAsking || cuts.length || fault || isOffered) && ways(low, high);
         if (!way) {
             continue;
         }
@@ -201,9 +216,12 @@ export function drawMessages(frame, stage, ways) {
         const edge = isMarked ? { stroke: "var(--you)", "stroke-width": 3 } : { stroke: "transparent", "stroke-width": unit * 0.7 };
         // Only the votes decide, so a refusal must not stand out like one.
         const [fill, ink] = kind === "voteDenied" ? [hue.pale, "var(--ink)"] : [hue.full, hue.on];
-        layers.messages.put(`m${id}`, "rect", { ...box, rx: height / 2, fill, ...edge, transform, "data-message": id });
+        // A filled `x=1` would look committed.
+        const isEntry = kind === "appendEntries" && text !== "";
+        const look = isEntry ? { fill: "var(--pane)", ...(isMarked ? edge : { stroke: hue.text, "stroke-width": 2 }) } : { fill, ...edge };
+        layers.messages.put(`m${id}`, "rect", { ...box, rx: height / 2, ...look, transform, "data-message": id });
         if (text) {
-            layers.messages.write(`m${id}text`, { x: 0, y: 0 }, text, { size: small, weight: 700, fill: ink }, { transform });
+            layers.messages.write(`m${id}text`, { x: 0, y: 0 }, text, { size: small, weight: 700, fill: isEntry ? hue.text : ink }, { transform });
         }
     }
 }
@@ -214,13 +232,13 @@ export function drawMessages(frame, stage, ways) {
  * @param {Stage} stage
  * @param {ReturnType<typeof waysOf>} ways
  */
-export function drawLost({ layers, hues, homes, unit }, { lost, now }, ways) {
+export function drawLost({ layers, hues, homes, unit }, { lost, now, picture }, ways) {
     // An island or a server that is down says enough about the heartbeats that it misses.
     /** @param {Lost} message */
     const matters = ({ kind, entries, reason }) => kind !== "appendEntries" || entries > 0 || reason === "chance" || reason === "user";
 
     for (const { id, from, to, term, at, takes, reason } of lost.filter(matters)) {
-        const way = ways(from, to);
+        const way = isInFocus(picture, [from, to]) && ways(from, to);
         if (!way) {
             continue;
         }

@@ -5,7 +5,7 @@
 /** @import { Box, Deciding, Entry, Figure, Server, Stage } from "./stage.js" */
 /** @typedef {Pick<Frame, "motion" | "hues" | "unit" | "small" | "seats" | "server"> & { layers: Pick<Frame["layers"], "logs" | "flying"> }} Pen */
 /** @typedef {{ name: number, role: number | null, term: number | null, commit: number | null, start: number }} Heading the room for a name, and the x of each column */
-/** @typedef {{ start: number, width: number, first: number, count: number, last: number, isBare: boolean, isPlain?: boolean, isBoard?: boolean, isFigure?: boolean, unwritten: number }} Columns */
+/** @typedef {{ start: number, width: number, first: number, count: number, last: number, isBare: boolean, isPlain?: boolean, isBoard?: boolean, unwritten: number }} Columns */
 /**
  * @typedef {object} Moment
  * @property {Server[]} servers
@@ -19,7 +19,6 @@
  * @property {number | null} [cursor] the pointed entry of the chosen server. `null` is the server itself
  * @property {Deciding | null} [deciding]
  * @property {boolean} [isBoard] true if an entry without a command shows only its term
- * @property {boolean} [isFigure] true if all entries are filled as in the paper, and a check marks the committed ones
  * @property {number} [typed] the last index that an author has typed
  * @property {number} [unwritten] the number of entries before the first column of typed logs
  */
@@ -149,7 +148,7 @@ export class Logs {
     }
 
     /** @type {(pen: Pen, moment: Moment, area: Box, start: number) => Columns} */
-    #columnsOf({ unit, small }, { servers, isAboutTerms, isPlain, isBoard, isFigure, unwritten = 0, typed = 0, deciding }, area, start) {
+    #columnsOf({ unit, small }, { servers, isAboutTerms, isPlain, isBoard, unwritten = 0, typed = 0, deciding }, area, start) {
         const room = area.x + area.width - start;
         const last = Math.max(0, ...servers.map(({ lastIndex }) => lastIndex));
         const entries = servers.flatMap(({ log }) => log);
@@ -172,7 +171,7 @@ export class Logs {
         const newest = Math.max(unwritten + 1, last - fitting + 1);
         const marked = Math.min(Infinity, ...(deciding?.marks ?? []).map(({ index }) => index));
         const first = clamp(Math.min(this.first ?? newest, marked), unwritten + 1, newest);
-        return { start, width, first, count: Math.min(written, fitting), last, isBare, isPlain, isBoard, isFigure, unwritten };
+        return { start, width, first, count: Math.min(written, fitting), last, isBare, isPlain, isBoard, unwritten };
     }
 
     /**
@@ -311,15 +310,9 @@ export class Logs {
      * @param {{ hasTerm: boolean, isCommitted?: boolean | null, isUnsaved?: boolean, isDeleted?: boolean, opacity?: number, entryName?: string }} state
      */
     #drawEntry({ hues, unit, small }, layer, name, { term, value }, box, { hasTerm, isCommitted = false, isUnsaved, isDeleted, opacity, entryName }) {
-        const { isFigure } = this.#columns;
-        const chip = chipOf(isDeleted ? { ...hues(term), text: "var(--bad)" } : hues(term), isFigure ? !isDeleted : isCommitted);
+        const chip = chipOf(isDeleted ? { ...hues(term), text: "var(--bad)" } : hues(term), isCommitted);
         const edge = isUnsaved ? { stroke: "var(--dim)", "stroke-dasharray": "1 4", "stroke-linecap": "round" } : {};
         layer.put(name, "rect", { ...box, rx: small * 0.4, ...chip.box, ...edge, opacity, "data-entry": entryName });
-        if (isFigure && isCommitted) {
-            const d = `M${box.x + box.width - 11} ${box.y + 7}l3 3 5-6`;
-            layer.put(`${name}check`, "path", { d, fill: "none", stroke: chip.ink, "stroke-width": 2, opacity, "data-check": entryName });
-        }
-
         const { x, y } = centreOf(box);
         const { isPlain, isBoard } = this.#columns;
         const isNarrow = isBoard && hasTerm && value !== "no-op" && value !== "" && box.width < 3.6 * small;
@@ -349,7 +342,7 @@ export class Logs {
      * Explains the kinds of cells that are in the picture, if there is room beside the logs.
      * @type {(pen: Pen, moment: Moment, area: Box) => void}
      */
-    #drawLegend({ layers: { logs }, hues, small }, { servers, figures, hasCommits, isQuiet, isPlain, isFigure }, area) {
+    #drawLegend({ layers: { logs }, hues, small }, { servers, figures, hasCommits, isQuiet, isPlain }, area) {
         const { start, width, count } = this.#columns;
         const x = area.x + area.width - 2.4 * small - widthOf(COMMITTED, { size: small });
         if (count === 0 || start + count * width > x - small || area.height < 4.8 * small) {
@@ -360,15 +353,12 @@ export class Logs {
         const unsaved = { ...chipOf(hues(0), false).box, "stroke-dasharray": "1 4", "stroke-linecap": "round" };
         const signs = [
             { text: hasCommits ? COMMITTED : "", look: chipOf(hues(0), true).box },
-            { text: hasCommits && !isFigure ? "not known yet" : "", look: chipOf(hues(0), false).box },
+            { text: hasCommits ? "not known yet" : "", look: chipOf(hues(0), false).box },
             { text: isSaving ? "not on disk" : "", look: unsaved },
         ];
         signs.filter(({ text }) => text).forEach(({ text, look }, place) => {
             const y = area.y + area.height - (4 - 1.6 * place) * small;
             logs.put(`sign${place}`, "rect", { ...around({ x: x + small, y }, 1.7 * small, 1.1 * small), rx: small * 0.3, ...look });
-            if (isFigure && text === COMMITTED) {
-                logs.write("signCheck", { x: x + small, y }, "✓", { size: small, fill: hues(0).on });
-            }
             logs.write(`sign${place}text`, { x: x + 2.4 * small, y }, text, { size: small, fill: "var(--dim)", anchor: "start" });
         });
     }

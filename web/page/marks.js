@@ -12,7 +12,7 @@
  */
 
 import { centreOf } from "geometry";
-import { widthOf } from "sheet";
+import { shortened, widthOf } from "sheet";
 
 /** The height of the pointer, in units. */
 export const POINTER = 1.5;
@@ -29,7 +29,9 @@ export function drawMarks(pen, deciding, grid) {
 
     for (const [id, row] of grid.rows) {
         if (!deciding.servers.includes(id)) {
-            flying.put(`dimmed${id}`, "rect", { ...row, fill: "var(--pane)", opacity: 0.72, "pointer-events": "none" });
+            // The entries keep their fill, which says that they are committed.
+            const heading = { ...row, width: grid.columnOf(0).x - row.x };
+            flying.put(`dimmed${id}`, "rect", { ...heading, fill: "var(--pane)", opacity: 0.72, "pointer-events": "none" });
         }
     }
 
@@ -39,11 +41,11 @@ export function drawMarks(pen, deciding, grid) {
         flying.put(`mark${server}-${index}`, "rect", { ...boxes[place], rx: small * 0.5, ...STROKE, "data-mark": `${server}-${index}` });
     });
 
-    // The line runs from edge to edge, so that it strikes out neither of two entries.
+    // The line runs between two columns, so that it strikes out no entry on its way.
     boxes.toSorted((one, other) => one.y - other.y).forEach((lower, place, sorted) => {
         const upper = sorted[place - 1];
         if (upper) {
-            const ends = { x1: centreOf(upper).x, y1: upper.y + upper.height, x2: centreOf(lower).x, y2: lower.y };
+            const ends = { x1: upper.x + upper.width, y1: centreOf(upper).y, x2: lower.x + lower.width, y2: centreOf(lower).y };
             flying.put(`join${place}`, "line", { ...ends, ...STROKE, "stroke-linecap": "round" });
         }
     });
@@ -79,7 +81,10 @@ function drawPointer({ layers: { flying }, unit, small }, { pointer }, { rows, c
     const letters = { size: small, weight: 700, fill: "var(--you)" };
     flying.put("pointer", "path", { d: `M${x} ${y - 0.45 * small}l${0.5 * small} ${0.8 * small}h${-small}z`, fill: letters.fill });
 
-    const fitsRight = x + small + widthOf(pointer.text, letters) <= right;
+    const roomRight = right - x - small;
+    const roomLeft = x - small - area.x;
+    const fitsRight = widthOf(pointer.text, letters) <= roomRight || roomRight >= roomLeft;
+    const text = shortened(pointer.text, letters, fitsRight ? roomRight : roomLeft);
     const place = { x: fitsRight ? x + small : x - small, y };
-    flying.write("pointerText", place, pointer.text, { ...letters, anchor: fitsRight ? "start" : "end" });
+    flying.write("pointerText", place, text, { ...letters, anchor: fitsRight ? "start" : "end" });
 }

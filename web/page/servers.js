@@ -73,18 +73,16 @@ export function drawRemarks(frame, stage) {
 }
 
 /**
- * Explains the style of the verdicts in a free corner, while one stays in the picture.
+ * Says in a free corner whose links are drawn, if those of the other servers are left out.
  * @param {Frame} frame
  * @param {Stage} stage
  * @param {Box} area
  */
-export function drawLegend({ layers: { labels }, room, small, unit }, { picture, course }, area) {
-    const hasVerdict = picture.servers.some(({ roleVerdict }) => roleVerdict) || picture.client?.some(({ verdict }) => verdict);
-    if (!hasVerdict || course) {
+export function drawLegend({ layers: { labels }, room, small, unit }, { picture }, area) {
+    if (picture.focused.length === 0) {
         return;
     }
-
-    const text = "in parentheses: what only you know";
+    const text = `only the links of ${picture.focused.map((id) => serverName(id)).join(" and ")}`;
     const letters = { size: small, fill: "var(--dim)" };
     const width = widthOf(text, letters);
     const y = area.y + area.height - 0.8 * unit;

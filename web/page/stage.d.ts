@@ -67,6 +67,8 @@ export interface Picture {
     islands: Island[];
     labels: string[];
     yielding: number[];
+    hidden: number[];
+    focused: number[];
     votes: { voter: number; candidate: number }[];
     client: Card[] | null;
     faults: Fault[];
@@ -77,7 +79,6 @@ export interface Picture {
     deciding: Deciding | null;
     showsClient: boolean;
     isBoard: boolean;
-    isFigure: boolean;
     entries: Record<string, string>;
     unwritten: number;
     typed: number;

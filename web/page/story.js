@@ -156,10 +156,10 @@ export class Story {
             item.append(this.#chain);
         }
 
-        // A phone has no room for all steps. The chosen one comes into view with its rule, or else alone.
+        // The beginning has the cause. It stays in view, unless the chosen step needs the room.
         if (show(this.#chain, [chain, why], () => chainOf(chain, why)) || isMoved) {
-            const parts = this.#chain.querySelectorAll("li:has([aria-current]), [aria-current]");
-            requestAnimationFrame(() => parts.forEach((part) => part.scrollIntoView({ block: "nearest" })));
+            const parts = [item, this.#chain.querySelector("li"), this.#chain.querySelector("[aria-current]")];
+            requestAnimationFrame(() => parts.forEach((part) => part?.scrollIntoView({ block: "nearest" })));
         }
     }
 

@@ -397,7 +397,7 @@ test("a server and the client say only what they know, and verdicts stand beside
 
     assert.deepEqual(await written(page, /^(s5role|request0answer)$/), ["pending …", "★ leader"]);
     const verdicts = await page.locator(".board text[font-style=italic]").allTextContents();
-    assert.deepEqual(verdicts, ["(x=2 will be lost)", "(S5 is stale)", "(x=2 has 2 copies on disk)", "(stale)"]);
+    assert.deepEqual(verdicts, ["(x=2 will be lost)", "(S5 is stale)", "(x=2 has 2 copies on disk)"]);
 
     const tree = await page.getByRole("region", { name: "Cluster" }).ariaSnapshot();
     assert.match(tree, /button "S5, leader, term 1, knows of 1 copy of x=2, needs 3"/);
@@ -422,6 +422,10 @@ test("a tied election shows who asks, and who has voted for whom", async () => {
             assert.match((await written(page, new RegExp(`^s${id}remark`))).join(" "), new RegExp(`for S${votedFor}$`));
         }
     }
-    assert.equal(await page.locator(".board [data-name^=link]").count(), 4, "each line is a vote");
+    // Among seven servers, only the links of one are drawn.
+    const { picture, servers } = await person.stage();
+    const { id, votedFor } = servers[picture.focused[0] - 1];
+    const links = await page.$$eval(".board [data-name^=link]", (all) => all.map((link) => link.dataset.name));
+    assert.deepEqual(links, [`link${[id, votedFor].sort().join("-")}`], "its line is its vote");
     await person.leaves();
 });

@@ -33,7 +33,14 @@ test("the picture follows a clicked step, and the run stays", async () => {
         const before = await person.stage();
 
         await person.page.getByRole("button", { name: "x=2 is lost" }).click();
-        await person.page.locator(".chain").getByRole("button", { name: "without x=2" }).click();
+        const step = person.page.locator(".chain").getByRole("button", { name: "without x=2" });
+        await person.frame();
+        // A phone folds this step until it is chosen.
+        for (let presses = 0; presses < 8 && !(await step.isVisible()); presses += 1) {
+            await person.page.getByRole("button", { name: "Previous step" }).click();
+            await person.frame();
+        }
+        await step.click();
         await person.frame();
         assert.equal(await person.page.locator("[data-entry='5-2']").count(), 1);
         assert.ok((await wordsOf(person)).some((text) => text.includes("stale")));
@@ -42,6 +49,40 @@ test("the picture follows a clicked step, and the run stays", async () => {
         assert.deepEqual(await person.stage(), before);
         await person.leaves();
     }
+});
+
+test("on a phone, the cause, the chosen step and the controls are all in view", async () => {
+    const person = await open("#seed=42", { ...PHONE, reducedMotion: "reduce" });
+    await person.runs(1000, "isolate 5", "propose 5 x=2", 1000, "heal", 1000);
+    await person.page.getByRole("button", { name: "x=2 is lost" }).click();
+    await (await person.frame()).frame();
+
+    const chain = person.page.locator(".chain");
+    const parts = ["You cut S5 off", "You heal", "S5 deletes"].map((name) => chain.getByRole("button", { name }));
+    const controls = ["Previous step", "Next step", "Back"].map((name) => person.page.getByRole("button", { name, exact: true }));
+    for (const part of [...parts, ...controls]) {
+        const isOnTop = await part.evaluate((element) => {
+            const { x, y, width, height } = element.getBoundingClientRect();
+            return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+        });
+        assert.ok(isOnTop, await part.textContent());
+    }
+    await person.leaves();
+});
+
+test("an entry is filled only if its server knows that it is committed", async () => {
+    const person = await open("#seed=42", { ...LAPTOP, reducedMotion: "reduce" });
+    const runs = [["logs 7 7 c1 / 7 c1 / 7 c1"], ["elect 1", 200, "crash 2,3", "x=1", 100]];
+    for (const inputs of runs) {
+        const { picture } = await (await person.runs(...inputs)).stage();
+        const cells = await person.page.$$eval("[data-entry]", (all) => all.map((cell) => [cell.dataset.entry, cell.getAttribute("fill")]));
+        assert.ok(cells.length >= 4);
+        for (const [name, fill] of cells) {
+            const [server, index] = name.split("-").map(Number);
+            assert.equal(fill !== "var(--pane)", index <= picture.servers[server - 1].commit, name);
+        }
+    }
+    await person.leaves();
 });
 
 test("joint consensus has words and two counts", async () => {
