@@ -163,6 +163,7 @@ test("the program accepts each item of “More”", async () => {
     const { page } = person;
     await person.press("1");
     await page.getByRole("button", { name: "More" }).click();
+    await page.locator(".more [data-do]").first().waitFor();
     const all = await page.locator(".more [data-do]").evaluateAll((items) => items.map(({ dataset }) => dataset.do));
     assert.ok(all.length > 30);
     const refused = await page.evaluate(async (all) => {
