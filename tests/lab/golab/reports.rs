@@ -228,6 +228,12 @@ fn golab_gives_the_facts_of_a_stall() {
         assert_has(&failure.to_string(), &["nothing was committed"]);
         assert_has(&failure["details"].to_string(), facts);
         assert_has(&shown(&folder, failure).out, facts);
+
+        // Only `applyCh` shows what a solution has applied.
+        let show = failure["show"].as_str().unwrap().trim_start_matches("raft-play ");
+        let everything = run(&folder, &format!("{show} --all --format text")).out;
+        assert_has(&everything, facts);
+        assert!(!everything.contains("applies entry"), "{everything}");
     }
 }
 
