@@ -289,9 +289,8 @@ fn draw_cell(
         Some(cell) => {
             // Large cells with a tint would look filled.
             let is_large = table::reach(table.pitch) > 0 || input.is_about_logs();
-            let outlined_term = cell
-                .open_term()
-                .filter(|_| is_large && theme.has_colours() && !is_pointed_at);
+            let can_outline = is_large && theme.has_colours() && !is_pointed_at;
+            let outlined_term = if can_outline { cell.open_term() } else { None };
             let style = match outlined_term {
                 _ if is_pointed_at => theme.chosen,
                 Some(term) => theme.term(term),

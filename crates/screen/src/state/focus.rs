@@ -43,7 +43,11 @@ impl PaneInput<'_> {
         // The page seats them in a close ring, in which only a link across has room for a message.
         let has_ring = self.view.host == Host::Page && group.len() <= RING_MAX;
         let around = group.range(sender..).chain(group.range(..sender)).copied();
-        let across = around.skip(group.len() / 2).filter(|_| has_ring);
+        let across: Vec<NodeId> = if has_ring {
+            around.skip(group.len() / 2).collect()
+        } else {
+            Vec::new()
+        };
 
         let mut candidates = self
             .servers_of_step()

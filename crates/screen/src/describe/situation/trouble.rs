@@ -51,7 +51,7 @@ struct UnpromptedElection {
 }
 
 impl UnpromptedElection {
-    fn of(row: &StoryRow, story: &Story, passed: usize) -> Option<Self> {
+    fn from_row(row: &StoryRow, story: &Story, passed: usize) -> Option<Self> {
         let won_at = row.after(passed).winner()?.at;
         let silence = story.meaning(row.first).cause.timeout()?.silence;
         let is_expected = matches!(
@@ -75,7 +75,7 @@ fn describe_repeated_elections(outlook: &ClusterOutlook<'_>, story: &Story, pass
         .take(SEARCHED);
     let mut elections = rows
         .take_while(|row| !matches!(row.latest(), RowContent::Actions(_)))
-        .filter_map(|row| UnpromptedElection::of(row, story, passed));
+        .filter_map(|row| UnpromptedElection::from_row(row, story, passed));
     let latest = elections.next()?;
     let previous = elections.next()?;
 

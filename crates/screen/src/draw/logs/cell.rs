@@ -120,7 +120,7 @@ impl LogCell {
 
     /// Returns the term, if the cell has entries of one term that are not known to be committed.
     pub(super) fn open_term(&self) -> Option<Term> {
-        self.term.filter(|_| !self.is_committed)
+        if self.is_committed { None } else { self.term }
     }
 
     /// Fills an area with the cell: the term, a divider, the command, and the sign.
