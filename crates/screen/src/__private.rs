@@ -1,6 +1,6 @@
-//! Items for the other crates of raft-play. This module is no API: it can change in any release.
+//! Items for the other crates of raft-play. This is not a public API: any release can change it.
 
-/// Lessons, as the screen reads them.
+/// Functions that read lessons in the same way as the screen does.
 pub mod lesson {
     pub use crate::store::lesson::{
         around_file, overflow, overflows, read_file, read_shared, read_written, text_of,
@@ -33,13 +33,14 @@ pub use crate::hosts::repl::{ReplOptions, converse};
 pub use crate::released::renamed::Dialogue;
 pub use crate::store::begin::{ClusterDataFolder, blank_desk, cluster_at};
 
-/// Like [`ObservedWorld::recorded`], with the notation that `run` prints.
+/// Creates a world that replays a recording, like [`ObservedWorld::recorded`], but uses the
+/// notation that the `run` command prints.
 #[cfg(feature = "terminal")]
-pub fn printed_recording(recorded: Vec<Observation>) -> ObservedWorld {
-    ObservedWorld::of(recorded, true)
+pub fn printed_recording(observations: Vec<Observation>) -> ObservedWorld {
+    ObservedWorld::of(observations, true)
 }
 
-/// Returns the syntax and the example of a typed command, for the manual.
-pub fn syntax_of(name: &str) -> Option<[&'static str; 2]> {
-    crate::input::palette::syntax_of(name)
+/// Returns `[syntax, example]` of a typed command for the manual, or `None` for an unknown command.
+pub fn syntax_of(command_name: &str) -> Option<[&'static str; 2]> {
+    crate::input::palette::syntax_of(command_name)
 }

@@ -1,9 +1,9 @@
 //! The application state and its update function.
 //!
-//! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). A host drives it
-//! with [`App::press_key`], [`App::update`] and [`App::tick`]. The same world, keys, actions and ticks always
-//! produce the same pictures. Files are accessed only through the traits in `store::files`. `App` never
-//! accesses the terminal.
+//! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). A host
+//! drives it with [`App::press_key`], [`App::update`] and [`App::tick`]. The same world, keys,
+//! actions and ticks always produce the same frames. Files are accessed only through the traits in
+//! `store::files`. `App` never accesses the terminal.
 
 mod activity_info;
 mod autosave;
@@ -71,13 +71,19 @@ use crate::state::view::{Host, Motion, OpenRow, Pace, PaneInput, View};
 use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
 
+/// The screen size until the host reports the real one.
+const DEFAULT_SIZE: Size = Size {
+    width: 80,
+    height: 24,
+};
+
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
     /// The cluster, with its Story and its history.
     session: Session<W>,
-    /// Time stands still until the past of an opened save is recovered.
+    /// The running recovery of an opened save's history. Time stands still until it has finished.
     recovery: Option<Box<SessionHistoryRecovery<W>>>,
-    /// The run of a script or a share code, until [`App::catch_up`] has repeated it.
+    /// The run of a script or a share code, until [`App::catch_up`] has replayed it.
     pending_run_replay: replay::PendingRunReplay,
     /// The number in the last proposal of `Action::ProposeNext`.
     proposed: u64,
@@ -90,7 +96,7 @@ pub struct App<W: Playable> {
     windows: windows::WindowStates,
     toast_state: ToastState,
     size: Size,
-    /// True if a page lays out the slides itself, so that their text is never divided into screenfuls.
+    /// True if the host lays out the slides itself. Their text is then never split into screenfuls.
     is_laid_out_by_host: bool,
 
     pending_keys: keys::PendingKeys,
@@ -111,7 +117,7 @@ struct PendingHostOutput {
     request: Option<AppRequest>,
     /// The most recent share code.
     share_code: Option<String>,
-    /// The file of the latest export, until a page has taken it.
+    /// The file name of the latest screenshot, until the web page has taken it.
     exported_file: Option<String>,
 }
 
@@ -152,27 +158,34 @@ pub struct Start {
 }
 
 impl<W: Playable> App<W> {
-    /// Creates an application without an activity.
-    fn with(world: W, files: Owner<W>, start: Start) -> Self {
+    /// Creates an application that shows `world`. The caller must then begin an activity.
+    fn new_without_activity(world: W, files: Owner<W>, start: Start) -> Self {
         let mut session = Session::new(world);
         session.end_at(files.get().ends_at());
-        let servers = match (session.is_live(), session.snapshot().is_observed) {
-            (true, _) => Servers::Live,
-            (false, true) => Servers::Recorded,
-            (false, false) => Servers::Simulated,
+
+        let servers = if session.is_live() {
+            Servers::Live
+        } else if session.snapshot().is_observed {
+            Servers::Recorded
+        } else {
+            Servers::Simulated
         };
+
+        // The hints for a first cluster are shown as notes, so the notes of a save replace them.
         let (first_steps, notes) = if start.first_steps && start.notes.is_empty() {
             let (first_steps, notes) = FirstSteps::new(session.snapshot());
             (Some(first_steps), notes)
         } else {
             (None, with_steps(start.notes))
         };
+
+        let pace = if start.is_paused {
+            Pace::Paused
+        } else {
+            Pace::Running
+        };
         let view = View {
-            pace: if start.is_paused {
-                Pace::Paused
-            } else {
-                Pace::Running
-            },
+            pace,
             speed: start.speed.unwrap_or(Speed::Auto),
             notes,
             host: start.host,
@@ -186,22 +199,21 @@ impl<W: Playable> App<W> {
             welcomes: first_steps.is_some(),
             ..View::default()
         };
-        let mut free = Box::<FreePlay>::default();
-        free.first_steps = first_steps;
+
+        let mut free_play = Box::<FreePlay>::default();
+        free_play.first_steps = first_steps;
+
         let mut app = Self {
             session,
             recovery: None,
             pending_run_replay: replay::PendingRunReplay::default(),
             proposed: 0,
-            activity: UserActivity::Free(free),
+            activity: UserActivity::Free(free_play),
             openings: opening::NavigationHistory::default(),
             view,
             windows: windows::WindowStates::default(),
             toast_state: ToastState::default(),
-            size: Size {
-                width: 80,
-                height: 24,
-            },
+            size: DEFAULT_SIZE,
             is_laid_out_by_host: false,
             pending_keys: keys::PendingKeys::default(),
             pressed: None,
@@ -215,7 +227,7 @@ impl<W: Playable> App<W> {
         app
     }
 
-    /// Returns the activity, and everything that it may use.
+    /// Borrows the current activity together with the context that it operates on.
     fn parts(&mut self) -> (&mut UserActivity, context::ActivityContext<'_, W>) {
         let cx = context::ActivityContext {
             session: &mut self.session,
@@ -229,21 +241,25 @@ impl<W: Playable> App<W> {
         (&mut self.activity, cx)
     }
 
+    /// Borrows the session, the view, the files and the other state that an activity operates on.
     fn cx(&mut self) -> context::ActivityContext<'_, W> {
         self.parts().1
     }
 
-    /// Lets the activity and the automatic saves react to the cluster. Must be called after each action, and
-    /// after each tick with its wall time.
-    fn advance_activity(&mut self, wall: Option<std::time::Duration>) {
-        self.await_save(std::time::Duration::ZERO);
+    /// Lets the activity and the automatic saves react to changes in the cluster.
+    ///
+    /// Must be called after each action with `None`, and after each tick with its wall time.
+    fn advance_activity(&mut self, elapsed: Option<std::time::Duration>) {
+        // Report a background save that has finished in the meantime, without blocking.
+        self.wait_for_background_save(std::time::Duration::ZERO);
+
         let (activity, mut cx) = self.parts();
-        activity.follow(&mut cx, wall);
-        cx.keep(wall.unwrap_or_default());
+        activity.follow(&mut cx, elapsed);
+        cx.keep(elapsed.unwrap_or_default());
     }
 
-    /// Updates the parts of the view that follow the cluster, such as the followed leader, the server that `r`
-    /// restarts, and the latest requests.
+    /// Updates the parts of the view that are derived from the cluster, such as the followed
+    /// leader, the server that `r` restarts, and the latest requests.
     fn refresh_view(&mut self) {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.find_server_to_restart();
@@ -252,7 +268,12 @@ impl<W: Playable> App<W> {
             Some(moment_preview) => moment_preview.requests.clone(),
             None => self.session.requests(request::SHOWN),
         };
-        self.view.welcomes &= self.has_first_steps() && self.session.commands().is_empty();
+
+        // Once the welcome has ended, it never comes back.
+        if !self.has_first_steps() || !self.session.commands().is_empty() {
+            self.view.welcomes = false;
+        }
+
         self.activity.look(self.session.snapshot());
         self.drop_outdated_toast();
     }
@@ -262,7 +283,7 @@ impl<W: Playable> App<W> {
         FrameInput::of(&self.session, &self.view).pane_input
     }
 
-    /// Returns everything that a picture needs.
+    /// Collects all the state that is needed to draw a frame.
     pub(crate) fn frame(&self) -> FrameInput<'_> {
         let overlay = self.view.overlay.as_ref();
         FrameInput {
@@ -306,7 +327,7 @@ impl<W: Playable> App<W> {
         self.view.mode()
     }
 
-    /// Returns true if there is a request to the host.
+    /// Returns true if a request to the host is pending.
     pub fn has_request(&self) -> bool {
         self.host_output.request.is_some()
     }
@@ -321,13 +342,13 @@ impl<W: Playable> App<W> {
         self.host_output.share_code.as_deref()
     }
 
-    /// Reports the progress of long work to this watcher, which can stop the work.
+    /// Sets the watcher that receives the progress of long operations, and can cancel them.
     pub fn watch(&mut self, watcher: Watcher) {
         self.files.get_mut().watch(&watcher);
         self.session.watch(watcher);
     }
 
-    /// Returns the state machine of the cluster.
+    /// Returns the vtable of the state machine that the cluster replicates.
     fn machine_vtable(&self) -> &'static MachineVtable {
         self.session.story().machine_vtable()
     }
@@ -337,6 +358,7 @@ impl<W: Playable> App<W> {
         self.session.story().names()
     }
 
+    /// Returns the rectangle that covers the whole screen.
     fn area(&self) -> Rect {
         Rect::new(0, 0, self.size.width, self.size.height)
     }
@@ -355,7 +377,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Returns all keys of the main screen.
+    /// Returns the key bindings of the main screen, as the help lists them.
     pub fn keys(&self) -> Vec<KeyHint> {
         keymap::help_in(self.view.servers, self.machine_vtable())
     }
@@ -370,22 +392,24 @@ impl<W: Playable> App<W> {
     /// Returns the journal lines since the last call. Empty if no journal is kept.
     pub fn drain_journal(&mut self) -> Vec<String> {
         self.cx().note_story();
-        self.toast_state
-            .journal
-            .as_mut()
-            .map_or_else(Vec::new, std::mem::take)
+
+        match &mut self.toast_state.journal {
+            Some(journal) => std::mem::take(journal),
+            None => Vec::new(),
+        }
     }
 
-    /// Shows a problem outside of the cluster, and ends the journal.
-    pub fn warn(&mut self, sentence: &str) {
+    /// Shows an error that did not come from the cluster, and stops keeping the journal.
+    pub fn warn(&mut self, message: &str) {
         self.toast_state.journal = None;
-        self.complain(sentence);
+        self.complain(message);
     }
 
     fn tell(&mut self, text: impl Into<String>) {
         self.cx().tell(text);
     }
 
+    /// Shows a notice that names keys. Hosts with buttons show `for_buttons` instead.
     fn tell_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
         self.cx().tell_keys(text, for_buttons);
     }
@@ -396,8 +420,8 @@ impl<W: Playable> App<W> {
 
     /// Draws a frame. `help` lists all keys. The keys for the key bar are computed here.
     pub fn draw(&self, help: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
-        let bar = self.bar(frame.area().width);
-        draw_frame(&self.frame(), &self.help_rows(help), &bar, frame);
+        let key_bar = self.bar(frame.area().width);
+        draw_frame(&self.frame(), &self.help_rows(help), &key_bar, frame);
     }
 }
 

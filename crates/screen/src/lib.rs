@@ -1,9 +1,9 @@
 //! The user interface of raft-play. Its host supplies keys, the screen size, the clock, files and the
 //! clipboard.
 //!
-//! Each folder uses only those below it. The lowest four need no ratatui.
+//! Each module uses only the modules below it in this table. The last four don't use ratatui.
 //!
-//! | folder | its question |
+//! | module | the question that it answers |
 //! |---|---|
 //! | [`hosts`] | Where does it run? |
 //! | [`app`] | What does an action do? |

@@ -1,4 +1,4 @@
-//! The user's activity, as data for a host. So no host needs to read it from a sentence.
+//! The user's activity as structured data, so that hosts don't have to parse it from text.
 
 use serde::Serialize;
 
@@ -8,6 +8,7 @@ use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 
+/// What the user is doing, in the form that is serialized for the web page.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
@@ -18,7 +19,7 @@ pub(crate) struct ActivityInfo {
     has_typed_logs: bool,
     /// True if the user may ask "Can this happen?", and edit the logs.
     may_ask: bool,
-    /// The parts of the toast, if it says what is possible.
+    /// The answer to "Can this happen?", while the toast shows it.
     verdict: Option<CanThisHappenVerdict>,
     /// True if the open dialog is the list of all keys.
     shows_keys: bool,
@@ -27,16 +28,20 @@ pub(crate) struct ActivityInfo {
 }
 
 impl<W: Playable> App<W> {
+    /// Describes the current activity and the open dialog for the web page.
     pub(crate) fn activity_info(&self) -> ActivityInfo {
+        // The stored verdict can outlive the toast that showed it.
+        let verdict = if self.view.toast.is_some() {
+            self.toast_state.verdict.clone()
+        } else {
+            None
+        };
+
         ActivityInfo {
             activity: self.activity.kind(),
             has_typed_logs: self.has_typed_logs(),
             may_ask: self.activity.check_may_ask(&self.view).is_ok(),
-            verdict: self
-                .toast_state
-                .verdict
-                .clone()
-                .filter(|_| self.view.toast.is_some()),
+            verdict,
             shows_keys: self.mode() == Mode::Help && self.search().is_none(),
             offers_name: self.windows.save_dialog.offers_name(self.view.overlay.as_ref()),
         }
@@ -44,15 +49,16 @@ impl<W: Playable> App<W> {
 
     /// True if the user has given a command or an answer.
     pub(crate) fn may_undo(&self) -> bool {
-        !self.session.commands().is_empty() || !self.openings.answers.is_empty()
+        !self.session.commands().is_empty() || !self.openings.replaced_answers.is_empty()
     }
 
-    /// Returns the parts of the address that change without a [`Navigation`](super::Navigation): the
+    /// Returns the URL parameters that change without a [`Navigation`](super::Navigation): the
     /// position in a lecture or the course, the seed of a quiz, and edited logs.
     pub fn position(&self) -> Vec<(&'static str, String)> {
         if let Some(lecture) = self.activity.lecture() {
             return lecture.address();
         }
+
         match self.activity.position() {
             Some(position) => Opening::address(&position),
             None if self.is_editing_logs() => self.openings.address.clone(),

@@ -1,4 +1,4 @@
-//! Questions of hosts about the user's work, and the end of the program.
+//! Saves the user's work when the program quits or is suspended, and tells hosts what is saved.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,6 +6,7 @@ use std::time::Duration;
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::shelf::{LAST, SPARE};
 
+use super::saving::SaveOutcome;
 use super::{App, AppRequest, Navigation};
 use crate::activity::UserActivity;
 use crate::activity::autosave::LeaveReason;
@@ -15,169 +16,222 @@ use crate::state::action::Exit;
 use crate::state::opening::Opening;
 use crate::state::view::OpenRow;
 
-/// Number of automatic saves that follow the user's own in the list. Older ones follow the scenes.
-const LISTED_FIRST: usize = 6;
+/// Number of automatic saves that are listed right after the user's named saves. Older automatic
+/// saves are listed after the included scenes.
+const RECENT_AUTOSAVE_COUNT: usize = 6;
 
 impl<W: Playable> App<W> {
-    /// Saves the user's work as `last` soon after each action from now on. Earlier actions count as the
-    /// host's, not the user's.
+    /// Turns on automatic saves: the user's work is saved as `last` soon after each action.
+    ///
+    /// Actions before this call count as the host's, not the user's.
     pub fn save_automatically(&mut self, clock: Clock) {
-        (self.autosave.saver.clock, self.openings.actions) = (Some(clock), 0);
+        self.autosave.saver.clock = Some(clock);
+        self.openings.actions = 0;
     }
 
     /// Saves the cluster as `last` and returns the path of the save.
     pub fn save_last(&mut self) -> Result<PathBuf, String> {
         self.autosave.saver.wait();
         self.session.sync_files();
+
         let pose = self.cx().prepare_plain_save();
         Ok(self.files.get_mut().save_last(self.session.world_mut(), pose)?)
     }
 
-    /// Asks to end the program, unless work would be lost without a warning.
+    /// Asks the host to exit, unless the user must first be warned that work would be lost.
     pub(super) fn quit(&mut self, exit: Exit) {
-        let has_user = matches!(exit, Exit::Quit | Exit::Interrupt);
-        if self.await_save(Duration::MAX) == Some(false) && has_user {
+        let save_outcome = self.wait_for_background_save(Duration::MAX);
+
+        let is_requested_by_user = matches!(exit, Exit::Quit | Exit::Interrupt);
+        if !is_requested_by_user {
+            return self.end(exit);
+        }
+
+        // Stay open, because the screen shows the save's error or asks whether to overwrite a file.
+        if save_outcome == Some(SaveOutcome::NotWritten) {
             return;
         }
-        match has_user.then(|| self.cx().keep_before(LeaveReason::Quitting)) {
-            Some(Err(question)) => self.cx().doubt(question),
-            Some(Ok(())) | None => self.end(exit),
+
+        match self.cx().keep_before(LeaveReason::Quitting) {
+            Ok(()) => self.end(exit),
+            Err(warning) => self.cx().doubt(warning),
         }
     }
 
-    /// Asks to suspend the program. It may never continue, so the work is saved first.
+    /// Asks the host to suspend the program. It may never resume, so the work is saved first.
     pub(super) fn suspend(&mut self) {
-        let is_kept = self.autosave.saver.slots.is_some() && self.files.get().saves_last();
-        if is_kept
-            && self.cx().has_work()
-            && let Err(reason) = self.cx().flush()
-        {
-            self.complain(format!("Your work is not saved automatically: {reason}"));
+        if self.has_autosave_history() && self.cx().has_work() {
+            let save_result = self.cx().flush();
+            if let Err(reason) = save_result {
+                self.complain(format!("Your work is not saved automatically: {reason}"));
+            }
         }
 
         self.host_output.request = Some(AppRequest::Suspend);
     }
 
-    /// Asks to end the program.
+    /// True if the host keeps a history of automatic saves, and this cluster can be saved in it.
+    fn has_autosave_history(&self) -> bool {
+        self.autosave.saver.slots.is_some() && self.files.get().saves_last()
+    }
+
+    /// Asks the host to exit, without checking for unsaved work.
     pub(crate) fn end(&mut self, exit: Exit) {
         self.host_output.request = Some(AppRequest::Leave(exit));
     }
 
-    /// Saves the cluster as `last`, unless the user has only looked at it and `last` has work. Returns the
-    /// sentence for the user who leaves.
+    /// Saves the cluster as `last` before the program exits, and returns the text to print then,
+    /// e.g. `To continue: raft-play --load last`.
+    ///
+    /// A cluster that the user has only watched does not replace earlier work in `last`.
     pub fn leave(&mut self) -> Result<String, String> {
         self.session.sync_files();
         let mut lines = self.session.drain_complaints();
-        let farewell = self.save_for_leaving()?;
+        let farewell = self.save_before_exit()?;
 
-        if let Some(way) = self.way_to_origin() {
-            lines.push(format!("To continue from before the search: {way}"));
+        if let Some(instruction) = self.describe_return_to_search_origin() {
+            lines.push(format!("To continue from before the search: {instruction}"));
         }
         lines.push(farewell);
         Ok(lines.join("\n"))
     }
 
-    fn save_for_leaving(&mut self) -> Result<String, String> {
-        let program = self.machine_vtable().program;
-        let unchanged = format!(
-            "You changed nothing in this cluster. To continue your earlier work: {program} --load last"
-        );
+    /// Saves the cluster if it is worth saving. Returns the message that says how to continue.
+    fn save_before_exit(&mut self) -> Result<String, String> {
         let has_work = self.cx().has_work();
+
+        // The cluster of a lecture or the course is not the user's until the user changes it.
         if self.activity.is_scripted() && !has_work {
             return Ok(self.farewell());
         }
-        if self.autosave.saver.slots.is_none() || !self.files.get().saves_last() {
-            let is_needed = has_work
-                || self.openings.actions > 0
-                || !self.files.get().saves_last()
-                || !self.files.get().has_last();
-            return if is_needed {
-                self.save_last().map(|_| self.farewell())
-            } else {
-                Ok(unchanged)
-            };
+
+        if self.has_autosave_history() {
+            self.autosave.saver.wait();
+            // Forget the last saved state, so that the run is written even if it has not changed.
+            self.autosave.saver.saved = None;
+            self.cx().flush()?;
+            return Ok(self.format_farewell_after_autosave(has_work));
         }
-        self.autosave.saver.wait();
-        self.autosave.saver.saved = None;
-        self.cx().flush()?;
-        let saved = match self.autosave.saver.name {
-            None => return Ok(self.continuation().unwrap_or(unchanged)),
-            Some(name) => format!("{program} --load {name}"),
+
+        // Without a history, an untouched cluster must not overwrite the earlier work in `last`.
+        let is_untouched = !has_work && self.openings.actions == 0;
+        if is_untouched && self.files.get().saves_last() && self.files.get().has_last() {
+            return Ok(self.format_unchanged_farewell());
+        }
+
+        self.save_last()?;
+        Ok(self.farewell())
+    }
+
+    /// Returns the exit message after the final automatic save, e.g.
+    /// `To continue: raft-play --load last`.
+    fn format_farewell_after_autosave(&self, has_work: bool) -> String {
+        let resume_hint = self.format_resume_hint();
+
+        // There is no name if the run was not worth saving.
+        let Some(save_name) = self.autosave.saver.name else {
+            return resume_hint.unwrap_or_else(|| self.format_unchanged_farewell());
         };
-        Ok(match (self.continuation(), &self.activity) {
-            (Some(continuation), _) if has_work => format!("Your own actions: {saved}\n{continuation}"),
-            (Some(continuation), _) => continuation,
-            (None, UserActivity::Task(_)) => self.files.get().farewell(),
-            (None, _) if self.autosave.saver.name == Some(SPARE) => {
-                format!("`{LAST}` can't be read, and stays as it is. To continue: {saved}")
+        let program = self.machine_vtable().program;
+        let load_command = format!("{program} --load {save_name}");
+
+        match resume_hint {
+            Some(hint) if has_work => format!("Your own actions: {load_command}\n{hint}"),
+            Some(hint) => hint,
+            None if matches!(self.activity, UserActivity::Task(_)) => self.files.get().farewell(),
+            None if save_name == SPARE => {
+                format!("`{LAST}` can't be read, and stays as it is. To continue: {load_command}")
             }
-            (None, _) => format!("To continue: {saved}"),
-        })
+            None => format!("To continue: {load_command}"),
+        }
     }
 
-    /// Returns the sentence for the user who has left the screen.
+    /// Returns the exit message for a cluster that was not saved, because the user changed nothing.
+    fn format_unchanged_farewell(&self) -> String {
+        let program = self.machine_vtable().program;
+        format!("You changed nothing in this cluster. To continue your earlier work: {program} --load last")
+    }
+
+    /// Returns the message to print after the program exits, e.g. `To continue: raft-play learn`.
     pub fn farewell(&self) -> String {
-        self.continuation().unwrap_or_else(|| self.files.get().farewell())
+        self.format_resume_hint()
+            .unwrap_or_else(|| self.files.get().farewell())
     }
 
-    /// Says how to continue a lecture, the course or a quiz.
-    fn continuation(&self) -> Option<String> {
+    /// Says how to resume the lecture, the course or the quiz, e.g. `To continue: raft-play learn`.
+    ///
+    /// Returns `None` for other activities, and for a lecture that is still at its first slide.
+    fn format_resume_hint(&self) -> Option<String> {
         if let Some(lecture) = self.activity.lecture() {
-            let has_begun = lecture.slide_address().numbers != (1, 1);
-            return has_begun.then(|| format!("To continue: {}", lecture.command_line()));
+            let is_at_first_slide = lecture.slide_address().numbers == (1, 1);
+            if is_at_first_slide {
+                return None;
+            }
+            return Some(format!("To continue: {}", lecture.command_line()));
         }
 
         let position = self.activity.position()?;
-        let verb = if matches!(position, Opening::Quiz(..)) {
+        let command_line = position.command_line()?;
+        let goal = if matches!(position, Opening::Quiz(..)) {
             "repeat this quiz"
         } else {
             "continue"
         };
-        Some(format!("To {verb}: {}", position.command_line()?))
+        Some(format!("To {goal}: {command_line}"))
     }
 
-    /// Returns why the user's work is in no save, or `None` if nothing would be lost now.
+    /// Returns why the automatic save has failed, or `None` if no work is at risk.
     pub fn unsaved(&self) -> Option<&str> {
-        let (work, saver) = (self.session.work_done(), &self.autosave.saver);
-        saver
-            .failure
-            .as_deref()
-            .filter(|_| work > 0 && saver.settled != Some(work))
+        let saver = &self.autosave.saver;
+        let work_done = self.session.work_done();
+
+        // Work is settled if the user has saved it by hand, or has agreed to drop it.
+        let is_settled = saver.settled == Some(work_done);
+        if work_done == 0 || is_settled {
+            return None;
+        }
+        saver.failure.as_deref()
     }
 
-    /// Returns the current run, or `None` if opening the same address again gives the same.
+    /// Returns the current run, or `None` if opening the current address would reproduce it.
     pub fn changed_run(&mut self) -> Option<SavedRun> {
-        let is_in_address = self.activity.position().is_some() || self.is_editing_logs();
+        let is_described_by_address = self.activity.position().is_some() || self.is_editing_logs();
         let is_changed = self.openings.actions > 0 || self.cx().has_work();
-        (is_changed && !is_in_address).then(|| self.cx().current_run())?
+        if is_described_by_address || !is_changed {
+            return None;
+        }
+        self.cx().current_run()
     }
 
-    /// Returns what the user has opened since the last call. Only pages are told.
+    /// Takes what the user has opened since the last call. Always `None` outside a web page.
     pub fn take_navigation(&mut self) -> Option<Navigation> {
         self.openings.navigation.take()
     }
 
-    /// Returns the rows of the list of saves.
+    /// Lists the saves in display order: the user's named saves, recent automatic saves, the
+    /// included scenes, and older automatic saves.
     pub(super) fn list_saves(&self) -> Vec<OpenRow> {
-        let mut others = self.files.get().list();
-        let mut rows = self
-            .autosave
-            .saver
-            .slots
-            .as_ref()
-            .map_or_else(Vec::new, |slots| slots.rows());
-        for row in &mut rows {
-            // The list of files has the title of a save without a label, or why it can't be read.
-            let other = others
-                .iter()
-                .position(|other| other.name == row.name)
-                .map(|place| others.remove(place));
-            if let Some(other) = other.filter(|_| row.title.is_empty()) {
-                *row = other;
+        let mut file_rows = self.files.get().list();
+        let mut autosaves = match &self.autosave.saver.slots {
+            Some(slots) => slots.rows(),
+            None => Vec::new(),
+        };
+
+        // An automatic save can also be in the list of files. List it only once.
+        for autosave in &mut autosaves {
+            let Some(index) = file_rows.iter().position(|row| row.name == autosave.name) else {
+                continue;
+            };
+            let file_row = file_rows.remove(index);
+
+            // For a save without a label, the file's row has the title, or why it can't be read.
+            if autosave.title.is_empty() {
+                *autosave = file_row;
             }
         }
-        let older = rows.split_off(rows.len().min(LISTED_FIRST));
-        let (own, included) = others.into_iter().partition(OpenRow::is_own);
-        [own, rows, included, older].concat()
+
+        let older_autosaves = autosaves.split_off(autosaves.len().min(RECENT_AUTOSAVE_COUNT));
+        let (named_saves, included_scenes) = file_rows.into_iter().partition(OpenRow::is_own);
+        [named_saves, autosaves, included_scenes, older_autosaves].concat()
     }
 }

@@ -11,36 +11,41 @@ use crate::state::course::Learn;
 use crate::state::opening::Opening;
 
 impl<W: Playable> App<W> {
+    /// Opens the course, a quiz or a drill, or passes the action to the one that is open.
     pub(super) fn learn(&mut self, action: Learn) {
-        let seed = self.session.snapshot().seed;
-        let done = match (action, self.parts()) {
-            (Learn::Drill, _) => Ok(Some(CourseAppRequest::Open(Opening::quiz(drill_plan(
-                latest_plan(seed),
-                &[],
-            ))))),
-            (Learn::Begin(place), _) => {
-                let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
-                Ok(Some(CourseAppRequest::Open(Opening::Course(place))))
+        match action {
+            Learn::Drill => {
+                let seed = self.session.snapshot().seed;
+                let plan = drill_plan(latest_plan(seed), &[]);
+                self.try_open(Opening::quiz(plan));
             }
-            (Learn::Quiz(seed), _) => Ok(Some(CourseAppRequest::Open(Opening::Quiz(
-                seed.map(quiz::Plan::first),
-                quiz::EXERCISES,
-            )))),
-            (
-                action,
-                (
-                    UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course),
-                    mut cx,
-                ),
-            ) => course.act(&mut cx, action),
-            _ => Err("The course is not open. :learn opens it".to_owned()),
+            Learn::Begin(position) => {
+                let step_name = position.map(|(chapter, step)| format!("{chapter}.{step}"));
+                self.try_open(Opening::Course(step_name));
+            }
+            Learn::Quiz(seed) => {
+                let plan = seed.map(quiz::Plan::first);
+                self.try_open(Opening::Quiz(plan, quiz::EXERCISES));
+            }
+            action => self.forward_to_course(action),
+        }
+    }
+
+    /// Passes an action to the open course, quiz or story, and executes the resulting request.
+    fn forward_to_course(&mut self, action: Learn) {
+        let (activity, mut cx) = self.parts();
+        let (UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course)) =
+            activity
+        else {
+            return self.complain("The course is not open. :learn opens it");
         };
-        match done {
+
+        match course.act(&mut cx, action) {
             Ok(Some(CourseAppRequest::Pick(id))) => self.pick(id),
             Ok(Some(CourseAppRequest::Open(opening))) => self.try_open(opening),
             Ok(Some(CourseAppRequest::Leave)) => self.leave_course(),
             Ok(None) => {}
-            Err(sentence) => self.complain(sentence),
+            Err(message) => self.complain(message),
         }
     }
 }

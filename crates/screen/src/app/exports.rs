@@ -1,4 +1,4 @@
-//! Actions that give a run to others: scripts, share codes and pictures.
+//! Exports a run as a script, a share code or a picture.
 
 use std::path::{Path, PathBuf};
 
@@ -6,6 +6,7 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::ExportKind;
 use raft_play_files::__private::slides::SlideAddress;
 use raft_play_files::save::Fingerprint;
+use raft_play_files::save::past::Pose;
 
 use super::{App, AppRequest};
 use crate::cluster::session::Playable;
@@ -18,138 +19,188 @@ use crate::store::files::{RunToReplay, Screenshot};
 
 /// Length of a space-time diagram if the user gives no times. Enough for an election and its
 /// consequences.
-const RECENT_NANOS: u64 = 300_000_000;
+const DEFAULT_DIAGRAM_NANOS: u64 = 300_000_000;
 
-/// Returns the file into which the screen was exported, once. A page that shows another picture exports that
-/// one instead.
+/// A run or a lesson, encoded as text that others can open.
+struct ShareCode {
+    text: String,
+    /// True if the run was too long to encode, so that the code has only the current state.
+    is_state_only: bool,
+}
+
+/// Takes the file name of the latest screenshot. A web page that shows a different picture than the
+/// screen exports that picture instead.
 pub fn take_export<W: Playable>(app: &mut App<W>) -> Option<String> {
     app.host_output.exported_file.take()
 }
 
 impl<W: Playable> App<W> {
-    pub(super) fn script(&mut self, name: &str) {
-        let state = Fingerprint::of(self.session.snapshot());
-        let written = self
-            .files
-            .get_mut()
-            .script(name, self.session.run_so_far(), Some(state));
-        if written.is_ok() && !self.files.get().saves_last() {
+    /// Writes the user's commands up to the shown moment to a script file.
+    pub(super) fn script(&mut self, file: &str) {
+        let final_state = Fingerprint::of(self.session.snapshot());
+        let recording = self.session.run_so_far();
+        let write_result = self.files.get_mut().script(file, recording, Some(final_state));
+
+        // If the cluster can't be saved automatically, the script counts as the save of the work.
+        if write_result.is_ok() && !self.files.get().saves_last() {
             self.autosave.saver.settled = Some(self.session.work_done());
         }
-        // Otherwise a user who looks at the past could hand in half of a solution.
-        let is_past = self.session.journey().past.is_some();
-        let now = self.session.snapshot().now;
-        self.report(written, ExportKind::Text, &if is_past {
-            format!("This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is")
+
+        // Warn a user who is viewing the past, who could otherwise hand in half of a solution.
+        let is_viewing_past = self.session.journey().past.is_some();
+        let message_prefix = if is_viewing_past {
+            let now = self.session.snapshot().now;
+            format!(
+                "This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is"
+            )
         } else {
             "Your commands are saved in".to_owned()
-        });
+        };
+        self.report_export(write_result, ExportKind::Text, &message_prefix);
     }
 
-    /// Creates a share code, in the clipboard or in a file. If the run is too long, the code
-    /// contains only the current state.
+    /// Creates a share code, and writes it to `file`, or else to the clipboard or the prompt.
     pub(super) fn share(&mut self, file: Option<&str>) {
-        let pose = self.cx().prepare_plain_save();
-        let whole = if let Some(code) = self.lesson_code() {
-            match code {
-                Ok(code) => Ok(code),
-                Err(sentence) => return self.complain(sentence),
-            }
-        } else if let Some(code) = self.files.get_mut().share_run(self.session.world_mut(), pose) {
-            Ok(code)
-        } else if self.session.is_repeatable() {
-            self.files
-                .get_mut()
-                .share_commands(self.session.run_so_far())
-                .map_err(String::from)
-        } else {
-            Err(format!(
-                "This run is too long for a share code. Save it with {}, and share the file",
-                self.toast_state.way_to("save")
-            ))
-        };
-        let is_whole = whole.is_ok();
-        let code = match whole {
+        let code = match self.create_share_code() {
             Ok(code) => code,
-            Err(sentence) => match self.files.get_mut().share_state(self.session.world_mut()) {
-                Ok(code) => code,
-                Err(_) => return self.complain(sentence),
-            },
+            Err(message) => return self.complain(message),
         };
-        let past = if is_whole {
-            ""
-        } else {
-            " The run was too long, so the code begins at this moment."
-        };
-        if let Some(file) = file {
-            let written = self.files.get_mut().text(file, &format!("{code}\n"));
-            let what = if is_whole {
-                "The share code is in"
-            } else {
-                "The run is too long. A share code that begins at this moment is in"
-            };
-            return self.report(written, ExportKind::Text, what);
-        }
-        if self.view.host == Host::Page {
-            // The web page itself tells the user whether the browser has copied the link.
-            if !is_whole {
-                self.tell("The run is too long for a link, so the link begins at this moment.");
-            } else if self.shown_lesson().is_some_and(|lesson| lesson.reads_pictures) {
-                self.tell("A link can't contain the files of pictures, so it shows their descriptions.");
-            }
-            self.host_output.request = Some(AppRequest::Copy(code));
-            return;
-        }
-        let address = self
-            .shared_place()
-            .filter(|address| *address != SlideAddress::FIRST);
-        let from = address.map(|address| format!(" --from {address}"));
-        let from = from.unwrap_or_default();
-        if self.toast_state.is_at_prompt {
-            return self.tell(format!("raft-play --share {code}{from}\n{}", past.trim_start()));
-        }
 
-        self.tell(format!(
-            "Copied {} letters. raft-play --share CODE{from} opens them.{past} \
-             Not in your clipboard? :share FILE saves the code",
-            code.len()
-        ));
-        self.host_output.request = Some(AppRequest::Copy(code.clone()));
-        self.host_output.share_code = Some(code);
+        match file {
+            Some(file) => self.write_share_code(&code, file),
+            None if self.view.host == Host::Page => self.share_code_on_page(code),
+            None => self.share_code_in_terminal(code),
+        }
     }
 
-    /// Writes a space-time diagram. Without times, it covers the most recent part of the run.
-    pub(super) fn lamport(&mut self, file: &str, stretch: Option<(VirtualTime, VirtualTime)>) {
-        let now = self.session.snapshot().now;
-        let recent = now.nanos().saturating_sub(RECENT_NANOS);
-        let (from, to) = stretch.unwrap_or((VirtualTime::from_nanos(recent), now));
-        if from >= now {
-            return self.complain(if from == now {
-                format!("Nothing happened between {from} s and now")
-            } else {
-                format!("{from} s is in the future. It is {now} s now")
+    /// Encodes the open lesson, or else the run. If the run is too long, encodes only its state.
+    fn create_share_code(&mut self) -> Result<ShareCode, String> {
+        let pose = self.cx().prepare_plain_save();
+        if let Some(lesson_code) = self.encode_lesson_for_sharing() {
+            return Ok(ShareCode {
+                text: lesson_code?,
+                is_state_only: false,
             });
         }
-        let stretch = (from, to.min(now));
+
+        let run_error = match self.encode_run_for_sharing(pose) {
+            Ok(text) => {
+                return Ok(ShareCode {
+                    text,
+                    is_state_only: false,
+                });
+            }
+            Err(message) => message,
+        };
+
+        match self.files.get_mut().share_state(self.session.world_mut()) {
+            Ok(text) => Ok(ShareCode {
+                text,
+                is_state_only: true,
+            }),
+            Err(_) => Err(run_error),
+        }
+    }
+
+    /// Encodes the whole run as a share code. Falls back to its commands, if they can be replayed.
+    fn encode_run_for_sharing(&mut self, pose: Pose) -> Result<String, String> {
+        let run_code = self.files.get_mut().share_run(self.session.world_mut(), pose);
+        if let Some(code) = run_code {
+            return Ok(code);
+        }
+
+        if !self.session.is_repeatable() {
+            return Err(format!(
+                "This run is too long for a share code. Save it with {}, and share the file",
+                self.toast_state.way_to("save")
+            ));
+        }
+        Ok(self.files.get_mut().share_commands(self.session.run_so_far())?)
+    }
+
+    fn write_share_code(&mut self, code: &ShareCode, file: &str) {
+        let write_result = self.files.get_mut().text(file, &format!("{}\n", code.text));
+
+        let message_prefix = if code.is_state_only {
+            "The run is too long. A share code that begins at this moment is in"
+        } else {
+            "The share code is in"
+        };
+        self.report_export(write_result, ExportKind::Text, message_prefix);
+    }
+
+    /// Asks the web page to copy a link with the code, and says what the link leaves out.
+    fn share_code_on_page(&mut self, code: ShareCode) {
+        if code.is_state_only {
+            self.tell("The run is too long for a link, so the link begins at this moment.");
+        } else if self
+            .unchanged_lesson()
+            .is_some_and(|lesson| lesson.reads_pictures)
+        {
+            self.tell("A link can't contain the files of pictures, so it shows their descriptions.");
+        }
+
+        // The web page itself tells the user whether the browser has copied the link.
+        self.host_output.request = Some(AppRequest::Copy(code.text));
+    }
+
+    /// Copies the code to the clipboard, or prints it at the prompt, and says how to open it.
+    fn share_code_in_terminal(&mut self, code: ShareCode) {
+        let from_flag = match self.slide_to_share() {
+            Some(address) if address != SlideAddress::FIRST => format!(" --from {address}"),
+            Some(_) | None => String::new(),
+        };
+        let caveat = if code.is_state_only {
+            "The run was too long, so the code begins at this moment."
+        } else {
+            ""
+        };
+
+        if self.toast_state.is_at_prompt {
+            return self.tell(format!("raft-play --share {}{from_flag}\n{caveat}", code.text));
+        }
+
+        let separator = if code.is_state_only { " " } else { "" };
+        self.tell(format!(
+            "Copied {} letters. raft-play --share CODE{from_flag} opens them.{separator}{caveat} \
+             Not in your clipboard? :share FILE saves the code",
+            code.text.len()
+        ));
+        self.host_output.request = Some(AppRequest::Copy(code.text.clone()));
+        self.host_output.share_code = Some(code.text);
+    }
+
+    /// Writes a space-time diagram. Without a time range, it covers the latest part of the run.
+    pub(super) fn lamport(&mut self, file: &str, time_range: Option<(VirtualTime, VirtualTime)>) {
+        let now = self.session.snapshot().now;
+        let default_from = VirtualTime::from_nanos(now.nanos().saturating_sub(DEFAULT_DIAGRAM_NANOS));
+        let (from, to) = time_range.unwrap_or((default_from, now));
+        if from == now {
+            return self.complain(format!("Nothing happened between {from} s and now"));
+        }
+        if from > now {
+            return self.complain(format!("{from} s is in the future. It is {now} s now"));
+        }
+        let to = to.min(now);
+
         let run = RunToReplay {
             recording: self.session.run_so_far(),
             labels: self.session.story().labels(),
             slide: None,
         };
-        let drawn = self.files.get_mut().diagram(file, run, stretch);
-        self.report(
-            drawn,
-            ExportKind::Picture,
-            &format!("The diagram of {from} to {} is in", stretch.1),
-        );
+        let write_result = self.files.get_mut().diagram(file, run, (from, to));
+
+        let message_prefix = format!("The diagram of {from} to {to} is in");
+        self.report_export(write_result, ExportKind::Picture, &message_prefix);
     }
 
-    /// Records a part of the run, as the screen shows it now.
+    /// Writes an animation of a time range of the run, with the current size and display settings.
     pub(super) fn record(&mut self, file: &str, (from, to): (VirtualTime, VirtualTime), steps: bool) {
         let now = self.session.snapshot().now;
         if to > now {
             return self.complain(format!("{to} s is in the future. It is {now} s now"));
         }
+
         let view = View {
             overlay: None,
             ..self.view.clone()
@@ -168,47 +219,54 @@ impl<W: Playable> App<W> {
             labels: self.session.story().labels(),
             slide: slide.as_ref(),
         };
-        let recorded = self.files.get_mut().animation(file, run, shot);
-        self.report(
-            recorded,
-            ExportKind::Picture,
-            &format!("The recording of {from} to {to} is in"),
-        );
+        let write_result = self.files.get_mut().animation(file, run, shot);
+
+        let message_prefix = format!("The recording of {from} to {to} is in");
+        self.report_export(write_result, ExportKind::Picture, &message_prefix);
     }
 
-    pub(super) fn export(&mut self, name: &str) {
-        // The header of presenter mode would show the Enter that has ended the command.
+    /// Writes a picture of the current screen to a file.
+    pub(super) fn export(&mut self, file: &str) {
+        // The header of presenter mode would show the Enter key that confirmed this command.
         self.view.last_key = None;
         let svg = screenshot::svg(self.size, self.view.theme, |canvas| {
             self.draw(&self.keys(), canvas);
         });
-        let is_png = Path::new(name)
+
+        let is_png = Path::new(file)
             .extension()
-            .is_some_and(|ending| ending.eq_ignore_ascii_case("png"));
+            .is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
         let screenshot = Screenshot {
             svg: &svg,
             becomes_png: is_png && self.view.host == Host::Page,
             pane_input: FrameInput::of(&self.session, &self.view).pane_input,
             size: self.size,
         };
-        let written = self.files.get_mut().screenshot(name, &screenshot);
+        let write_result = self.files.get_mut().screenshot(file, &screenshot);
 
-        let file = written.as_ref().ok().and_then(|path| path.file_name());
-        self.host_output.exported_file = file.map(|file| file.to_string_lossy().into_owned());
-        self.report(written, ExportKind::Picture, "The picture is in");
+        self.host_output.exported_file = match &write_result {
+            Ok(path) => path.file_name().map(|name| name.to_string_lossy().into_owned()),
+            Err(_) => None,
+        };
+        self.report_export(write_result, ExportKind::Picture, "The picture is in");
     }
 
-    fn report(&mut self, written: Result<PathBuf, FileError>, export: ExportKind, what: &str) {
-        match written {
-            Ok(path) => {
-                let warning = export.warning(&path).map(|warning| format!(", but {warning}"));
-                self.tell(format!(
-                    "{what} {}{}",
-                    path.display(),
-                    warning.unwrap_or_default()
-                ));
-            }
-            Err(error) => self.complain(error),
-        }
+    /// Shows where an export was written, e.g. `The picture is in run.svg`, or why it has failed.
+    fn report_export(
+        &mut self,
+        write_result: Result<PathBuf, FileError>,
+        kind: ExportKind,
+        message_prefix: &str,
+    ) {
+        let path = match write_result {
+            Ok(path) => path,
+            Err(error) => return self.complain(error),
+        };
+
+        let warning_suffix = match kind.warning(&path) {
+            Some(warning) => format!(", but {warning}"),
+            None => String::new(),
+        };
+        self.tell(format!("{message_prefix} {}{warning_suffix}", path.display()));
     }
 }

@@ -1,4 +1,4 @@
-//! A lecture or a lesson as pictures and a printable page, for a teacher's own slides.
+//! Exports a lecture or a lesson as a printable page, and as pictures for a teacher's slides.
 
 use raft_play_files::__private::slides::{included_text, pack_lesson};
 use raft_play_files::lecture::Lecture;
@@ -19,22 +19,25 @@ use crate::store::open::lecture::PreparedLecture;
 use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 
-/// Plays a lecture or a lesson without a screen. `page` is the address of the web page, for the links.
+/// Builds the handout of a lecture or a lesson by playing all its slides without a screen.
+///
+/// The slides link to the web page at `page_url`.
 ///
 /// # Errors
 ///
-/// Says what can't be opened.
+/// Fails if `opening` can't be opened, or is not a lecture or a lesson.
 pub fn handout<S: Store + 'static>(
     opening: Opening,
     desk: Desk<S>,
-    page: &str,
+    page_url: &str,
 ) -> Result<LectureHandout, OpenError> {
+    // An application always has a cluster. This one-server placeholder is replaced by the lecture.
+    let placeholder = Opening::New(Some(1), Some(1));
     let start = Start {
         theme: ThemeName::Light,
         ..Start::default()
     };
-    let mut app: App<NarratedWorld<KeyValue>> =
-        showing(Opening::New(Some(1), Some(1)), desk, None, None, start)?;
+    let mut app: App<NarratedWorld<KeyValue>> = showing(placeholder, desk, None, None, start)?;
 
     let mut cx = app.cx();
     let ResolvedOpenRequest {
@@ -48,49 +51,73 @@ pub fn handout<S: Store + 'static>(
     cx.show(opened, None);
     cx.view.presents = true;
 
-    let mut handout = LectureHandout::new(&prepared.lecture.title, links_of(&prepared, page));
+    let link_base = choose_slide_link_base(&prepared, page_url);
+    let mut handout = LectureHandout::new(&prepared.lecture.title, link_base);
     if let Some(lesson) = &prepared.lesson {
         handout.describes_pictures = lesson.reads_pictures;
-        handout.source = (lesson.opens_file.is_none() && !lesson.reads_pictures).then(|| lesson.text.clone());
+
+        let is_self_contained = lesson.opens_file.is_none() && !lesson.reads_pictures;
+        handout.source = if is_self_contained {
+            Some(lesson.text.clone())
+        } else {
+            None
+        };
     }
 
-    each_slide(&mut cx, *prepared, |cx, slide, place| {
+    each_slide(&mut cx, *prepared, |cx, slide, position| {
         cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
         cx.view.requests = cx.session.requests(request::SHOWN);
         cx.view.toast = None;
-        handout.add(&FrameInput::of(cx.session, cx.view), slide, place);
+        handout.add(&FrameInput::of(cx.session, cx.view), slide, position);
     });
     Ok(handout)
 }
 
-/// Returns the opening of the current lecture, at its first slide.
+/// Returns the [`Opening`] that opens the current lecture at its first slide, or `None` if no
+/// lecture is open.
 pub fn lecture_on<W: Playable>(app: &App<W>) -> Option<Opening> {
-    Some(match app.activity.lecture()?.position() {
-        Opening::Lecture(name, _) => Opening::Lecture(name, (1, 1)),
-        opening => opening,
-    })
+    let lecture = app.activity.lecture()?;
+    match lecture.position() {
+        Opening::Lecture(name, _) => Some(Opening::Lecture(name, (1, 1))),
+        opening => Some(opening),
+    }
 }
 
-/// A link can contain a lesson or name included scenes, but it can't reach the author's other files.
-fn links_of(prepared: &PreparedLecture, page: &str) -> SlideLinkBase {
-    let name = &prepared.lecture.name;
-    let fragment = match &prepared.lesson {
-        Some(lesson) if lesson.opens_file.is_some() => None,
-        Some(lesson) if included_text(name) == Some(&lesson.text) => Some(format!("lecture={name}")),
-        Some(lesson) => pack_lesson(&lesson.text).ok().map(|code| format!("share={code}")),
-        None => {
-            let listed = Lecture::listed(name).is_ok_and(|listed| listed == prepared.lecture);
-            let is_included = prepared
-                .lecture
-                .scenes
-                .iter()
-                .all(|scene| shipped_text(&scene.name).is_some());
-            (listed && is_included).then(|| format!("lecture={}", name.replace(' ', "")))
-        }
-    };
+/// Links the slides to the web page if a URL can open the lecture, and otherwise to a command.
+fn choose_slide_link_base(prepared: &PreparedLecture, page_url: &str) -> SlideLinkBase {
+    match format_url_fragment(prepared) {
+        Some(fragment) => SlideLinkBase::Page(format!("{page_url}#{fragment}")),
+        None => SlideLinkBase::Command(prepared.lecture.name.clone()),
+    }
+}
 
-    match fragment {
-        Some(fragment) => SlideLinkBase::Page(format!("{page}#{fragment}")),
-        None => SlideLinkBase::Command(name.clone()),
+/// Returns the URL fragment that opens a lecture: `lecture=NAME` or `share=CODE`.
+///
+/// A link can contain a lesson or name included scenes, but it can't reach the author's other
+/// files. Returns `None` if the lecture needs such a file, or is too large for a link.
+fn format_url_fragment(prepared: &PreparedLecture) -> Option<String> {
+    let lecture = &prepared.lecture;
+    let name = &lecture.name;
+
+    if let Some(lesson) = &prepared.lesson {
+        if lesson.opens_file.is_some() {
+            return None;
+        }
+        if included_text(name) == Some(&lesson.text) {
+            return Some(format!("lecture={name}"));
+        }
+        let code = pack_lesson(&lesson.text).ok()?;
+        return Some(format!("share={code}"));
+    }
+
+    let is_defined_by_name = Lecture::listed(name).is_ok_and(|listed| listed == *lecture);
+    let has_only_included_scenes = lecture
+        .scenes
+        .iter()
+        .all(|scene| shipped_text(&scene.name).is_some());
+    if is_defined_by_name && has_only_included_scenes {
+        Some(format!("lecture={}", name.replace(' ', "")))
+    } else {
+        None
     }
 }

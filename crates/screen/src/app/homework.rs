@@ -1,4 +1,4 @@
-//! The actions in a task: grading, answering and handing in.
+//! Handles the actions of a homework task: grading, answering questions and handing in.
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -8,180 +8,214 @@ use crate::state::assignment::{Asked, Assignment};
 use crate::state::opening::Opening;
 use crate::state::view::{Overlay, Palette, PaletteRow};
 
-/// An answer that the user has replaced. It can be empty.
+/// An answer that the user has replaced, kept for undo.
 pub(super) struct ReplacedAnswer {
-    question: usize,
+    question_number: usize,
+    /// Empty if the question had no answer.
     answer: String,
-    /// The number of commands at that time.
-    commands: usize,
+    /// The number of commands in the run when the answer was replaced.
+    command_count: usize,
 }
 
 impl<W: Playable> App<W> {
+    /// Grades the run so far, and shows the result in the task panel.
     pub(super) fn grade(&mut self) {
         match self.files.get_mut().grade(self.session.run_so_far()) {
             Ok(progress) => {
                 self.tell(progress.summary.clone());
                 self.view.overlay = Some(Overlay::Task(Box::new(progress)));
             }
-            Err(sentence) => self.complain(sentence),
+            Err(message) => self.complain(message),
         }
     }
 
-    pub(super) fn answer(&mut self, question: usize, text: &str) {
-        // Without the panel, the letters of the next answer would run as keys.
-        let is_from_panel = std::mem::take(&mut self.openings.is_answering);
-        if let Some(assignment) = self.view.assignment.as_ref().filter(|_| is_from_panel) {
+    /// Stores the user's answer to a question, and remembers the previous answer for undo.
+    pub(super) fn answer(&mut self, question_number: usize, answer: &str) {
+        // Reopen the task panel. Without it, the letters of the next answer would run as keys.
+        let is_from_panel = std::mem::take(&mut self.openings.is_answering_from_panel);
+        if is_from_panel && let Some(assignment) = &self.view.assignment {
             self.view.overlay = Some(Overlay::Task(Box::new(assignment.progress())));
         }
 
-        let before = self.asked(question).map(|asked| asked.answer.clone());
-        match self.files.get_mut().answer(question, text) {
-            Ok(sentence) => {
-                self.openings.answers.push(ReplacedAnswer {
-                    question,
-                    answer: before.unwrap_or_default(),
-                    commands: self.session.commands().len(),
+        let previous_answer = self.current_answer(question_number);
+        match self.files.get_mut().answer(question_number, answer) {
+            Ok(confirmation) => {
+                self.openings.replaced_answers.push(ReplacedAnswer {
+                    question_number,
+                    answer: previous_answer,
+                    command_count: self.session.commands().len(),
                 });
                 self.session.note_work();
-                self.tell(sentence);
+                self.tell(confirmation);
             }
-            Err(sentence) => self.complain(sentence),
+            Err(message) => self.complain(message),
         }
     }
 
     /// True if the user has answered a question after the last command.
     pub(super) fn can_undo_answer(&self) -> bool {
-        let last = self.openings.answers.last();
-        last.is_some_and(|last| last.commands == self.session.commands().len())
+        let Some(replaced) = self.openings.replaced_answers.last() else {
+            return false;
+        };
+        replaced.command_count == self.session.commands().len()
     }
 
+    /// Restores the answer that the user has replaced most recently.
     pub(super) fn undo_answer(&mut self) {
-        let Some(ReplacedAnswer { question, answer, .. }) = self.openings.answers.pop() else {
+        let Some(replaced) = self.openings.replaced_answers.pop() else {
             return;
         };
-        let undone = self.asked(question).map(|asked| asked.answer.clone());
-        match self.files.get_mut().answer(question, &answer) {
+        let question_number = replaced.question_number;
+
+        let undone_answer = self.current_answer(question_number);
+        match self.files.get_mut().answer(question_number, &replaced.answer) {
             Ok(_) => {
                 self.session.note_work();
-                self.tell(format!(
-                    "Took back: answer {question} {}",
-                    undone.unwrap_or_default()
-                ));
+                self.tell(format!("Took back: answer {question_number} {undone_answer}"));
             }
-            Err(sentence) => self.complain(sentence),
+            Err(message) => self.complain(message),
         }
     }
 
-    fn asked(&self, number: usize) -> Option<&Asked> {
-        self.view
-            .assignment
-            .as_ref()?
-            .questions
-            .get(number.checked_sub(1)?)
+    /// Returns a question of the open task. Questions are numbered from 1.
+    fn find_question(&self, question_number: usize) -> Option<&Asked> {
+        let assignment = self.view.assignment.as_ref()?;
+        let index = question_number.checked_sub(1)?;
+        assignment.questions.get(index)
     }
 
-    /// Says what is amiss with the form of an answer that the user is typing.
-    pub fn remark_on(&self, question: usize, text: &str) -> Option<String> {
-        self.asked(question)?.remark(text)
+    /// Returns the user's answer to a question, or an empty string if there is none.
+    fn current_answer(&self, question_number: usize) -> String {
+        match self.find_question(question_number) {
+            Some(question) => question.answer.clone(),
+            None => String::new(),
+        }
     }
 
-    /// Puts that remark in place of the explanation of the typed command.
+    /// Returns what is wrong with the format of an answer that the user is typing, if anything.
+    ///
+    /// It never reveals whether the answer is correct.
+    pub fn remark_on(&self, question_number: usize, answer: &str) -> Option<String> {
+        self.find_question(question_number)?.remark(answer)
+    }
+
+    /// Helps with an `answer` command in the palette. For `answer 2`, lists the possible answers.
+    /// For `answer 2 xyz`, shows what is wrong with the format of `xyz`, if anything.
     pub(super) fn remark_in(&self, palette: &mut Palette) {
-        // Before the first letter of the answer, the line is no command yet.
-        let number = palette
-            .input
-            .value()
-            .strip_prefix("answer ")
-            .and_then(|rest| rest.trim().parse().ok());
-        if let Some(number) = number
-            && let Some(asked) = self.asked(number)
+        let line = palette.input.value();
+
+        // Until the answer has its first character, the line does not parse as a command.
+        if let Some(arguments) = line.strip_prefix("answer ")
+            && let Ok(question_number) = arguments.trim().parse()
+            && let Some(question) = self.find_question(question_number)
         {
-            let row = |rest: &str, explanation: &String| PaletteRow {
-                words: format!("answer {number} {rest}"),
-                explanation: explanation.clone(),
-                key: None,
-            };
-            let choices = ('a'..='z').zip(&asked.choices).map(|(letter, choice)| {
-                if asked.has_letters {
-                    row(&letter.to_string(), choice)
-                } else {
-                    row(choice, choice)
-                }
-            });
-            palette.candidates = if asked.choices.is_empty() {
-                vec![row("ANSWER", &asked.expects)]
-            } else {
-                choices.collect()
-            };
-        } else if let Ok(Action::Answer(question, text)) =
-            palette::action_in(palette.input.value(), &self.scope())
-            && let Some(remark) = self.remark_on(question, &text)
-            && let Some(row) = palette.candidates.first_mut()
+            palette.candidates = list_answer_candidates(question_number, question);
+            return;
+        }
+
+        if let Ok(Action::Answer(question_number, answer)) = palette::action_in(line, &self.scope())
+            && let Some(format_problem) = self.remark_on(question_number, &answer)
+            && let Some(first_row) = palette.candidates.first_mut()
         {
-            row.explanation = remark;
+            first_row.explanation = format_problem;
         }
     }
 
     /// Opens the palette with the current answer to a question.
-    pub(super) fn edit_answer(&mut self, number: usize) {
-        match self.asked(number) {
-            Some(asked) => {
-                let (line, question) = (format!("answer {number} {}", asked.answer), asked.text.clone());
-                let mut palette = palette::begun_with(&line, &self.scope());
-                self.remark_in(&mut palette);
-                self.windows.behind_palette = self.view.overlay.replace(Overlay::Palette(palette));
-                self.openings.is_answering = true;
-                self.tell(question);
-            }
-            None => self.complain(format!("There is no question {number}")),
-        }
+    pub(super) fn edit_answer(&mut self, question_number: usize) {
+        let Some(question) = self.find_question(question_number) else {
+            return self.complain(format!("There is no question {question_number}"));
+        };
+        let question_text = question.text.clone();
+
+        let line = format!("answer {question_number} {}", question.answer);
+        let mut palette = palette::begun_with(&line, &self.scope());
+        self.remark_in(&mut palette);
+
+        self.windows.behind_palette = self.view.overlay.replace(Overlay::Palette(palette));
+        self.openings.is_answering_from_panel = true;
+        self.tell(question_text);
     }
 
-    /// Begins the task again, in the variant for a student.
-    pub(super) fn name_student(&mut self, name: String) {
-        if let Err(sentence) = self.open(Opening::Student(name)) {
-            return self.complain(sentence);
+    /// Restarts the task in the variant that belongs to this student. Answers are kept.
+    pub(super) fn name_student(&mut self, student_name: String) {
+        let open_result = self.open(Opening::Student(student_name));
+        if let Err(message) = open_result {
+            return self.complain(message);
         }
 
-        let mut questions = self.view.assignment.iter().flat_map(|task| &task.questions);
-        if questions.any(|asked| !asked.answer.is_empty()) {
+        let Some(assignment) = &self.view.assignment else {
+            return;
+        };
+        let has_answers = assignment
+            .questions
+            .iter()
+            .any(|question| !question.answer.is_empty());
+        if has_answers {
             self.session.note_work();
             self.tell("The cluster has begun again, in your variant. Your answers are kept: check that they still fit");
         }
     }
 
+    /// Writes the solution to the file that the task names, and says what it still lacks.
     pub(super) fn hand_in(&mut self) {
-        let open = |task: &Assignment| task.questions.iter().position(|asked| asked.answer.is_empty());
-        match self
-            .view
-            .assignment
-            .as_deref()
-            .map(|task| (task.file.clone(), open(task)))
+        let Some(assignment) = &self.view.assignment else {
+            return self.complain("This is not a task. :open lists the tasks.");
+        };
+        let file = assignment.file.clone();
+        let advice = format_hand_in_advice(assignment);
+
+        self.script(&file);
+
+        // If the file was written, the toast has its path.
+        if let Some(toast) = &mut self.view.toast
+            && !toast.is_error
         {
-            Some((file, open)) => {
-                let misses_goal = self
-                    .view
-                    .assignment
-                    .iter()
-                    .flat_map(|task| &task.goals)
-                    .any(|(_, is_met)| !is_met);
-                let is_nameless = self.view.assignment.iter().any(|task| task.student.is_none());
-                let advice = if misses_goal {
-                    "A goal is not met yet"
-                } else if is_nameless {
-                    "Hand this file in. It has no name: :student NAME adds one, but restarts the cluster"
-                } else {
-                    "Hand this file in"
-                };
-                self.script(&file);
-                if let Some(toast) = self.view.toast.as_mut().filter(|toast| !toast.is_error) {
-                    let answers = open.map_or("It has your answers, too".to_owned(), |place| {
-                        format!("Question {} has no answer yet", place + 1)
-                    });
-                    toast.text = format!("{}. {answers}. {advice}", toast.text);
-                }
-            }
-            None => self.complain("This is not a task. :open lists the tasks."),
+            toast.text = format!("{}. {advice}", toast.text);
         }
     }
+}
+
+/// Returns one palette row per choice, e.g. `answer 2 a`, or `answer 2 ANSWER` for a free answer.
+fn list_answer_candidates(question_number: usize, question: &Asked) -> Vec<PaletteRow> {
+    let new_row = |answer: &str, explanation: &str| PaletteRow {
+        words: format!("answer {question_number} {answer}"),
+        explanation: explanation.to_owned(),
+        key: None,
+    };
+    if question.choices.is_empty() {
+        return vec![new_row("ANSWER", &question.expects)];
+    }
+
+    let mut rows = Vec::new();
+    for (letter, choice) in ('a'..='z').zip(&question.choices) {
+        if question.has_letters {
+            rows.push(new_row(&letter.to_string(), choice));
+        } else {
+            rows.push(new_row(choice, choice));
+        }
+    }
+    rows
+}
+
+/// Says whether a solution is complete, e.g. `Question 2 has no answer yet. Hand this file in`.
+fn format_hand_in_advice(assignment: &Assignment) -> String {
+    let first_unanswered = assignment
+        .questions
+        .iter()
+        .position(|question| question.answer.is_empty());
+    let answer_status = match first_unanswered {
+        Some(index) => format!("Question {} has no answer yet", index + 1),
+        None => "It has your answers, too".to_owned(),
+    };
+
+    let has_unmet_goal = assignment.goals.iter().any(|(_, is_met)| !is_met);
+    let next_step = if has_unmet_goal {
+        "A goal is not met yet"
+    } else if assignment.student.is_none() {
+        "Hand this file in. It has no name: :student NAME adds one, but restarts the cluster"
+    } else {
+        "Hand this file in"
+    };
+    format!("{answer_status}. {next_step}")
 }

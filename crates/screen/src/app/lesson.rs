@@ -1,4 +1,4 @@
-//! Slides that the user makes while playing, and the file and the link of a lesson.
+//! Adds slides to a run while the user plays, and saves or shares a lesson.
 
 use std::path::PathBuf;
 
@@ -18,25 +18,35 @@ use crate::store::host::Overwrite;
 use crate::store::lesson::{OpenLessonFile, read_written};
 
 impl<W: Playable> App<W> {
-    /// Puts a slide at this moment. Without a text, deletes the last one.
+    /// Adds a slide with this text at the shown moment. For `None`, deletes the latest slide.
     pub(super) fn note(&mut self, text: Option<&str>) {
-        let Some(text) = text else {
-            return match self.session.delete_note() {
-                Some(text) => self.tell(format!("Deleted: {text}")),
-                None => self.complain("There is no slide up to this moment"),
-            };
-        };
+        match text {
+            Some(text) => self.add_slide(text),
+            None => self.delete_latest_slide(),
+        }
+    }
 
+    fn delete_latest_slide(&mut self) {
+        match self.session.delete_note() {
+            Some(text) => self.tell(format!("Deleted: {text}")),
+            None => self.complain("There is no slide up to this moment"),
+        }
+    }
+
+    /// Pauses, and adds a slide with this text at the shown moment.
+    fn add_slide(&mut self, text: &str) {
         self.pause();
         self.session.note(text);
-        // The hints for a first cluster would look like the slide.
-        if let UserActivity::Free(free) = &mut self.activity
-            && free.first_steps.take().is_some()
+
+        // Remove the hints for a first cluster, which could be mistaken for the slide.
+        if let UserActivity::Free(free_play) = &mut self.activity
+            && free_play.first_steps.is_some()
         {
+            free_play.first_steps = None;
             self.view.notes = Notes::default();
         }
 
-        // A recorded lesson has one part.
+        // A recorded lesson has only one part, so all its slides are numbered `1.N`.
         let number = self.session.journey().bookmarks.len();
         self.tell(format!(
             "Slide 1.{number}: {} · :save NAME.md writes the lecture",
@@ -44,75 +54,80 @@ impl<W: Playable> App<W> {
         ));
     }
 
-    /// Returns the open lesson, unless the user has made something else of its cluster.
-    pub(super) fn shown_lesson(&self) -> Option<&OpenLessonFile> {
+    /// Returns the open lesson, or `None` if there is none or the user has changed its cluster.
+    pub(super) fn unchanged_lesson(&self) -> Option<&OpenLessonFile> {
         match &self.activity {
             UserActivity::Lecture(lecture) if self.session.work_done() == 0 => lecture.lesson(),
             _ => None,
         }
     }
 
-    /// Returns the slide at which the code of the open lesson should begin.
-    pub(super) fn shared_place(&self) -> Option<SlideAddress> {
-        self.shown_lesson()
-            .and(self.activity.lecture())
-            .map(LectureActivity::slide_address)
+    /// Returns the slide at which a shared lesson should open, or `None` if no lesson is shared.
+    pub(super) fn slide_to_share(&self) -> Option<SlideAddress> {
+        match self.unchanged_lesson() {
+            Some(_) => self.activity.lecture().map(LectureActivity::slide_address),
+            None => None,
+        }
     }
 
-    /// Writes the open lesson, or else the current branch as a lesson.
+    /// Writes the open lesson to a file. If there is none, converts the current branch to a lesson.
     pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
         if self.machine_vtable().is_custom_machine() {
             return Err(UnsupportedError::OwnMachine.into());
         }
 
-        let written = match self.shown_lesson() {
+        let exported = match self.unchanged_lesson() {
             Some(lesson) => ExportedLecture {
                 text: lesson.text.clone(),
                 start: None,
             },
-            None => self.run_as_lesson(name)?,
+            None => self.convert_run_to_lesson(name)?,
         };
-        self.files.get_mut().lesson(name, &written, overwrite)
+        self.files.get_mut().lesson(name, &exported, overwrite)
     }
 
-    fn run_as_lesson(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
+    /// Converts the current branch and its slides to a lesson, and checks that it can be read back.
+    fn convert_run_to_lesson(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
         if self.view.assignment.is_some() {
             return Err(TaskActionError::NoLesson.into());
         }
 
         let past = self.cx().current_run().and_then(|run| run.past);
         let past = past.ok_or(UnsupportedError::LessonOfPrograms)?;
-        let written = write_lesson(
+        let exported = write_lesson(
             &past,
             self.session.story().labels(),
             name,
             FirstSlideMoment::Bookmark,
         )?;
 
-        // A run beyond the limits of a lesson must fail now, and not in front of the class.
-        read_written(&written, name).map_err(FileError::Invalid)?;
-        Ok(written)
+        // A run that exceeds the limits of a lesson must fail here, and not in front of the class.
+        read_written(&exported, name).map_err(FileError::Invalid)?;
+        Ok(exported)
     }
 
-    /// Returns the share code of the open lesson, or `None` outside a lesson.
-    pub(super) fn lesson_code(&self) -> Option<Result<String, String>> {
-        let lesson = self.shown_lesson()?;
-        if let Some(line) = lesson.opens_file {
+    /// Returns the share code of the open lesson, or a message that says why it can't be shared.
+    ///
+    /// Returns `None` if no unchanged lesson is open.
+    pub(super) fn encode_lesson_for_sharing(&self) -> Option<Result<String, String>> {
+        let lesson = self.unchanged_lesson()?;
+        if let Some(line_number) = lesson.opens_file {
             return Some(Err(format!(
-                "Line {line} opens a file of yours, which a link can't contain. Share the files instead"
+                "Line {line_number} opens a file of yours, which a link can't contain. Share the files instead"
             )));
         }
 
-        let what = if self.view.host == Host::Page {
+        let medium = if self.view.host == Host::Page {
             "link"
         } else {
             "share code"
         };
-        Some(pack_lesson(&lesson.text).map_err(|error| match error {
+        let code = pack_lesson(&lesson.text).map_err(|error| match error {
             ShareError::NoRoom(_) => {
-                format!("This lecture is too large for a {what}. Share its file instead")
+                format!("This lecture is too large for a {medium}. Share its file instead")
             }
             error => error.to_string(),
-        }))
+        });
+        Some(code)
     }
 }

@@ -26,15 +26,15 @@ impl OpenDialogState {
         prompt::filter(dialog, &self.all_rows);
     }
 
-    /// Gives the dialog the preview of its selected row.
+    /// Loads the preview of the selected row into the dialog. Each save is read only once.
     fn load_preview<W: Playable>(&mut self, dialog: &mut OpenDialog, files: &dyn ScreenFiles<W>) {
         dialog.preview = match dialog.rows.get(dialog.chosen) {
             Some(row) if row.is_lecture() => {
                 vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
             }
             Some(row) => {
-                let cached = self.previews.entry(row.name.clone());
-                cached.or_insert_with(|| files.preview(&row.name)).clone()
+                let cache_entry = self.previews.entry(row.name.clone());
+                cache_entry.or_insert_with(|| files.preview(&row.name)).clone()
             }
             None => Vec::new(),
         };
@@ -44,13 +44,15 @@ impl OpenDialogState {
 impl<W: Playable> App<W> {
     /// Lists the saves, and returns a dialog that shows them all.
     pub(super) fn new_open_dialog(&mut self) -> OpenDialog {
-        // The names in the history must not move while the user chooses. The header shows a failure.
-        if self.autosave.saver.clock.is_some() && self.cx().has_work() && self.files.get().saves_last() {
+        // An automatic save renames the older ones, which must not happen while the user chooses.
+        // So save first. A failure can be ignored here, because the header shows it.
+        let is_autosave_on = self.autosave.saver.clock.is_some();
+        if is_autosave_on && self.cx().has_work() && self.files.get().saves_last() {
             let _ = self.cx().flush();
         }
         let mut rows = self.list_saves();
 
-        // A page lists the lectures itself.
+        // Insert the lectures before the included scenes. A web page lists the lectures itself.
         if self.view.host == Host::Terminal
             && !self.machine_vtable().is_custom_machine()
             && let Some(first_included) = rows.iter().position(|row| !row.is_own())
@@ -92,19 +94,20 @@ impl<W: Playable> App<W> {
                 self.refresh_preview();
             }
             OverlayInput::Row(row) if row < dialog.rows.len() => {
-                let previous = std::mem::replace(&mut dialog.chosen, row);
+                let was_selected = dialog.chosen == row;
+                dialog.chosen = row;
                 self.refresh_preview();
-                self.confirm_second(previous == row);
+                self.confirm_second(was_selected);
             }
             OverlayInput::Confirm => {
                 let dialog = dialog.clone();
-                self.open_chosen(&dialog);
+                self.open_selected_save(&dialog);
             }
             OverlayInput::Row(_) | OverlayInput::Node(_) => {}
         }
     }
 
-    /// Updates the preview if the open dialog is open.
+    /// Updates the preview of the selected save, if the list of saves is on the screen.
     pub(super) fn refresh_preview(&mut self) {
         if let Some(Overlay::Open(dialog)) = &mut self.view.overlay {
             self.windows.open_dialog.load_preview(dialog, self.files.get());
@@ -112,13 +115,13 @@ impl<W: Playable> App<W> {
     }
 
     /// Opens the selected row, or the typed path.
-    fn open_chosen(&mut self, dialog: &OpenDialog) {
-        let typed = dialog.filter.value().trim();
+    fn open_selected_save(&mut self, dialog: &OpenDialog) {
+        let filter_text = dialog.filter.value().trim();
         match dialog.rows.get(dialog.chosen) {
             Some(row) if row.is_lecture() => self.try_open(Opening::Lecture(row.name.clone(), (1, 1))),
             Some(row) => self.try_open(Opening::Name(row.name.clone())),
             // If no row matches, the typed text can be a path.
-            None if !typed.is_empty() => self.try_open(Opening::Name(typed.to_owned())),
+            None if !filter_text.is_empty() => self.try_open(Opening::Name(filter_text.to_owned())),
             None => self.complain("No saves found. Type the path of one."),
         }
     }

@@ -1,8 +1,9 @@
-//! The one way in which something replaces the cluster on the screen, and the way back.
+//! Replaces the cluster on the screen, and returns to the previous one on undo.
 //!
-//! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` turns it into a cluster,
-//! and `App::open` keeps the work that is left, changes the `UserActivity`, and tells the page its address. An
-//! activity sees only a `Context`, never the `App`. A new kind of exercise is one variant of each enum.
+//! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` resolves
+//! it to a cluster. `App::open` then saves the user's work, changes the `UserActivity`, and reports
+//! the new address to the web page. An activity sees only an `ActivityContext`, never the `App`.
+//! A new kind of exercise needs one variant in each of the two enums.
 
 mod look_up;
 
@@ -29,10 +30,13 @@ use crate::store::files::{ScreenFiles, UserNamedSave};
 use crate::store::history::{SaveHash, Slots};
 use crate::store::open::{ActivityAfterOpen, ResolvedOpenRequest};
 
-/// Maximum number of edits in a series that `u` takes back.
-const EDITS_UNDONE: usize = 200;
+/// Maximum number of consecutive log edits that `u` can undo.
+const MAX_UNDOABLE_EDITS: usize = 200;
 
-/// The user has opened something else. A page makes an entry in the browser's history for it.
+/// Size of the new cluster that opens if the playground can't continue with the course's cluster.
+const SERVERS_AFTER_COURSE: u64 = 3;
+
+/// Reports that the user has opened something else. A web page adds it to the browser's history.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Navigation {
@@ -42,82 +46,92 @@ pub struct Navigation {
     pub left: Option<SavedRun>,
 }
 
-/// The current opening, and those that were left for it.
+/// The state of the current screen since it was opened, and the screens for undo and redo.
 #[derive(Default)]
 pub(super) struct NavigationHistory {
-    /// The address of what is open.
+    /// The URL parameters of the current screen.
     pub(super) address: UrlFragmentParams,
-    /// The states that `u` returns to, newest last. Only a series of edits leaves more than one.
-    left: Vec<SuspendedScreen>,
-    /// `None` unless the user has come here from a search.
-    visit: Option<SearchResultVisitStage>,
+    /// The screens that `u` returns to, newest last. Only a series of edits leaves more than one.
+    undo_screens: Vec<SuspendedScreen>,
+    /// `None` unless the current screen is a search result.
+    search_visit: Option<SearchResultVisitStage>,
     /// The number of commands that a lecture had given before the user's first one.
-    commands_of_slide: usize,
-    /// The edits that `u` has taken back, the next one last.
-    undone: Vec<SuspendedScreen>,
+    slide_command_count: usize,
+    /// The edits that `u` has undone. The last one is the next to redo.
+    redo_screens: Vec<SuspendedScreen>,
     /// True while the first cluster, whose files are in the user's data folder, is on the screen.
     pub(super) is_in_data_folder: bool,
-    /// The number of actions since the opening, besides typing and closing.
+    /// The number of actions since the screen was opened, not counting typing and closing dialogs.
     pub(super) actions: u64,
-    /// The answers that `u` takes back, the newest last.
-    pub(super) answers: Vec<ReplacedAnswer>,
-    /// True while the user types an answer that began in the panel of the task.
-    pub(super) is_answering: bool,
+    /// The answers that `u` restores, newest last.
+    pub(super) replaced_answers: Vec<ReplacedAnswer>,
+    /// True while the user types an answer after selecting its question in the task panel.
+    pub(super) is_answering_from_panel: bool,
+    /// The latest navigation, until the web page takes it.
     pub(super) navigation: Option<Navigation>,
 }
 
 impl NavigationHistory {
-    fn leads_to_data_folder(&self) -> bool {
-        self.left.iter().any(|left| left.origin().is_in_data_folder)
+    /// True if undo leads back to the cluster whose files are in the user's data folder.
+    fn can_return_to_data_folder(&self) -> bool {
+        self.undo_screens
+            .iter()
+            .any(|screen| screen.search_origin().is_in_data_folder)
     }
 }
 
-/// A screen that the user has left.
+/// Everything that is needed to restore a screen that the user has left.
 struct SuspendedScreen {
     run: SavedRun,
     activity: UserActivity,
     address: UrlFragmentParams,
     title: Option<String>,
-    notes: (Notes, Option<(usize, bool)>),
-    presents: bool,
+    notes: Notes,
+    /// The index of the note to save, and whether it is answered, if `notes` are from another run.
+    note_to_save: Option<(usize, bool)>,
+    is_presenting: bool,
     selection: Selection,
     has_work: bool,
-    version: Option<SaveHash>,
+    /// The automatic save that holds this screen's work.
+    saved_version: Option<SaveHash>,
     user_named_save: Option<UserNamedSave>,
     data_folder_sync_target: DataFolderSyncTarget,
     is_in_data_folder: bool,
-    /// Its own way back, if it is a result of the search that the user has changed.
+    /// The screens before this one, if it is a search result that the user has changed.
     return_path: Option<SearchResultReturnPath>,
 }
 
-/// How an opening relates to the current cluster, if it is not simply another one.
+/// How an opened cluster relates to the current one. Unrelated clusters have no `NavigationKind`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NavigationKind {
-    /// It continues a series of edits.
+    /// The cluster is the next one in a series of edits.
     NextEdit,
-    /// It is what the user has left before.
+    /// The user returns to a cluster that was open before.
     Return,
 }
 
-/// Returns the saved work that an opening continues.
-pub(super) fn version_of(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
+/// Returns the hash of the automatic save that `opening` refers to, if there is one.
+pub(super) fn find_saved_version(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
     match opening {
         Opening::Name(name) => slots.version(name),
         Opening::Run(run) => {
-            Some(SaveHash::of(&run.text(BYTES_MAX).ok()?)).filter(|version| slots.has(*version))
+            let save_text = run.text(BYTES_MAX).ok()?;
+            let version = SaveHash::of(&save_text);
+            slots.has(version).then_some(version)
         }
         _ => None,
     }
 }
 
 impl<W: Playable> App<W> {
-    /// Replaces what is on the screen. The user's work is kept first.
+    /// Saves the user's work, and then replaces what is on the screen with `opening`.
     ///
     /// # Errors
     ///
-    /// Returns a message for the user if it can't be opened, or if the work can't be kept. The screen is
-    /// then unchanged. If it is asked again, it drops that work.
+    /// Returns a message for the user if `opening` can't be opened, or if the work can't be saved.
+    /// The screen is then unchanged. Calling this again drops the work that can't be saved.
     pub fn open(&mut self, opening: Opening) -> Result<(), String> {
+        // A quiz without a plan uses the seed of the current cluster.
         let opening = match opening {
             Opening::Quiz(None, count) => {
                 Opening::Quiz(Some(latest_plan(self.session.snapshot().seed)), count)
@@ -136,7 +150,7 @@ impl<W: Playable> App<W> {
         Ok(())
     }
 
-    /// Shows a warning about the file that was just opened, and keeps the message about the opening.
+    /// Shows a warning about the file that was just opened, in front of any current message.
     fn show_file_warning(&mut self, warning: String) {
         if self.toast_state.is_at_prompt {
             self.toast_state.file_warnings.push(warning);
@@ -150,101 +164,140 @@ impl<W: Playable> App<W> {
         self.cx().prolong();
     }
 
-    /// Like [`open`](Self::open), and shows an error.
+    /// Like [`open`](Self::open), but shows an error to the user instead of returning it.
     pub(super) fn try_open(&mut self, opening: Opening) {
-        if let Err(sentence) = self.open(opening) {
-            self.complain(sentence);
+        let open_result = self.open(opening);
+        if let Err(message) = open_result {
+            self.complain(message);
         }
     }
 
+    /// Replaces the cluster with the one that `resolve` opens, and begins its activity.
+    ///
+    /// `kind` is `None` if the new cluster is unrelated to the current one. On an error, the screen
+    /// is unchanged.
     pub(crate) fn replace(
         &mut self,
-        find: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest<W>, FileError>,
-        relation: Option<NavigationKind>,
+        resolve: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest<W>, FileError>,
+        kind: Option<NavigationKind>,
     ) -> Result<(), String> {
-        let is_next_edit = relation == Some(NavigationKind::NextEdit);
+        // Capture the current run first, because `resolve` switches the files to the new cluster.
+        // An edit continues the same work, so it leaves no work behind.
         let mut cx = self.cx();
-        let work = if is_next_edit {
+        let old_work = if kind == Some(NavigationKind::NextEdit) {
             cx.autosave.saver.wait();
             None
         } else {
             cx.keep_before_opening()?;
             cx.work_to_leave()
         };
-        let run = cx.current_run();
+        let old_run = cx.current_run();
+
         let ResolvedOpenRequest {
             mut opened,
             opening,
             purpose,
-        } = find(cx.files)?;
+        } = resolve(cx.files)?;
         let pose = opened.pose.take();
-        let continues = match (relation, &cx.autosave.saver.slots, &opening) {
+        let saved_version = match (kind, &cx.autosave.saver.slots, &opening) {
             (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continues,
             (None, Some(slots), Opening::Name(name)) => slots.version(name),
             _ => None,
         };
-        let kept = work.map(|work| cx.leave_work(&work));
-        let lecture = self.activity.lecture().map(LectureActivity::set_aside);
-        let is_new_entry =
-            relation.is_none() && !matches!(opening, Opening::Student(_)) && !self.goes_on_with(&opening);
-        let resumed = run
-            .clone()
-            .filter(|_| !self.activity.is_scripted() && lecture.is_none());
-        let forgets_folder = relation.is_none() && self.openings.leads_to_data_folder();
-        self.leave_screen(run, relation);
 
-        opened.title = opened.title.or_else(|| title_of(&opening));
-        self.cx().show(opened, continues);
+        // Save the old work as `previous` last, because the user may be opening `previous` itself.
+        let previous_save_result = old_work.map(|work| cx.leave_work(&work));
+
+        // Read what is still needed from the old screen, and leave it.
+        let old_lecture = self.activity.lecture().map(LectureActivity::set_aside);
+        let is_new_history_entry = kind.is_none()
+            && !matches!(opening, Opening::Student(_))
+            && !self.continues_course_or_quiz(&opening);
+        let run_for_browser_history = if self.activity.is_scripted() || old_lecture.is_some() {
+            None
+        } else {
+            old_run.clone()
+        };
+        let loses_data_folder = kind.is_none() && self.openings.can_return_to_data_folder();
+        self.leave_screen(old_run, kind);
+
+        // Show the new cluster, and begin its activity.
+        opened.title = opened.title.or_else(|| default_title(&opening));
+        self.cx().show(opened, saved_version);
         if pose.as_ref().is_some_and(|pose| pose.is_running) {
             self.view.pace = Pace::Running;
         }
         if matches!(purpose, ActivityAfterOpen::Play | ActivityAfterOpen::Repeat(_)) {
-            self.tell_of_opening();
+            self.show_opened_notice();
         }
-        self.begin(opening, pose, purpose);
+        self.begin_activity(opening, pose, purpose);
         self.catch_up();
-        self.hold_lecture(lecture);
-        if std::mem::take(&mut self.openings.is_in_data_folder) {
-            self.tell(format!(
-                "This cluster runs without files, and your data folder stays as it is. {} returns to it",
-                self.way_back()
-            ));
-        } else if forgets_folder {
-            self.tell(
-                "This cluster runs without files. To go on in your data folder, start the program again",
-            );
-        } else if kept == Some(Ok(())) {
-            self.tell_of_previous();
-        }
-        if let Some(Err(sentence)) = kept {
-            self.complain(sentence);
-        }
-        // The address of a lecture stays during a look at another cluster.
-        let is_aside =
+        self.carry_over_lecture(old_lecture);
+        self.report_closed_cluster(previous_save_result, loses_data_folder);
+        self.openings.is_in_data_folder = false;
+
+        // The web page keeps the address of a lecture while the user looks at another cluster.
+        let is_lecture_on_hold =
             self.activity.lecture().is_some() && !matches!(self.activity, UserActivity::Lecture(_));
-        if self.view.host == Host::Page && is_new_entry && !is_aside {
-            let address = self.openings.address.clone();
-            self.openings.navigation = Some(Navigation {
-                address,
-                left: resumed,
-            });
+        if is_new_history_entry && !is_lecture_on_hold {
+            self.add_browser_history_entry(run_for_browser_history);
         }
         Ok(())
     }
 
-    /// Returns the keys that lead to the screen that was left. In the course, `u` undoes a move.
-    fn way_back(&self) -> String {
-        let first = if self.view.course.is_some() {
+    /// Tells the user what has become of the cluster that was just replaced.
+    ///
+    /// `previous_save_result` is `None` if the cluster had no work to save as `previous`.
+    /// `loses_data_folder` is true if undo can't reach the cluster in the data folder any more.
+    fn report_closed_cluster(
+        &mut self,
+        previous_save_result: Option<Result<(), String>>,
+        loses_data_folder: bool,
+    ) {
+        if self.openings.is_in_data_folder {
+            self.tell(format!(
+                "This cluster runs without files, and your data folder stays as it is. {} returns to it",
+                self.format_return_keys()
+            ));
+        } else if loses_data_folder {
+            self.tell(
+                "This cluster runs without files. To go on in your data folder, start the program again",
+            );
+        } else if previous_save_result == Some(Ok(())) {
+            self.append_previous_save_notice();
+        }
+
+        if let Some(Err(message)) = previous_save_result {
+            self.complain(message);
+        }
+    }
+
+    /// Asks the web page to add the current address to the browser's history. Does nothing in a
+    /// terminal.
+    fn add_browser_history_entry(&mut self, previous_run: Option<SavedRun>) {
+        if self.view.host == Host::Page {
+            self.openings.navigation = Some(Navigation {
+                address: self.openings.address.clone(),
+                left: previous_run,
+            });
+        }
+    }
+
+    /// Returns the keys that return to the previous screen, e.g. `u` or `x and then u`.
+    fn format_return_keys(&self) -> String {
+        // In the course, `u` undoes a move, so the user must leave the course first.
+        let prefix = if self.view.course.is_some() {
             "x and then "
         } else {
             ""
         };
-        format!("{first}{}", self.toast_state.way_to("undo"))
+        format!("{prefix}{}", self.toast_state.way_to("undo"))
     }
 
-    /// True if the opening is only another place in the course or another quiz.
-    fn goes_on_with(&self, opening: &Opening) -> bool {
-        if self.openings.visit == Some(SearchResultVisitStage::Opening) {
+    /// True if `opening` only moves from the course or a quiz to another step or quiz. A search
+    /// result never counts as such a move.
+    fn continues_course_or_quiz(&self, opening: &Opening) -> bool {
+        if self.openings.search_visit == Some(SearchResultVisitStage::Opening) {
             return false;
         }
 
@@ -257,114 +310,148 @@ impl<W: Playable> App<W> {
         )
     }
 
-    /// Ends the activity, and remembers the screen for `u`.
-    fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<NavigationKind>) {
+    /// Ends the activity, remembers the screen for undo, and resets the state that belongs to it.
+    ///
+    /// `run` is `None` if the cluster can't be saved. Undo can't return to it then.
+    fn leave_screen(&mut self, run: Option<SavedRun>, kind: Option<NavigationKind>) {
         self.activity.interrupt();
-        self.openings.undone.clear();
-        self.openings
-            .visit
-            .take_if(|visit| *visit == SearchResultVisitStage::Shown);
-        self.openings.commands_of_slide = 0;
-        let left = run.map(|run| SuspendedScreen {
-            run,
-            has_work: self.cx().has_work(),
-            activity: std::mem::take(&mut self.activity),
-            address: self.openings.address.clone(),
-            title: self.view.title.clone(),
-            notes: (self.view.notes.clone(), self.autosave.own_note),
-            presents: self.view.presents,
-            selection: self.view.selection,
-            version: self.autosave.saver.continues,
-            user_named_save: self.autosave.user_named_save.clone(),
-            data_folder_sync_target: self.session.mirrored_again(),
-            is_in_data_folder: self.openings.is_in_data_folder,
-            return_path: None,
-        });
-        match relation {
-            None => self.openings.left = left.into_iter().collect(),
-            Some(NavigationKind::NextEdit) if self.openings.left.len() < EDITS_UNDONE => {
-                self.openings.left.extend(left);
-            }
-            Some(NavigationKind::NextEdit | NavigationKind::Return) => {}
+        self.openings.redo_screens.clear();
+        self.openings.slide_command_count = 0;
+        if self.openings.search_visit == Some(SearchResultVisitStage::Shown) {
+            self.openings.search_visit = None;
         }
-        (self.activity, self.openings.actions) = (UserActivity::default(), 0);
+
+        // An unrelated cluster starts a new undo stack, and an edit adds to the current one.
+        let screen = run.map(|run| self.suspend_screen(run));
+        let is_undoable = match kind {
+            None => {
+                self.openings.undo_screens.clear();
+                true
+            }
+            Some(NavigationKind::NextEdit) => self.openings.undo_screens.len() < MAX_UNDOABLE_EDITS,
+            Some(NavigationKind::Return) => false,
+        };
+        if is_undoable && let Some(screen) = screen {
+            self.openings.undo_screens.push(screen);
+        }
+
+        self.activity = UserActivity::default();
         self.pending_run_replay = PendingRunReplay::default();
-        self.openings.answers.clear();
+        self.openings.actions = 0;
+        self.openings.replaced_answers.clear();
+
+        // A save that is still being written must not count as a save of the next cluster.
         if let Some(background_save) = &mut self.background_save {
             background_save.work = None;
         }
     }
 
-    /// Begins the activity for a cluster that has just been shown.
-    pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: ActivityAfterOpen) {
+    /// Captures the current screen, so that undo can restore it. Takes the activity out of `self`.
+    fn suspend_screen(&mut self, run: SavedRun) -> SuspendedScreen {
+        SuspendedScreen {
+            run,
+            has_work: self.cx().has_work(),
+            activity: std::mem::take(&mut self.activity),
+            address: self.openings.address.clone(),
+            title: self.view.title.clone(),
+            notes: self.view.notes.clone(),
+            note_to_save: self.autosave.own_note,
+            is_presenting: self.view.presents,
+            selection: self.view.selection,
+            saved_version: self.autosave.saver.continues,
+            user_named_save: self.autosave.user_named_save.clone(),
+            data_folder_sync_target: self.session.mirrored_again(),
+            is_in_data_folder: self.openings.is_in_data_folder,
+            return_path: None,
+        }
+    }
+
+    /// Begins the activity for a cluster that has just been opened.
+    pub(super) fn begin_activity(
+        &mut self,
+        opening: Opening,
+        pose: Option<Pose>,
+        purpose: ActivityAfterOpen,
+    ) {
+        // A student's variant keeps the address of its task.
         if !matches!(opening, Opening::Student(_)) {
             self.openings.address = opening.address();
         }
-        // A file without a past can be a scene that a person wrote, and saving would drop its comments.
-        if let (Opening::Name(name), ActivityAfterOpen::Play, Some(_)) = (&opening, &purpose, &pose) {
+
+        // Offer to save under the same name only if the file has a past. A file without one can be
+        // a handwritten scene, and saving would drop its comments.
+        let has_past = pose.is_some();
+        if has_past
+            && matches!(purpose, ActivityAfterOpen::Play)
+            && let Opening::Name(name) = &opening
+        {
             self.autosave.user_named_save = self.files.get().own_save(name);
         }
+
         match purpose {
-            ActivityAfterOpen::Play => self.begin_play(pose),
+            ActivityAfterOpen::Play => self.begin_free_play_or_task(pose),
             ActivityAfterOpen::Repeat(script) => {
-                self.begin_play(pose);
+                self.begin_free_play_or_task(pose);
                 self.repeat_script(*script);
             }
             ActivityAfterOpen::Lecture(prepared) => {
-                self.activity =
-                    UserActivity::Lecture(Box::new(LectureActivity::begin(&mut self.cx(), *prepared)));
+                let lecture = LectureActivity::begin(&mut self.cx(), *prepared);
+                self.activity = UserActivity::Lecture(Box::new(lecture));
             }
-            ActivityAfterOpen::Course(course, at, progress) => {
-                let subject = match opening {
-                    Opening::Quiz(plan, _) => CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0))),
-                    _ => opening
-                        .rule()
-                        .map_or(CourseActivityKind::Course, CourseActivityKind::Story),
-                };
+            ActivityAfterOpen::Course(course, (chapter, step), progress) => {
+                let kind = choose_course_kind(&opening);
                 let mut course_activity = Box::new(CourseActivity::begin(
                     &mut self.cx(),
-                    subject,
+                    kind,
                     *course,
-                    at,
+                    (chapter, step),
                     progress,
                 ));
-                course_activity.looked_up = self.openings.visit.is_some().then_some(at.0);
-                self.activity = match subject {
+                if self.openings.search_visit.is_some() {
+                    course_activity.looked_up = Some(chapter);
+                }
+                self.activity = match kind {
                     CourseActivityKind::Course => UserActivity::Course(course_activity),
                     CourseActivityKind::Quiz(_) => UserActivity::Quiz(course_activity),
                     CourseActivityKind::Story(_) => UserActivity::Story(course_activity),
                 };
             }
         }
+
+        // For typed logs, say at once whether Raft can produce them.
         if let Opening::Logs(state, question) = opening {
-            let mut free = Box::<FreePlay>::default();
-            free.has_typed_logs = true;
-            self.activity = UserActivity::Free(free);
+            let mut free_play = Box::<FreePlay>::default();
+            free_play.has_typed_logs = true;
+            self.activity = UserActivity::Free(free_play);
             self.judge(&state);
             if let Some(question) = question {
                 self.ask_possible(question);
             }
         }
+
         self.refresh_view();
         self.advance_activity(Some(std::time::Duration::ZERO));
     }
 
-    /// Begins free play, or the task that was opened.
-    pub(super) fn begin_play(&mut self, pose: Option<Pose>) {
+    /// Begins the homework task if the opened file has one, and free play otherwise.
+    pub(super) fn begin_free_play_or_task(&mut self, pose: Option<Pose>) {
         let files = self.files.get_mut();
-        if files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some() {
+        let is_task = files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some();
+        if is_task {
             self.activity = UserActivity::Task(Box::default());
         }
+
         self.pending_run_replay.run = files.take_run();
         self.warn_of_start();
         self.begin_recovery(pose.unwrap_or_default());
         self.refresh_view();
     }
 
-    /// Lets a lecture go on after a look at another cluster, or after a story. Any other activity ends it.
-    fn hold_lecture(&mut self, lecture: Option<Box<LectureActivity>>) {
+    /// Keeps an interrupted lecture on hold during free play or a story, so that it can be resumed.
+    /// Any other activity ends the lecture.
+    fn carry_over_lecture(&mut self, lecture: Option<Box<LectureActivity>>) {
         match (&mut self.activity, lecture) {
-            (UserActivity::Free(free), lecture) => free.lecture = lecture,
+            (UserActivity::Free(free_play), lecture) => free_play.lecture = lecture,
             (UserActivity::Story(story), lecture) => story.lecture = lecture,
             (UserActivity::Task(_), Some(lecture)) => {
                 let command = lecture.command_line();
@@ -382,44 +469,47 @@ impl<W: Playable> App<W> {
         }
     }
 
-    fn tell_of_opening(&mut self) {
-        let text = match (self.view.pace, self.view.notes.steps.is_empty()) {
-            _ if self.toast_state.is_at_prompt => "Opened",
-            (Pace::Paused, true) => "Opened. Space starts it",
-            (Pace::Paused, false) => "Opened. Follow the notes",
-            _ => "Opened",
+    /// Confirms that a cluster was opened, and says how to go on, e.g. `Opened. Space starts it`.
+    fn show_opened_notice(&mut self) {
+        let text = if self.toast_state.is_at_prompt || self.view.pace != Pace::Paused {
+            "Opened"
+        } else if self.view.notes.steps.is_empty() {
+            "Opened. Space starts it"
+        } else {
+            "Opened. Follow the notes"
         };
         self.tell_keys(text, "");
     }
 
-    /// Adds to the message where the work is that the user has left.
-    fn tell_of_previous(&mut self) {
-        const FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
-        let joined = |text: &str, more: &str| match text.trim_end_matches('.') {
-            "" => more.to_owned(),
-            text => format!("{text}. {more}"),
-        };
-        let back = if self.view.course.is_none() {
+    /// Adds to the toast that the replaced cluster is saved as `previous`.
+    fn append_previous_save_notice(&mut self) {
+        const NOTICE_FOR_BUTTONS: &str = "Your cluster is saved as “previous” in the list of scenes";
+
+        // In the course, `u` undoes a move instead of returning.
+        let undo_hint = if self.view.course.is_none() {
             format!(", and {} returns to it", self.toast_state.way_to("undo"))
         } else {
             String::new()
         };
+        let notice_for_keys = format!("Your cluster is saved as `previous`{undo_hint}");
+
+        // Create an empty toast if there is none to append to.
         if self.view.toast.is_none() {
             self.tell("");
         }
         if let Some(toast) = &mut self.view.toast {
-            toast.for_buttons = Some(joined(
-                toast.for_buttons.as_ref().unwrap_or(&toast.text),
-                FOR_BUTTONS,
-            ));
-            toast.text = joined(&toast.text, &format!("Your cluster is saved as `previous`{back}"));
+            let text_for_buttons = toast.for_buttons.as_ref().unwrap_or(&toast.text);
+            toast.for_buttons = Some(join_sentences(text_for_buttons, NOTICE_FOR_BUTTONS));
+            toast.text = join_sentences(&toast.text, &notice_for_keys);
         }
         if let Some(verdict) = &mut self.toast_state.verdict {
-            verdict.reason = joined(&verdict.reason, FOR_BUTTONS);
+            verdict.reason = join_sentences(&verdict.reason, NOTICE_FOR_BUTTONS);
         }
     }
 
-    /// Counts an action, unless it only types, closes or leads to another action. Returns true if it counts.
+    /// Counts an action as user activity on this screen, and returns true if it was counted.
+    ///
+    /// Actions that only type, close a dialog or lead to another action are not counted.
     pub(super) fn count_action(&mut self, action: &Action) -> bool {
         let is_passive = match action {
             Action::Confirm | Action::Choose(_) | Action::Complete => self.mode() == Mode::Palette,
@@ -436,185 +526,279 @@ impl<W: Playable> App<W> {
             | Action::Words(_) => true,
             _ => false,
         };
-        self.openings.actions += u64::from(!is_passive);
-
-        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.work_done() == 0 {
-            let (_, shown, _) = self.session.extent();
-            self.openings.commands_of_slide = shown.commands;
+        if !is_passive {
+            self.openings.actions += 1;
         }
+
+        // Until the user changes the cluster of a lecture, all its commands are the lecture's.
+        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.work_done() == 0 {
+            let (_, shown_moment, _) = self.session.extent();
+            self.openings.slide_command_count = shown_moment.commands;
+        }
+
         !is_passive
     }
 
-    /// True if undo means the last opening. It does if the user has left work just before, or if the new
-    /// cluster has nothing to undo.
+    /// True if undo should return to the previous screen, instead of undoing a command on this one.
+    ///
+    /// It should if the user has just left a screen with work, or if there is nothing to undo here.
     pub(super) fn can_return(&self) -> bool {
-        if self.only_looks() || self.has_undone_look() {
+        if self.is_unchanged_search_result() || self.has_undone_changes_to_search_result() {
+            return true;
+        }
+        let Some(previous_screen) = self.openings.undo_screens.last() else {
+            return false;
+        };
+
+        // The undo itself has already been counted as an action.
+        let is_first_action = self.openings.actions <= 1;
+        if self.has_commands_in_history() {
+            is_first_action && previous_screen.has_work
+        } else {
+            is_first_action || self.session.work_done() == 0 || self.is_editing_logs()
+        }
+    }
+
+    /// True if the current branch, or a past that is still being recovered, has a command.
+    fn has_commands_in_history(&self) -> bool {
+        let (_, _, branch_end) = self.session.extent();
+        if branch_end.commands > 0 {
             return true;
         }
 
-        let recovered = self
-            .recovery
+        let Some(recovery) = &self.recovery else {
+            return false;
+        };
+        recovery
+            .past()
+            .branches
             .iter()
-            .flat_map(|recovery| &recovery.past().branches);
-        let has_commands =
-            self.session.extent().2.commands > 0 || { recovered }.any(|branch| !branch.commands.is_empty());
-        let is_direct = self.openings.actions <= 1;
-        self.openings.left.last().is_some_and(|left| {
-            if has_commands {
-                is_direct && left.has_work
-            } else {
-                is_direct || self.session.work_done() == 0 || self.is_editing_logs()
-            }
-        })
+            .any(|branch| !branch.commands.is_empty())
     }
 
-    /// Opens the screen again that the user has left.
+    /// Returns to the screen that the user has left most recently, or undoes the latest log edit.
     pub(super) fn return_to_left(&mut self) {
-        let Some(left) = self.openings.left.pop() else {
+        let Some(previous_screen) = self.openings.undo_screens.pop() else {
             return;
         };
-        let is_edit = !self.openings.left.is_empty();
-        match self.show_again(left, is_edit) {
-            Ok(current) => {
-                self.openings.undone.extend(current);
+
+        // Only a series of edits leaves more than one screen on the stack.
+        let is_edit = !self.openings.undo_screens.is_empty();
+        match self.reopen_screen(previous_screen, is_edit) {
+            Ok(replaced_screen) => {
+                if let Some(screen) = replaced_screen {
+                    self.openings.redo_screens.push(screen);
+                }
                 self.tell(if is_edit {
                     "The edit is undone · U redoes it"
                 } else {
                     "Back at what you left"
                 });
             }
-            Err(left) => self.openings.left.push(*left),
+            Err(unopened_screen) => self.openings.undo_screens.push(*unopened_screen),
         }
     }
 
+    /// True if a log edit was undone, and the user has given no command since.
     pub(super) fn can_redo_edit(&self) -> bool {
-        !self.openings.undone.is_empty() && self.session.extent().2.commands == 0
+        if self.openings.redo_screens.is_empty() {
+            return false;
+        }
+
+        let (_, _, branch_end) = self.session.extent();
+        branch_end.commands == 0
     }
 
+    /// Redoes the log edit that was undone most recently.
     pub(super) fn redo_edit(&mut self) {
-        match self.openings.undone.pop().map(|edit| self.show_again(edit, true)) {
-            Some(Ok(current)) => {
-                self.openings.left.extend(current);
+        let Some(edited_screen) = self.openings.redo_screens.pop() else {
+            return;
+        };
+
+        match self.reopen_screen(edited_screen, true) {
+            Ok(replaced_screen) => {
+                if let Some(screen) = replaced_screen {
+                    self.openings.undo_screens.push(screen);
+                }
                 self.tell("The edit is redone");
             }
-            Some(Err(edit)) => self.openings.undone.push(*edit),
-            None => {}
+            Err(unopened_screen) => self.openings.redo_screens.push(*unopened_screen),
         }
     }
 
-    /// Returns the screen that it replaces, within a series of edits. If it fails, it shows why.
-    fn show_again(
+    /// Opens a suspended screen again. If `is_edit` is true, returns the screen that it replaces.
+    ///
+    /// On failure, shows the error and gives `screen` back to the caller.
+    fn reopen_screen(
         &mut self,
-        left: SuspendedScreen,
+        screen: SuspendedScreen,
         is_edit: bool,
     ) -> Result<Option<SuspendedScreen>, Box<SuspendedScreen>> {
-        let resumed = self.changed_run();
-        let opening = Opening::Run(Box::new(left.run.clone()));
-        let relation = if is_edit {
+        let run_for_browser_history = self.changed_run();
+        let opening = Opening::Run(Box::new(screen.run.clone()));
+        let kind = if is_edit {
             NavigationKind::NextEdit
         } else {
             NavigationKind::Return
         };
-        let (earlier, undone) = (
-            std::mem::take(&mut self.openings.left),
-            std::mem::take(&mut self.openings.undone),
-        );
-        let returned = self.replace(|files| files.find(opening), Some(relation));
-        let current = std::mem::replace(&mut self.openings.left, earlier).pop();
-        if is_edit || returned.is_err() {
-            self.openings.undone = undone;
+
+        // Opening clears the redo stack, and can push to the undo stack. So set both aside.
+        let undo_screens = std::mem::take(&mut self.openings.undo_screens);
+        let redo_screens = std::mem::take(&mut self.openings.redo_screens);
+        let open_result = self.replace(|files| files.find(opening), Some(kind));
+        let replaced_screen = self.openings.undo_screens.pop();
+
+        // Put the stacks back. The redo stack is dropped once the user has left the edited logs.
+        self.openings.undo_screens = undo_screens;
+        if is_edit || open_result.is_err() {
+            self.openings.redo_screens = redo_screens;
         }
-        if let Err(sentence) = returned {
-            self.complain(sentence);
-            return Err(Box::new(left));
+
+        if let Err(message) = open_result {
+            self.complain(message);
+            return Err(Box::new(screen));
         }
-        self.openings.is_in_data_folder = left.is_in_data_folder;
-        self.activity = match left.activity {
+
+        self.restore_screen_state(screen, is_edit);
+        if !is_edit {
+            self.add_browser_history_entry(run_for_browser_history);
+        }
+        Ok(replaced_screen)
+    }
+
+    /// Restores everything of a suspended screen except its run, which must be open already.
+    fn restore_screen_state(&mut self, screen: SuspendedScreen, is_edit: bool) {
+        // Restore the activity and the view.
+        self.activity = match screen.activity {
             UserActivity::Task(_) => UserActivity::Task(Box::default()),
             activity => activity,
         };
-        (self.view.title, self.view.notes, self.view.presents) = (left.title, left.notes.0, left.presents);
-        self.view.selection = left.selection;
+        self.view.title = screen.title;
+        self.view.notes = screen.notes;
+        self.view.presents = screen.is_presenting;
+        self.view.selection = screen.selection;
         if self.activity.is_scripted() {
             self.view.pace = Pace::Paused;
         }
-        self.session.mirror(left.data_folder_sync_target);
-        let version = if is_edit {
+
+        // Reconnect the run to its data folder and its saves.
+        self.openings.is_in_data_folder = screen.is_in_data_folder;
+        self.session.mirror(screen.data_folder_sync_target);
+        let saved_version = if is_edit {
             self.autosave.saver.continues
         } else {
-            left.version
+            screen.saved_version
         };
-        self.cx().begin_keeping(version);
-        self.autosave.own_note = left.notes.1;
-        self.autosave.user_named_save = left.user_named_save;
-        if left.has_work {
+        self.cx().begin_keeping(saved_version);
+        self.autosave.own_note = screen.note_to_save;
+        self.autosave.user_named_save = screen.user_named_save;
+        if screen.has_work {
             self.session.note_work();
         }
-        self.openings.address = self
-            .activity
-            .position()
-            .map_or(left.address, |position| position.address());
-        // A further `u` undoes a command of this run.
-        self.openings.actions = u64::from(self.openings.left.is_empty());
-        if let Some(return_path) = left.return_path {
-            self.openings.resume_look(return_path);
+
+        self.openings.address = match self.activity.position() {
+            Some(position) => position.address(),
+            None => screen.address,
+        };
+
+        // Unless more edits remain to be undone, count the return as an action. A further `u` then
+        // undoes a command of this run.
+        self.openings.actions = 0;
+        if self.openings.undo_screens.is_empty() {
+            self.openings.actions += 1;
         }
-        if self.view.host == Host::Page && !is_edit {
-            let address = self.openings.address.clone();
-            self.openings.navigation = Some(Navigation {
-                address,
-                left: resumed,
-            });
+
+        if let Some(return_path) = screen.return_path {
+            self.openings.resume_search_visit(return_path);
         }
-        Ok(current)
     }
 
-    /// Shows the main screen, with the cluster of the course.
+    /// Leaves the course, a quiz or a story, and continues with its cluster in the playground.
+    ///
+    /// A story that has interrupted a lecture returns to that lecture instead.
     pub(super) fn leave_course(&mut self) {
         self.session.forget_goal();
-        if let UserActivity::Story(story) = &mut self.activity
-            && let Some(mut lecture) = story.lecture.take()
-        {
+
+        let interrupted_lecture = match &mut self.activity {
+            UserActivity::Story(story) => story.lecture.take(),
+            _ => None,
+        };
+        if let Some(mut lecture) = interrupted_lecture {
             lecture.resume(&mut self.cx());
             self.activity = UserActivity::Lecture(lecture);
             return;
         }
 
-        let is_story = matches!(self.activity, UserActivity::Story(_));
-        // The level without majorities shows learners as followers. The playground would contradict it.
-        let has_learners = self
-            .session
-            .snapshot()
-            .nodes
-            .iter()
-            .any(|node| !node.log.configuration().learners.is_empty());
-        let is_disguised = has_learners && self.view.vocabulary().is_some_and(|knows| !knows.has("voter"));
+        let was_story = matches!(self.activity, UserActivity::Story(_));
+        // The playground would contradict the course by showing these servers as learners.
+        let needs_new_cluster = self.shows_learners_as_followers();
+
         if matches!(self.activity, UserActivity::Course(_)) {
             make_ordinary(&mut self.cx());
         }
         self.cx().pause();
-        (self.activity, self.view.course, self.view.notes) =
-            (UserActivity::default(), None, Notes::default());
+        self.activity = UserActivity::default();
+        self.view.course = None;
+        self.view.notes = Notes::default();
         self.view.violation = self.session.violation();
-        if self.only_looks() && self.view.host == Host::Terminal && !is_disguised {
-            let way = self.toast_state.way_to("undo");
-            return self.tell(format!("This is the playground. {way} returns to where you were"));
+
+        if self.is_unchanged_search_result() && self.view.host == Host::Terminal && !needs_new_cluster {
+            let undo_key = self.toast_state.way_to("undo");
+            return self.tell(format!(
+                "This is the playground. {undo_key} returns to where you were"
+            ));
         }
-        if is_story {
+        if was_story {
             return self.tell("This is the playground, with the cluster of the counterexample.");
         }
-        if is_disguised {
-            self.try_open(Opening::New(Some(3), None));
+
+        if needs_new_cluster {
+            self.try_open(Opening::New(Some(SERVERS_AFTER_COURSE), None));
         }
         self.tell_keys(
             "The playground, with ordinary timers. ? lists its keys. H returns to the course",
             "This is the playground, with ordinary timers. “Learn” returns to the course.",
         );
     }
+
+    /// True if the cluster has learners that the course shows as followers. The level without
+    /// majorities does so, because it has not introduced voters yet.
+    fn shows_learners_as_followers(&self) -> bool {
+        let nodes = &self.session.snapshot().nodes;
+        let has_learners = nodes
+            .iter()
+            .any(|node| !node.log.configuration().learners.is_empty());
+        has_learners
+            && self
+                .view
+                .vocabulary()
+                .is_some_and(|vocabulary| !vocabulary.has("voter"))
+    }
 }
 
-/// Returns the title of a cluster that has none.
-fn title_of(opening: &Opening) -> Option<String> {
+/// Returns whether `opening` is a quiz, the story of a broken rule, or the course itself.
+fn choose_course_kind(opening: &Opening) -> CourseActivityKind {
+    if let Opening::Quiz(plan, _) = opening {
+        return CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0)));
+    }
+
+    match opening.rule() {
+        Some(rule) => CourseActivityKind::Story(rule),
+        None => CourseActivityKind::Course,
+    }
+}
+
+/// Joins two sentences with one period: `Opened.` and `Saved` give `Opened. Saved`. If `first` is
+/// empty, returns only `second`.
+fn join_sentences(first: &str, second: &str) -> String {
+    match first.trim_end_matches('.') {
+        "" => second.to_owned(),
+        first => format!("{first}. {second}"),
+    }
+}
+
+/// Returns the title for an opened cluster whose save has none.
+fn default_title(opening: &Opening) -> Option<String> {
     match opening {
         Opening::Name(name) => Some(name.clone()),
         Opening::New(..) => Some("new cluster".to_owned()),

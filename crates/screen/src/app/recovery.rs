@@ -1,4 +1,4 @@
-//! Recovery of the past of an opened save, while the screen already shows its state.
+//! Recovers the past of an opened save in small steps, while the screen already shows its state.
 
 use std::time::Duration;
 
@@ -15,54 +15,75 @@ use crate::state::action::Action;
 use crate::state::view::{Pace, Toast};
 
 /// Wall time for the recovery between two frames.
-const PER_FRAME: Duration = Duration::from_millis(80);
+const TIME_LIMIT_PER_FRAME: Duration = Duration::from_millis(80);
 /// Wall time for which an action waits for the recovery.
-const PER_ACTION: Duration = Duration::from_secs(1);
+const TIME_LIMIT_PER_ACTION: Duration = Duration::from_secs(1);
 
 impl<W: Playable> App<W> {
-    /// Begins to recover any past that the files have attached to the cluster.
+    /// Starts to recover the past of the cluster, if its save has one.
     pub(super) fn begin_recovery(&mut self, pose: Pose) {
         self.recovery = None;
         let Some(past) = self.session.world_mut().replace_past(None) else {
             return;
         };
+
+        // Return to the note that was shown when the run was saved.
         if past.note < self.view.notes.steps.len() {
-            (self.view.notes.current, self.view.notes.is_answered) = (past.note, past.is_answered);
+            self.view.notes.current = past.note;
+            self.view.notes.is_answered = past.is_answered;
         }
+
         match self.files.get().begin_past(&past) {
-            Ok(mut start) => {
-                label(&mut start, self.session.story().labels().cloned());
-                self.recovery = Some(Box::new(SessionHistoryRecovery::new(start, past, pose)));
+            Ok(mut initial_world) => {
+                label(&mut initial_world, self.session.story().labels().cloned());
+                self.recovery = Some(Box::new(SessionHistoryRecovery::new(initial_world, past, pose)));
             }
             Err(error) => self.end_recovery(Err(error.to_string())),
         }
     }
 
+    /// Advances any running recovery for the time that is available between two frames.
     pub(super) fn recover_for_a_frame(&mut self) {
-        self.recover(PER_FRAME);
+        self.advance_recovery(TIME_LIMIT_PER_FRAME);
     }
 
-    /// Recovers the whole past at once. Gives it up if the user stops that.
+    /// Blocks until the whole past is recovered. If the user cancels, continues without the past.
     pub(super) fn finish_recovery(&mut self) {
         let mut work = self.session.begin_work("recovering the past");
-        while self.recovery.is_some() && work.goes_on(VirtualTime::default()) {
+        while self.recovery.is_some() {
+            let is_cancelled = !work.goes_on(VirtualTime::default());
+            if is_cancelled {
+                return self.cancel_recovery();
+            }
+
             self.recover_for_a_frame();
             self.drop_progress();
         }
-        self.recover_before(&Action::Back);
     }
 
-    /// Removes the message about the progress of the recovery, as the next frame would.
+    /// Stops the running recovery, and continues with the stored state alone.
+    fn cancel_recovery(&mut self) {
+        self.recovery = None;
+        self.end_recovery(Err("you skipped it".to_owned()));
+    }
+
+    /// Removes the toast with the progress of the recovery, as the next frame would.
     pub(super) fn drop_progress(&mut self) {
+        // The progress toast is created with no time left.
         if self.toast_state.time_left.is_zero() {
             self.view.toast = None;
         }
     }
 
-    /// Returns true if the action can be executed now. `Esc` gives the recovery up.
+    /// Waits briefly for the recovery if `action` needs the past. Returns true if the action can be
+    /// executed now. `Esc` cancels the recovery instead.
     pub(super) fn recover_before(&mut self, action: &Action) -> bool {
+        if self.recovery.is_none() {
+            return true;
+        }
+
         match action {
-            _ if self.recovery.is_none() => true,
+            // These actions don't need the past.
             Action::Resize(_)
             | Action::Leave(_)
             | Action::Suspend
@@ -74,97 +95,125 @@ impl<W: Playable> App<W> {
             | Action::NextTab => true,
             Action::TurnNotes(_) if !self.activity.is_scripted() => true,
             Action::Undo if self.can_return() => true,
+
             Action::Back => {
-                self.recovery = None;
-                self.end_recovery(Err("you skipped it".to_owned()));
+                self.cancel_recovery();
                 false
             }
             _ => self.recover_past(),
         }
     }
 
-    /// Continues any recovery for as long as an action may wait. Returns true if the past is complete.
+    /// Advances any running recovery for as long as an action may wait. Returns true if no recovery
+    /// is running afterwards.
     pub(super) fn recover_past(&mut self) -> bool {
-        self.recover(PER_ACTION);
+        self.advance_recovery(TIME_LIMIT_PER_ACTION);
         self.recovery.is_none()
     }
 
-    fn recover(&mut self, longest: Duration) {
+    /// Advances any running recovery until it ends, or until `time_limit` of wall time has passed.
+    fn advance_recovery(&mut self, time_limit: Duration) {
         let Some(mut recovery) = self.recovery.take() else {
             return;
         };
-        match recovery.advance(self.session.time_limit(longest)) {
-            Ok(true) => {
-                let past = recovery.finish(&mut self.session);
-                self.end_recovery(past);
-            }
-            Ok(false) => {
-                let (now, end) = recovery.progress();
-                let text = format!("Recovering the past: {now} of {end} s. Esc continues without it");
-                // It lasts until the next frame, and is not written to the journal.
-                (self.view.toast, self.toast_state.time_left) = (
-                    Some(Toast {
-                        for_buttons: None,
-                        text,
-                        is_error: false,
-                    }),
-                    Duration::ZERO,
-                );
-                self.recovery = Some(recovery);
-            }
-            Err(reason) => self.end_recovery(Err(reason)),
+
+        let is_complete = match recovery.advance(self.session.time_limit(time_limit)) {
+            Ok(is_complete) => is_complete,
+            Err(reason) => return self.end_recovery(Err(reason)),
+        };
+
+        if is_complete {
+            let recovery_result = recovery.finish(&mut self.session);
+            self.end_recovery(recovery_result);
+        } else {
+            self.show_recovery_progress(&recovery);
+            self.recovery = Some(recovery);
         }
     }
 
-    fn end_recovery(&mut self, past: Result<Past, String>) {
-        let task = self.files.get().ends_at().map_or("", |_| " or task");
-        self.files.get_mut().adopt_past(past.as_ref().ok());
-        if past.is_err() {
-            // This run lacks what its save has, so it must not replace that.
-            self.autosave.saver.continues = None;
-            if let Some(own) = &mut self.autosave.user_named_save {
-                own.stamp = None;
-            }
-            if matches!(self.activity, UserActivity::Task(_)) {
-                (self.activity, self.view.assignment) = (UserActivity::default(), None);
-            }
+    /// Shows the progress in a toast that lasts until the next frame. The toast is set directly, so
+    /// that it is not written to the journal.
+    fn show_recovery_progress(&mut self, recovery: &SessionHistoryRecovery<W>) {
+        let (now, end) = recovery.progress();
+        self.view.toast = Some(Toast {
+            text: format!("Recovering the past: {now} of {end} s. Esc continues without it"),
+            for_buttons: None,
+            is_error: false,
+        });
+        self.toast_state.time_left = Duration::ZERO;
+    }
+
+    /// Adopts the recovered past. After a failure, pauses at the stored state and says why.
+    fn end_recovery(&mut self, recovery_result: Result<Past, String>) {
+        // Check for a task first, because a task is dropped together with its past.
+        let had_task = self.files.get().ends_at().is_some();
+        let has_failed = recovery_result.is_err();
+
+        self.files.get_mut().adopt_past(recovery_result.as_ref().ok());
+        if has_failed {
+            self.detach_from_save_and_task();
         }
+
+        // Refresh everything that depends on the task or on the past.
         self.view.permitted = self.files.get().permitted();
         self.session.end_at(self.files.get().ends_at());
         self.view.violation = self.session.violation();
         self.refresh_view();
-        if past.is_err() {
+        if has_failed {
             self.view.pace = Pace::Paused;
         }
+
+        // The recovery itself must not count as a change that needs an automatic save.
         if self.session.work_done() == 0 {
-            let continues = self.autosave.saver.continues;
-            self.cx().begin_keeping(continues);
+            let saved_version = self.autosave.saver.continues;
+            self.cx().begin_keeping(saved_version);
         }
-        if let Err(reason) = past {
+
+        if let Err(reason) = recovery_result {
+            let task_suffix = if had_task { " or task" } else { "" };
             self.cx().doubt(format!(
-                "This is the stored state without its past{task}, because {reason}"
+                "This is the stored state without its past{task_suffix}, because {reason}"
             ));
         }
     }
 
-    /// Schedules a script for [`catch_up`](Self::catch_up). Afterwards the screen says if the run can
-    /// differ from the recorded one.
-    pub fn repeat_script(&mut self, script: Script) {
-        // A share code can contain only a state.
-        if let Some(until) = script.until.or(script.commands.last().map(|last| last.at)) {
-            self.repeat_later(Repeat {
-                commands: script.commands.clone(),
-                until,
-                events: script.after.unwrap_or(u32::MAX),
-                back_to: None,
-            });
-            self.pending_run_replay.script = Some(Box::new(script));
+    /// Turns a run whose past could not be recovered into free play that belongs to no save.
+    fn detach_from_save_and_task(&mut self) {
+        // The save still has the past that this run lacks, so the run must not replace the save.
+        self.autosave.saver.continues = None;
+        if let Some(named_save) = &mut self.autosave.user_named_save {
+            named_save.stamp = None;
+        }
+
+        if matches!(self.activity, UserActivity::Task(_)) {
+            self.activity = UserActivity::default();
+            self.view.assignment = None;
         }
     }
 
-    pub(super) fn check_repeated(&mut self, script: &Script) {
+    /// Schedules a script to be replayed by [`catch_up`](Self::catch_up). After the replay, the
+    /// screen warns if the run can differ from the recorded one.
+    pub fn repeat_script(&mut self, script: Script) {
+        let last_command_time = script.commands.last().map(|command| command.at);
+        let Some(until) = script.until.or(last_command_time) else {
+            // A share code that contains only a state has nothing to replay.
+            return;
+        };
+
+        self.repeat_later(Repeat {
+            commands: script.commands.clone(),
+            until,
+            events: script.after.unwrap_or(u32::MAX),
+            back_to: None,
+        });
+        self.pending_run_replay.script = Some(Box::new(script));
+    }
+
+    /// Warns if the replay of a script has not reached the recorded state. If the script has no
+    /// such state, warns if another version of the simulator recorded it.
+    pub(super) fn warn_if_replay_differs(&mut self, script: &Script) {
         match script.expected() {
-            Some(state) if state != Fingerprint::of(self.session.snapshot()) => {
+            Some(expected_state) if expected_state != Fingerprint::of(self.session.snapshot()) => {
                 self.cx().doubt(
                     "This is not the recorded run: here its commands lead to another state".to_owned(),
                 );

@@ -1,7 +1,7 @@
 //! The playground at a prompt: each typed line gets a printed answer.
 //!
-//! Time waits between the lines. After a command it runs until the cluster has settled, unless the user has
-//! paused it.
+//! Time stands still between lines. After a command, it runs until the cluster has settled, unless
+//! the user has paused it.
 
 mod printed;
 mod topic;
@@ -23,10 +23,10 @@ use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::intent::PaletteIntent;
-use crate::state::view::{Overlay, Pace, SaveDialog, Tab};
+use crate::state::view::{Overlay, Pace, Tab};
 use crate::store::host::Overwrite;
 
-/// Returns a cluster as one line of JSON.
+/// A function that formats a cluster as one line of JSON.
 pub type JsonReportFn<W> = fn(&mut W, &ServerNames) -> String;
 
 /// The answer to a line.
@@ -40,34 +40,36 @@ pub struct ReplReply {
     pub mistake: Option<LineError>,
 }
 
-/// An application that answers lines.
+/// A read-eval-print loop that drives an [`App`] with typed lines.
 pub struct Repl<'a, W: Playable> {
     runner: LineRunner<'a, W>,
-    report: JsonReportFn<W>,
+    format_json_report: JsonReportFn<W>,
+    /// True if time does not run by itself after a command.
     is_paused: bool,
-    /// True during the lines of `--do`. They all come before time runs by itself.
-    is_starting: bool,
+    /// True while the lines of `--do` are executed. They all come before time runs by itself.
+    is_running_startup_lines: bool,
+    /// The output that has been collected for the next reply.
     reply: ReplReply,
     printed: PrintedSoFar,
-    /// The save that the last line did not replace. The same line again does.
-    refused_save: Option<String>,
+    /// The existing save that the last line refused to overwrite. Repeating the line overwrites it.
+    refused_save_name: Option<String>,
 }
 
 impl<'a, W: Playable> Repl<'a, W> {
     /// Creates the prompt. Nothing is printed before [`begin`](Self::begin).
-    pub fn new(app: &'a mut App<W>, is_paused: bool, report: JsonReportFn<W>) -> Self {
+    pub fn new(app: &'a mut App<W>, is_paused: bool, format_json_report: JsonReportFn<W>) -> Self {
         app.toast_state.is_at_prompt = true;
         app.is_laid_out_by_host = true;
         app.view.pace = Pace::Paused;
 
         Self {
             runner: LineRunner::new(app),
-            report,
+            format_json_report,
             is_paused,
-            is_starting: false,
+            is_running_startup_lines: false,
             reply: ReplReply::default(),
             printed: PrintedSoFar::default(),
-            refused_save: None,
+            refused_save_name: None,
         }
     }
 
@@ -76,24 +78,24 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.runner.app
     }
 
-    /// Greets the user, and executes the lines of `--do`.
-    pub fn begin(&mut self, lines: &[String]) -> ReplReply {
-        self.print_news();
+    /// Greets the user, and executes the lines of `--do` up to the first one that fails.
+    pub fn begin(&mut self, startup_lines: &[String]) -> ReplReply {
+        self.print_updates();
 
-        self.is_starting = true;
-        let done = lines.iter().try_for_each(|line| self.obey(line));
-        self.is_starting = false;
+        self.is_running_startup_lines = true;
+        let result = startup_lines.iter().try_for_each(|line| self.execute_line(line));
+        self.is_running_startup_lines = false;
 
-        if done.is_ok() {
-            self.run_if_due(true);
+        if result.is_ok() {
+            self.run_until_settled_if_needed(true);
         }
-        self.finish(done)
+        self.finish_reply(result)
     }
 
-    /// Executes a line.
+    /// Executes a typed line, and returns the output to print.
     pub fn answer(&mut self, line: &str) -> ReplReply {
-        let done = self.obey(line);
-        self.finish(done)
+        let result = self.execute_line(line);
+        self.finish_reply(result)
     }
 
     /// Sets the width of the terminal, for the next answer.
@@ -101,78 +103,94 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.reply.printout.columns = columns;
     }
 
-    /// Tells that more lines probably follow at once, so that a long pipe does not spend its time on saves.
+    /// Postpones the next automatic save, because more lines probably follow at once. Otherwise, a
+    /// long piped script would spend its time on saves.
     pub(crate) fn expect_more_lines(&mut self) {
         self.runner.app.autosave.saver.postpone();
     }
 
-    /// Says what a line would do, if its words don't.
-    pub(crate) fn preview(&self, typed: &str) -> Option<String> {
-        palette::preview_surprise(typed, &self.runner.app.scope())
+    /// Describes what a line would do, or returns `None` if that is obvious from the line itself.
+    pub(crate) fn preview(&self, line: &str) -> Option<String> {
+        palette::preview_surprise(line, &self.runner.app.scope())
     }
 
-    /// Lets the last command of a piped script have its effect.
+    /// Ends a piped script: lets its last command take effect, and returns the remaining output.
     pub fn end(&mut self) -> ReplReply {
         self.runner.end_script();
-        self.finish(Ok(()))
+        self.finish_reply(Ok(()))
     }
 
-    /// Advances the wall clock, so that work is saved. The warnings come with the next reply.
-    pub fn tick(&mut self, wall: Duration) {
+    /// Advances the wall clock, so that automatic saves happen. Warnings come with the next reply.
+    pub fn tick(&mut self, elapsed: Duration) {
+        // Collect the toast before the tick, which could replace it, and any new one afterwards.
         self.runner.collect();
-        self.runner.app.tick(wall);
+        self.runner.app.tick(elapsed);
         self.runner.collect();
     }
 
-    /// Returns the lines that begin with a typed one.
-    pub fn continuations(&self, typed: &str) -> Vec<String> {
+    /// Returns the completions of a partly typed line, e.g. `open last` for `open la`.
+    pub fn continuations(&self, partial_line: &str) -> Vec<String> {
         let app = &*self.runner.app;
-        let Some((verb @ ("open" | "load"), name)) = typed.split_once(' ') else {
-            return palette::continuations(typed, &app.scope());
+        let Some((verb @ ("open" | "load"), name_prefix)) = partial_line.split_once(' ') else {
+            return palette::continuations(partial_line, &app.scope());
         };
 
-        let saves = app.saves().into_iter().filter(|save| save.name.starts_with(name));
-        saves.map(|save| format!("{verb} {}", save.name)).collect()
+        let matching_saves = app
+            .saves()
+            .into_iter()
+            .filter(|save| save.name.starts_with(name_prefix));
+        matching_saves
+            .map(|save| format!("{verb} {}", save.name))
+            .collect()
     }
 
-    fn finish(&mut self, done: Result<(), LineError>) -> ReplReply {
+    /// Pauses time, and takes all the output since the last reply, together with any error.
+    fn finish_reply(&mut self, result: Result<(), LineError>) -> ReplReply {
         self.runner.app.pause();
-        self.print_news();
+        self.print_updates();
+
         ReplReply {
-            mistake: done.err(),
+            mistake: result.err(),
             ..std::mem::take(&mut self.reply)
         }
     }
 
-    fn obey(&mut self, line: &str) -> Result<(), LineError> {
-        let refused_save = self.refused_save.take();
+    /// Parses and executes a line, and adds its output to the reply.
+    fn execute_line(&mut self, line: &str) -> Result<(), LineError> {
+        let refused_save_name = self.refused_save_name.take();
         let Some(parsed) = self.runner.read(line)? else {
             return Ok(());
         };
 
-        let omits_contents = !self.may_read_contents(&parsed.intent);
+        // Listing the contents of the state machines is slow, so skip it if the reply needs none.
+        let omits_contents = !self.may_need_machine_contents(&parsed.intent);
         self.runner.app.session.omit_contents(omits_contents);
 
-        let topic = ReplReplyKind::of(&parsed.intent);
-        if self.is_starting && matches!(topic, ReplReplyKind::Sheet(_) | ReplReplyKind::Save(_)) {
-            self.run_if_due(true);
-            self.print_news();
+        // During `--do`, let the earlier lines take effect before the cluster is printed or saved.
+        let reply_kind = ReplReplyKind::from_intent(&parsed.intent);
+        let reads_cluster = matches!(reply_kind, ReplReplyKind::Pane(_) | ReplReplyKind::Save(_));
+        if self.is_running_startup_lines && reads_cluster {
+            self.run_until_settled_if_needed(true);
+            self.print_updates();
         }
 
-        match topic {
-            ReplReplyKind::Change => self.change(&parsed)?,
-            ReplReplyKind::Moment => self.travel(&parsed)?,
-            ReplReplyKind::Sheet(pane) => self.show(&parsed, &pane)?,
-            ReplReplyKind::Save(name) => self.save(&parsed, &name, refused_save.as_ref() == Some(&name))?,
-            ReplReplyKind::Run => self.run(),
+        match reply_kind {
+            ReplReplyKind::Change => self.execute_change(&parsed)?,
+            ReplReplyKind::TimeTravel => self.execute_time_travel(&parsed)?,
+            ReplReplyKind::Pane(pane) => self.open_and_print_pane(&parsed, &pane)?,
+            ReplReplyKind::Save(name) => {
+                let is_repeated = refused_save_name.as_ref() == Some(&name);
+                self.execute_save(&parsed, &name, is_repeated)?;
+            }
+            ReplReplyKind::Run => self.resume_time(),
             ReplReplyKind::Pause => {
                 self.is_paused = true;
-                self.say(
+                self.print_text(
                     "Paused. `wait 100ms`, `until a leader` and `next` let time pass. `run` ends the pause",
                 );
             }
             ReplReplyKind::NeedsScreen => {
-                self.say(&format!(
+                self.print_text(&format!(
                     "`{}` needs the full screen. For that, start without --repl",
                     parsed.text
                 ));
@@ -185,222 +203,282 @@ impl<'a, W: Playable> Repl<'a, W> {
         Ok(())
     }
 
-    /// False if the answer to a line can't depend on the contents of the state machines. Notes and goals can.
-    fn may_read_contents(&self, intent: &PaletteIntent) -> bool {
+    /// True if the reply to a line can depend on the contents of the state machines.
+    ///
+    /// Only a plain cluster command in free play never does. Notes and goals can read the contents.
+    fn may_need_machine_contents(&self, intent: &PaletteIntent) -> bool {
         let app = &*self.runner.app;
-        let is_free_play = matches!(app.activity, UserActivity::Free(_))
+        let is_plain_free_play = matches!(app.activity, UserActivity::Free(_))
             && app.view.notes.steps.is_empty()
             && !app.machine_vtable().is_custom_machine();
-        !(is_free_play && matches!(intent, PaletteIntent::Action(Action::Do(_))))
+        let is_cluster_command = matches!(intent, PaletteIntent::Action(Action::Do(_)));
+        !(is_plain_free_play && is_cluster_command)
     }
 
-    fn say(&mut self, text: &str) {
+    fn print_text(&mut self, text: &str) {
         self.reply.printout.say(text);
     }
 
-    fn change(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+    /// Executes a line that changes the run or a file, and prints its effects.
+    fn execute_change(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+        // The closing remark describes the cluster as it is before the command.
         let feedback = palette::answer_to(&parsed.text, &self.runner.scope());
-        let remark = feedback.done.or_else(|| self.way_to_old_leader(parsed));
-        let opening = self.runner.position().opening;
-        let is_wait = matches!(parsed.intent, PaletteIntent::Wait(_));
-        let is_turn = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
-        let commands_before = self.runner.app.session.commands().len();
+        let closing_remark = feedback.done.or_else(|| self.format_old_leader_hint(parsed));
+        let cluster_number_before = self.runner.position().opening;
+        let command_count_before = self.runner.app.session.commands().len();
+
         self.runner
             .execute(parsed)
-            .map_err(|error| self.offer_other_server(parsed, error))?;
+            .map_err(|error| self.suggest_running_server(parsed, error))?;
 
-        // A note would play over many frames. A second turn goes to its end at once.
-        if is_turn && self.runner.app.view.pace == Pace::Running {
+        // A note would play over many frames. Turning a second time skips to its end.
+        let turns_notes = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
+        if turns_notes && self.runner.app.view.pace == Pace::Running {
             self.runner.app.turn_notes(Step::Forward);
             self.runner.follow();
         }
         self.runner.app.view.pace = Pace::Paused;
 
-        let is_opened = self.runner.position().opening != opening;
-        if is_opened {
-            self.print_news();
+        let has_opened_cluster = self.runner.position().opening != cluster_number_before;
+        if has_opened_cluster {
+            self.print_updates();
         }
-        if self.is_starting {
+
+        // Time does not run by itself until all lines of `--do` are executed.
+        if self.is_running_startup_lines {
             return Ok(());
         }
 
-        if !is_opened && self.has_stepped(commands_before) {
+        // The outcome alone would say too little about a single step, so print each of its events.
+        if !has_opened_cluster && self.has_single_stepped(command_count_before) {
             self.printed
                 .print_step(&self.runner.app.scene(), &mut self.reply.printout);
         }
-        self.run_if_due(is_opened);
-        if is_wait {
-            self.print_now();
-        }
 
-        self.print_news();
-        self.print(&PrintedPane::Window);
-        if self.reply.printout.is_empty() && !self.runner.app.has_request() {
-            self.print_now();
+        self.run_until_settled_if_needed(has_opened_cluster);
+        if matches!(parsed.intent, PaletteIntent::Wait(_)) {
+            self.print_current_situation();
         }
-        if let Some(remark) = remark {
-            self.say(&remark);
+        self.print_updates();
+        self.print_pane(&PrintedPane::Window);
+
+        // Always print something, unless the host will respond to the line, e.g. by exiting.
+        if self.reply.printout.is_empty() && !self.runner.app.has_request() {
+            self.print_current_situation();
+        }
+        if let Some(remark) = closing_remark {
+            self.print_text(&remark);
         }
         Ok(())
     }
 
-    /// True if the user has chosen a single step with the latest commands. Its outcome alone would say too little.
-    fn has_stepped(&self, commands_before: usize) -> bool {
+    /// True if the latest line gave a command that counts as a single step: any command in manual
+    /// mode, or a command that triggers one event while time is paused.
+    fn has_single_stepped(&self, command_count_before: usize) -> bool {
         let session = &self.runner.app.session;
-        let Some(timed) = session.commands().iter().skip(commands_before).next_back() else {
+        let mut new_commands = session.commands().iter().skip(command_count_before);
+        let Some(last_command) = new_commands.next_back() else {
             return false;
         };
 
-        let is_event = matches!(
-            timed.command,
+        let triggers_one_event = matches!(
+            last_command.command,
             Command::Deliver(_)
                 | Command::FireTimer(_)
                 | Command::FinishWrite(_)
                 | Command::FinishSnapshot(_)
                 | Command::GossipNow(_)
         );
-        session.is_manual() || self.is_paused && is_event
+        session.is_manual() || (self.is_paused && triggers_one_event)
     }
 
-    /// A request that finds no leader ends a pipe. One that names a server is only refused by that server.
-    fn offer_other_server(&self, parsed: &ParsedLine, error: LineError) -> LineError {
+    /// If a client request has failed for lack of a leader, adds a line to the error that sends the
+    /// request to a running server. Other errors are returned unchanged.
+    ///
+    /// A request that finds no leader ends a piped script. A request that names a server does not,
+    /// because only that server refuses it.
+    fn suggest_running_server(&self, parsed: &ParsedLine, error: LineError) -> LineError {
         let scope = self.runner.scope();
-        let running = scope.cluster.nodes.iter().find(|node| node.is_up());
-        if let (PaletteIntent::Action(Action::Do(request)), Some(server)) = (&parsed.intent, running)
-            && self.runner.app.toast_state.misses_leader
-            && let Some(line) = spell_request_at(request, server.id, &scope.context())
+        if self.runner.app.toast_state.misses_leader
+            && let PaletteIntent::Action(Action::Do(request)) = &parsed.intent
+            && let Some(server) = scope.cluster.nodes.iter().find(|node| node.is_up())
+            && let Some(suggested_line) = spell_request_at(request, server.id, &scope.context())
         {
             let problem = error.problem.trim_end_matches('.');
-            let server = scope.names.of(server.id);
-            return LineError::new(&parsed.text, format!("{problem}. `{line}` asks {server} anyway"));
+            let server_name = scope.names.of(server.id);
+            return LineError::new(
+                &parsed.text,
+                format!("{problem}. `{suggested_line}` asks {server_name} anyway"),
+            );
         }
         error
     }
 
-    /// A write goes to the newest leader, but the user may want to see it fail at the old one.
-    fn way_to_old_leader(&self, parsed: &ParsedLine) -> Option<String> {
+    /// Says how to send a write to the old leader, if two servers think that they lead. A write
+    /// goes to the newest leader by default, but the user may want to see it fail at the old one.
+    ///
+    /// Returns e.g. ``That went to the newest leader. `write 1 x=1` asks S1``.
+    fn format_old_leader_hint(&self, parsed: &ParsedLine) -> Option<String> {
         let PaletteIntent::Action(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
             return None;
         };
+
+        // The leaders are sorted newest first.
         let scope = self.runner.scope();
-        let old = scope.cluster.leaders().get(1)?.id;
+        let old_leader = scope.cluster.leaders().get(1)?.id;
         Some(format!(
             "That went to the newest leader. `write {} {command}` asks {}",
-            scope.context().argument(old),
-            scope.names.of(old)
+            scope.context().argument(old_leader),
+            scope.names.of(old_leader)
         ))
     }
 
-    /// Lets time run after a command, and lets new servers elect a leader. Scenes, saves and typed logs stay
-    /// as they are.
-    fn run_if_due(&mut self, is_opened: bool) {
-        let app = &*self.runner.app;
-        let is_new = app.session.extent().2.at.nanos() == 0
-            && app.view.notes.steps.is_empty()
-            && !app.scene().is_about_logs();
+    /// Lets time run after a command, or so that a new cluster elects a leader, unless the user has
+    /// paused it. A scene, a save or typed logs that were just opened stay as they are.
+    fn run_until_settled_if_needed(&mut self, has_opened_cluster: bool) {
+        if self.is_paused {
+            return;
+        }
 
-        if !self.is_paused && (self.runner.is_unsettled() || (is_opened && is_new)) {
+        let app = &*self.runner.app;
+        let (_, _, branch_end) = app.session.extent();
+        let is_new_cluster =
+            branch_end.at.nanos() == 0 && app.view.notes.steps.is_empty() && !app.scene().is_about_logs();
+        let needs_first_election = has_opened_cluster && is_new_cluster;
+
+        if self.runner.is_unsettled() || needs_first_election {
             self.runner.run();
         }
     }
 
-    fn run(&mut self) {
+    /// Ends the pause, and lets time run until the cluster has settled.
+    fn resume_time(&mut self) {
         self.is_paused = false;
 
-        // This says why if time can't run.
+        // If time can't run, the action shows the reason and leaves the view paused.
         self.runner.app.dispatch_if_supported(Action::Run);
-        if std::mem::replace(&mut self.runner.app.view.pace, Pace::Paused) == Pace::Paused {
+        if self.runner.app.view.pace == Pace::Paused {
             return;
         }
 
+        // The prompt has no frames, so the runner advances the time instead of the view.
+        self.runner.app.view.pace = Pace::Paused;
         self.runner.run();
-        self.print_now();
+        self.print_current_situation();
     }
 
-    fn travel(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
-        let is_step = matches!(
+    /// Executes a line that goes to another moment, and prints the event or the situation there.
+    fn execute_time_travel(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
+        self.print_updates();
+        let story_line_before = self.runner.app.session.here();
+        let was_mirrored = self.runner.app.session.is_mirrored();
+
+        self.runner.execute(parsed)?;
+        self.finish_running_to_next_event();
+
+        let app = &mut *self.runner.app;
+        let has_stopped_mirroring = was_mirrored && !app.session.is_mirrored();
+        if app.openings.is_in_data_folder && has_stopped_mirroring {
+            app.tell("Your data folder keeps the later state, until you give a command here");
+        }
+
+        // Don't print the rows of the Story that were jumped over.
+        let input = self.runner.app.scene();
+        self.printed.mark_story_as_printed(&input);
+
+        let steps_to_event = matches!(
             parsed.intent,
             PaletteIntent::Row(_)
                 | PaletteIntent::Action(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
         );
-        self.print_news();
-        let before = self.runner.app.session.here();
-        let was_mirrored = self.runner.app.session.is_mirrored();
-        self.runner.execute(parsed)?;
-
-        // The screen would search for the next event over many frames.
-        let app = &mut *self.runner.app;
-        let mut has_time = app.session.patience();
-        while app.view.pace == Pace::ToNextLine && has_time() {
-            let ticked = app.let_time_run(Session::finish_line);
-            app.after(ticked);
-            app.tell_of_branch();
-        }
-        app.view.pace = Pace::Paused;
-        self.runner.follow();
-
-        let app = &mut *self.runner.app;
-        if was_mirrored && app.openings.is_in_data_folder && !app.session.is_mirrored() {
-            app.tell("Your data folder keeps the later state, until you give a command here");
-        }
-
-        let input = self.runner.app.scene();
-        self.printed.skip_rows(&input);
-        match self.runner.app.session.here() {
-            Some(line) if is_step && Some(line) != before => {
-                story::event(&input, line, &mut self.reply.printout);
-            }
-            Some(_) | None => {
-                self.print_news();
-                self.print_now();
-            }
+        if steps_to_event
+            && let Some(story_line) = self.runner.app.session.here()
+            && Some(story_line) != story_line_before
+        {
+            story::event(&input, story_line, &mut self.reply.printout);
+        } else {
+            self.print_updates();
+            self.print_current_situation();
         }
         Ok(())
     }
 
-    fn save(&mut self, parsed: &ParsedLine, name: &str, is_repeated: bool) -> Result<(), LineError> {
+    /// Finishes any search for the next event, which the full screen would spread over many frames,
+    /// and pauses. Gives up if the search takes too long, or if the user cancels it.
+    fn finish_running_to_next_event(&mut self) {
         let app = &mut *self.runner.app;
-        let is_agreed = is_repeated || app.is_own_save(name);
-        app.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
-        app.await_save(Duration::MAX);
+        let mut has_time_left = app.session.patience();
+        while app.view.pace == Pace::ToNextLine && has_time_left() {
+            let tick_outcome = app.let_time_run(Session::finish_line);
+            app.after(tick_outcome);
+            app.tell_of_branch();
+        }
 
-        if let Some(Overlay::Save(SaveDialog {
-            overwrite: Some(path),
-            ..
-        })) = app.view.overlay.take()
+        app.view.pace = Pace::Paused;
+        self.runner.follow();
+    }
+
+    /// Saves the cluster, and waits until the file is written.
+    ///
+    /// An existing file is only overwritten if it is this cluster's save, or if `is_repeated` says
+    /// that the user has repeated a refused line.
+    fn execute_save(&mut self, parsed: &ParsedLine, name: &str, is_repeated: bool) -> Result<(), LineError> {
+        let app = &mut *self.runner.app;
+        let may_overwrite = is_repeated || app.is_unmodified_named_save(name);
+        let overwrite = if may_overwrite {
+            Overwrite::Yes
+        } else {
+            Overwrite::No
+        };
+        app.save(name, overwrite);
+        app.wait_for_background_save(Duration::MAX);
+
+        // The prompt can't show the dialog that asks whether to overwrite, so report an error.
+        let overlay = app.view.overlay.take();
+        if let Some(Overlay::Save(dialog)) = overlay
+            && let Some(path) = dialog.overwrite
         {
-            self.refused_save = Some(name.to_owned());
+            self.refused_save_name = Some(name.to_owned());
             app.complain(format!(
                 "{path} exists. Choose another name, or delete it. At a terminal, you can repeat the line"
             ));
         }
-        let refusal = app.view.toast.take_if(|toast| toast.is_error);
+
+        let error_toast = app.view.toast.take_if(|toast| toast.is_error);
         self.runner.collect();
-        refusal.map_or(Ok(()), |toast| Err(LineError::new(&parsed.text, toast.text)))
+        match error_toast {
+            Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
+            None => Ok(()),
+        }
     }
 
-    fn show(&mut self, parsed: &ParsedLine, pane: &PrintedPane) -> Result<(), LineError> {
-        let before = self.runner.position();
+    /// Executes a line that opens a pane or a window, and prints it.
+    fn open_and_print_pane(&mut self, parsed: &ParsedLine, pane: &PrintedPane) -> Result<(), LineError> {
+        let position_before = self.runner.position();
+
+        // The JSON report has no pane on the full screen, so there is nothing to open.
         if *pane != PrintedPane::Json {
             self.runner.execute(parsed)?;
         }
+
         // The answer to `possible` begins a branch, whose first rows belong to its notes.
-        if self.runner.position() != before {
-            self.printed.skip_rows(&self.runner.app.scene());
+        if self.runner.position() != position_before {
+            self.printed.mark_story_as_printed(&self.runner.app.scene());
         }
 
-        self.print(pane);
+        self.print_pane(pane);
         Ok(())
     }
 
     /// Prints a pane, and closes it again.
-    fn print(&mut self, pane: &PrintedPane) {
+    fn print_pane(&mut self, pane: &PrintedPane) {
         let app = &mut *self.runner.app;
         let out = &mut self.reply.printout;
         match pane {
             PrintedPane::Json => {
                 let names = app.names().clone();
-                out.verbatim((self.report)(app.session.world_mut(), &names));
+                let json = (self.format_json_report)(app.session.world_mut(), &names);
+                out.verbatim(json);
             }
             PrintedPane::Status => {
                 story::now(&app.scene(), out);
@@ -419,6 +497,7 @@ impl<'a, W: Playable> Repl<'a, W> {
             PrintedPane::Window => panes::window(&app.frame(), out),
         }
 
+        // Reset the view, so that the pane does not affect the output of later lines.
         app.view.overlay = None;
         app.view.zoom = None;
         app.view.tab = Tab::Node;
@@ -429,14 +508,14 @@ impl<'a, W: Playable> Repl<'a, W> {
         }
     }
 
-    /// Prints all that has changed since the last call.
-    fn print_news(&mut self) {
+    /// Prints everything that is new since the last call: Story rows, messages, notes and goals.
+    fn print_updates(&mut self) {
         self.runner.collect();
         let frame = self.runner.app.frame();
         let out = &mut self.reply.printout;
 
         self.printed
-            .print_run(&frame, self.runner.position().opening, out);
+            .print_story_updates(&frame, self.runner.position().opening, out);
         for toast in self.runner.said.drain(..) {
             if toast.is_error {
                 self.reply.warnings.push(toast.text);
@@ -448,10 +527,10 @@ impl<'a, W: Playable> Repl<'a, W> {
     }
 
     /// Prints the time and the situation, after the rows that have led to it.
-    fn print_now(&mut self) {
+    fn print_current_situation(&mut self) {
         let frame = self.runner.app.frame();
         self.printed
-            .print_run(&frame, self.runner.position().opening, &mut self.reply.printout);
+            .print_story_updates(&frame, self.runner.position().opening, &mut self.reply.printout);
         story::now(&frame.pane_input, &mut self.reply.printout);
     }
 }

@@ -1,4 +1,4 @@
-//! Repeats a recorded run before the user can act.
+//! Replays a recorded run before the user can act.
 
 use raft_play_files::save::script::Script;
 
@@ -7,20 +7,20 @@ use crate::cluster::session::{Playable, Recording};
 use crate::state::view::Pace;
 use crate::store::files::Repeat;
 
-/// A recorded run that must be repeated before the user can act.
+/// A recorded run that must be replayed before the user can act.
 #[derive(Default)]
 pub(super) struct PendingRunReplay {
     pub(super) run: Option<Repeat>,
-    /// The script of the run, if it has one. It knows the state that the run must reach.
+    /// The script of the run, if it has one. It records the state that the run must reach.
     pub(super) script: Option<Box<Script>>,
 }
 
 impl<W: Playable> App<W> {
-    /// Repeats a recorded run up to its last moment, and pauses there.
+    /// Replays a recorded run up to its last moment, and pauses there.
     ///
     /// # Errors
     ///
-    /// Returns a message for the user if the run can't be repeated. Time is then paused where the
+    /// Returns a message for the user if the run can't be replayed. Time is then paused where the
     /// run stopped.
     pub fn replay(&mut self, recording: Recording<'_>) -> Result<(), String> {
         let Recording {
@@ -28,60 +28,60 @@ impl<W: Playable> App<W> {
             until,
             events,
         } = recording;
-        let replayed = self.session.replay(commands, until, events);
+        let replay_result = self.session.replay(commands, until, events);
+
         self.view.pace = Pace::Paused;
         self.view.violation = self.session.violation();
-        replayed
+        replay_result
     }
 
-    /// Schedules a recorded run for [`catch_up`](Self::catch_up), which can show its progress. It
-    /// continues a run that is scheduled already.
+    /// Schedules a recorded run to be replayed by [`catch_up`](Self::catch_up), which can show its
+    /// progress. If a run is scheduled already, the new commands are appended to it.
     pub fn repeat_later(&mut self, run: Repeat) {
-        let mut commands = self.pending_run_replay.run.take().unwrap_or_default().commands;
+        let scheduled_run = self.pending_run_replay.run.take().unwrap_or_default();
+        let mut commands = scheduled_run.commands;
         commands.extend(run.commands);
         self.pending_run_replay.run = Some(Repeat { commands, ..run });
     }
 
-    /// Repeats the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
+    /// Replays the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
     /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
-        let is_behind = self.recovery.is_some() || self.pending_run_replay.run.is_some();
-        self.recover_and_repeat();
+        let had_pending_work = self.recovery.is_some() || self.pending_run_replay.run.is_some();
+        self.advance_recovery_and_replay();
 
         // A paused screen gets no tick, so the goals of a task would wait for the next key.
-        if is_behind {
+        if had_pending_work {
             self.advance_activity(Some(std::time::Duration::ZERO));
         }
     }
 
-    fn recover_and_repeat(&mut self) {
+    /// Advances the recovery by one frame. If a run is scheduled, finishes the recovery and then
+    /// replays the run.
+    fn advance_recovery_and_replay(&mut self) {
         self.recover_for_a_frame();
+
         // The recovered past replaces the session, so it must be complete before commands follow.
         while self.recovery.is_some() && self.pending_run_replay.run.is_some() {
             self.recover_for_a_frame();
         }
 
         let script = self.pending_run_replay.script.take();
-        let Some(Repeat {
-            commands,
-            until,
-            events,
-            back_to,
-        }) = self.pending_run_replay.run.take()
-        else {
+        let Some(run) = self.pending_run_replay.run.take() else {
             return;
         };
-        let recording = Recording {
-            commands: &commands,
-            until,
-            events,
-        };
-        if let Err(sentence) = self.replay(recording) {
-            self.complain(sentence);
-        } else if let Some(at) = back_to {
-            self.go_to_time(at);
+
+        let replay_result = self.replay(Recording {
+            commands: &run.commands,
+            until: run.until,
+            events: run.events,
+        });
+        if let Err(message) = replay_result {
+            self.complain(message);
+        } else if let Some(time) = run.back_to {
+            self.go_to_time(time);
         } else if let Some(script) = script {
-            self.check_repeated(&script);
+            self.warn_if_replay_differs(&script);
         }
         self.refresh_view();
     }

@@ -1,5 +1,5 @@
-//! Changes the seed, or switches between plain Figure 2 and the whole algorithm. A run can do neither, so it
-//! begins again.
+//! Changes the seed, or switches between plain Figure 2 and the whole algorithm. Neither can change
+//! during a run, so the run restarts.
 
 use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
 use raft_play_files::__private::slides::reseeded;
@@ -15,87 +15,104 @@ use crate::store::files::{ClusterSource, ScreenFiles};
 use crate::store::open::ResolvedOpenRequest;
 
 impl<W: Playable> App<W> {
+    /// Restarts the run with plain Figure 2 if `is_plain` is true, or with the whole algorithm.
     pub(super) fn begin_again(&mut self, is_plain: bool) {
-        let name = if is_plain {
+        let algorithm_name = if is_plain {
             "plain Figure 2"
         } else {
             "the whole algorithm"
         };
         if is_plain_figure_2(self.session.snapshot().settings.rules) == is_plain {
-            return self.tell(format!("This run follows {name} already"));
+            return self.tell(format!("This run follows {algorithm_name} already"));
         }
 
-        let leaves_data_folder = self.openings.is_in_data_folder;
-        let opened = self.start_of_run().and_then(|mut start| {
-            let rules = &mut start.image.settings.rules;
-            *rules = with_plain_figure_2(*rules, is_plain);
-            self.open_start(start, self.has_typed_logs())
-        });
-        self.tell_of_start(opened, &format!("as {name}"), leaves_data_folder);
+        let was_in_data_folder = self.openings.is_in_data_folder;
+        let open_result = self.reopen_with_algorithm(is_plain);
+        self.report_restart(open_result, &format!("as {algorithm_name}"), was_in_data_folder);
     }
 
+    /// Opens the initial state of the run again, with plain Figure 2 switched on or off.
+    fn reopen_with_algorithm(&mut self, is_plain: bool) -> Result<(), String> {
+        let mut initial_state = self.initial_state_of_run()?;
+        let settings = &mut initial_state.image.settings;
+        settings.rules = with_plain_figure_2(settings.rules, is_plain);
+
+        self.open_initial_state(initial_state, self.has_typed_logs())
+    }
+
+    /// Restarts the run from its initial state, with another seed.
     pub(super) fn reseed(&mut self, seed: u64) {
-        let leaves_data_folder = self.openings.is_in_data_folder;
-        let begun = self.cx().current_run().and_then(|run| run.past?.start);
-        let opened = match begun {
+        let was_in_data_folder = self.openings.is_in_data_folder;
+        let run_origin = self.cx().current_run().and_then(|run| run.past?.start);
+
+        let open_result = match run_origin {
             Some(Begun::Fresh { nodes, .. }) => self.open(Opening::New(Some(nodes), Some(seed))),
-            Some(Begun::Shipped(scene)) => self.open_with_seed(Some(scene), seed),
-            Some(Begun::Save(_)) | None => self.open_with_seed(None, seed),
+            Some(Begun::Shipped(scene)) => self.reopen_with_seed(Some(scene), seed),
+            Some(Begun::Save(_)) | None => self.reopen_with_seed(None, seed),
         };
-        self.tell_of_start(opened, &format!("with seed {seed}"), leaves_data_folder);
+        self.report_restart(open_result, &format!("with seed {seed}"), was_in_data_folder);
     }
 
-    fn open_with_seed(&mut self, scene: Option<String>, seed: u64) -> Result<(), String> {
-        let start = self.start_of_run()?;
-        let start = reseeded(start, self.session.story().labels(), scene, seed)?;
+    /// Opens the initial state of the run again, with another seed. `scene` names the included
+    /// scene that the run began with, if any.
+    fn reopen_with_seed(&mut self, scene: Option<String>, seed: u64) -> Result<(), String> {
+        let initial_state = self.initial_state_of_run()?;
+        let reseeded_state = reseeded(initial_state, self.session.story().labels(), scene, seed)?;
 
-        // The address of typed logs has no seed.
-        self.open_start(start, false)
+        // Don't open it as typed logs, because their address has no seed.
+        self.open_initial_state(reseeded_state, false)
     }
 
-    fn tell_of_start(&mut self, opened: Result<(), String>, how: &str, has_left_data_folder: bool) {
-        match opened {
-            // The opening has said that the run is without files now, which matters more.
-            Ok(()) if has_left_data_folder => {}
+    /// Shows e.g. `The run begins again, with seed 7. u returns`, or why the restart has failed.
+    fn report_restart(&mut self, open_result: Result<(), String>, change: &str, was_in_data_folder: bool) {
+        match open_result {
+            // Keep the toast that says that the new run has no files, which matters more.
+            Ok(()) if was_in_data_folder => {}
             Ok(()) => self.tell_keys(
                 format!(
-                    "The run begins again, {how}. {} returns",
+                    "The run begins again, {change}. {} returns",
                     self.toast_state.way_to("undo")
                 ),
-                format!("The run begins again, {how}."),
+                format!("The run begins again, {change}."),
             ),
-            Err(sentence) => self.complain(sentence),
+            Err(message) => self.complain(message),
         }
     }
 
-    fn start_of_run(&mut self) -> Result<Save, String> {
-        const NO_SAVE: &str = "Your own programs follow their own algorithm";
+    /// Returns the state in which the current run began. Fails for a homework task, and for a
+    /// cluster of the user's programs.
+    fn initial_state_of_run(&mut self) -> Result<Save, String> {
+        const NO_SAVE_ERROR: &str = "Your own programs follow their own algorithm";
 
-        let SavedRun { save, past, .. } = self.cx().current_run().ok_or(NO_SAVE)?;
+        let SavedRun { save, past, .. } = self.cx().current_run().ok_or(NO_SAVE_ERROR)?;
         if save.solution.is_some() {
             return Err("A task keeps its settings".to_owned());
         }
+
+        // A run without a past is still in its initial state.
         let Some(past) = past else { return Ok(save) };
 
         let files = self.files.get_mut();
-        let mut start = files.begin_past(&past)?;
-        Ok(files.current_run(&mut start).ok_or(NO_SAVE)?.save)
+        let mut initial_world = files.begin_past(&past)?;
+        let initial_run = files.current_run(&mut initial_world).ok_or(NO_SAVE_ERROR)?;
+        Ok(initial_run.save)
     }
 
-    fn open_start(&mut self, start: Save, has_typed_logs: bool) -> Result<(), String> {
+    /// Replaces the cluster with `initial_state`, and keeps the labels of the current run.
+    fn open_initial_state(&mut self, initial_state: Save, has_typed_logs: bool) -> Result<(), String> {
         let labels = self.session.story().labels().cloned();
 
-        let find = |files: &mut dyn ScreenFiles<W>| {
-            let mut opened = files.open(ClusterSource::state(start.clone(), labels.clone()))?;
+        let resolve = |files: &mut dyn ScreenFiles<W>| {
+            let mut opened = files.open(ClusterSource::state(initial_state.clone(), labels.clone()))?;
 
-            // Typed logs stay typed logs, with a link that has the setting.
-            let state = possible::plain_state(&opened.world.snapshot()).ok();
-            let opening = match state.zip(labels).filter(|_| has_typed_logs) {
-                Some((state, labels)) => Opening::Logs(with_labels(state, labels), None),
-                None => Opening::Run(Box::new(start.into())),
+            // Typed logs stay typed logs, so that their link includes the changed setting.
+            let logs = possible::plain_state(&opened.world.snapshot());
+            let opening = match (logs, labels) {
+                (Ok(logs), Some(labels)) if has_typed_logs => Opening::Logs(with_labels(logs, labels), None),
+                _ => Opening::Run(Box::new(initial_state.into())),
             };
             Ok(ResolvedOpenRequest::plain(opened, opening))
         };
-        self.replace(find, None)
+        self.replace(resolve, None)
     }
 }

@@ -1,4 +1,4 @@
-//! The prompt for the name of a save.
+//! The dialog that asks for the name of a save.
 
 use std::path::Path;
 
@@ -13,20 +13,20 @@ use crate::state::prompt::History;
 use crate::state::view::{Overlay, SaveDialog};
 use crate::store::host::Overwrite;
 
-/// The state of the prompt for the name of a save.
+/// The state of the save dialog that is not part of the view.
 #[derive(Default)]
 pub(super) struct SaveDialogState {
-    /// True while the prompt shows the name of the earlier save, and the user has not touched it.
+    /// True while the dialog suggests the name of the earlier save, and the user has not edited it.
     is_name_offered: bool,
 }
 
 impl SaveDialogState {
-    /// True if the prompt is open, and typing replaces its name.
+    /// True if the save dialog is open with a suggested name, which typing replaces.
     pub(super) fn offers_name(&self, overlay: Option<&Overlay>) -> bool {
         self.is_name_offered && matches!(overlay, Some(Overlay::Save(_)))
     }
 
-    /// Edits the name. A name that the prompt has offered is like selected text: typing replaces it.
+    /// Edits the name. A suggested name behaves like selected text: typing replaces it.
     fn edit_name(&mut self, dialog: &mut SaveDialog, edit: LineEdit<'_>) {
         let inserts_text = matches!(
             edit,
@@ -52,17 +52,22 @@ impl SaveDialogState {
 }
 
 impl<W: Playable> App<W> {
-    /// Returns the prompt for a name. It offers that of the cluster's own save.
+    /// Creates the save dialog. It suggests the name under which the cluster was saved or opened.
     pub(super) fn new_save_dialog(&mut self) -> SaveDialog {
-        let name = self.autosave.user_named_save.as_ref().map(|own| own.name.clone());
+        let name = self
+            .autosave
+            .user_named_save
+            .as_ref()
+            .map(|save| save.name.clone());
         self.windows.save_dialog.is_name_offered = name.is_some();
+
         SaveDialog {
             name: name.unwrap_or_default().into(),
             overwrite: None,
         }
     }
 
-    /// Opens the prompt with the question whether the save may replace the file at `path`.
+    /// Opens the save dialog to ask whether the save may replace the file at `path`.
     pub(super) fn ask_to_overwrite(&mut self, name: &str, path: &Path) {
         self.windows.save_dialog.is_name_offered = false;
         self.view.overlay = Some(Overlay::Save(SaveDialog {
@@ -85,21 +90,29 @@ impl<W: Playable> App<W> {
             OverlayInput::Type(edit) => self.windows.save_dialog.edit_name(dialog, edit),
             OverlayInput::Confirm => {
                 let dialog = dialog.clone();
-                self.save_as(&dialog);
+                self.confirm_save_dialog(&dialog);
             }
             OverlayInput::Row(_) | OverlayInput::Node(_) => {}
         }
     }
 
-    /// Saves under the name in the prompt.
-    fn save_as(&mut self, dialog: &SaveDialog) {
+    /// Saves the cluster under the name in the dialog.
+    fn confirm_save_dialog(&mut self, dialog: &SaveDialog) {
         let name = dialog.name.value().trim();
         if name.is_empty() {
             return self.complain("Type a name for the save.");
         }
 
-        let is_own = self.windows.save_dialog.is_name_offered && self.is_own_save(name);
-        let is_agreed = is_own || dialog.overwrite.is_some();
-        self.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
+        // The user agrees to overwrite a file by accepting the suggested name, or by confirming
+        // the dialog's question.
+        let accepts_suggestion =
+            self.windows.save_dialog.is_name_offered && self.is_unmodified_named_save(name);
+        let confirms_overwrite = dialog.overwrite.is_some();
+        let overwrite = if accepts_suggestion || confirms_overwrite {
+            Overwrite::Yes
+        } else {
+            Overwrite::No
+        };
+        self.save(name, overwrite);
     }
 }

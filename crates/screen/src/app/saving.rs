@@ -1,4 +1,4 @@
-//! Saves that the user names. The screen goes on while a long one is written.
+//! Writes the saves that the user names. The screen stays responsive while a long one is written.
 
 use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -14,99 +14,137 @@ use crate::store::error::FileError;
 use crate::store::files::UserNamedSave;
 use crate::store::host::{Overwrite, Refusal};
 
-/// Time for which the screen waits for a save before it goes on.
-const PATIENCE: Duration = Duration::from_millis(200);
+/// Time for which the screen waits for a save, before it lets the save finish in the background.
+const MAX_BLOCKING_TIME: Duration = Duration::from_millis(200);
 
 /// A save that another thread writes.
 pub(super) struct BackgroundSave {
     name: String,
-    /// The work that it contains. `None` if another cluster has been opened since.
+    /// The session's work counter when the save began. `None` if another cluster was opened since.
     pub(super) work: Option<u64>,
     result: Receiver<Result<PathBuf, Refusal>>,
 }
 
+/// How a background save has ended.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SaveOutcome {
+    Written,
+    /// The save has failed, or the user must first agree to overwrite a file.
+    NotWritten,
+}
+
 impl Drop for BackgroundSave {
-    /// The program must not end in the middle of a save.
+    /// Blocks until the save has ended, so that the program can't exit in the middle of it.
     fn drop(&mut self) {
         let _ = self.result.recv();
     }
 }
 
 impl<W: Playable> App<W> {
-    /// True if this is the cluster's own save, and neither another window nor an editor has changed it.
-    pub(super) fn is_own_save(&self, name: &str) -> bool {
-        let stored = self.files.get().own_save(name);
-        stored.is_some() && stored == self.autosave.user_named_save
+    /// True if the cluster was last saved or opened under `name`, and neither another window nor an
+    /// editor has changed that file since.
+    pub(super) fn is_unmodified_named_save(&self, name: &str) -> bool {
+        let stored_save = self.files.get().own_save(name);
+        stored_save.is_some() && stored_save == self.autosave.user_named_save
     }
 
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
     pub(super) fn save(&mut self, name: &str, overwrite: Overwrite) {
-        self.await_save(Duration::MAX);
+        // Only one save is written at a time.
+        self.wait_for_background_save(Duration::MAX);
+
         if is_lesson_name(name) {
-            let saved = self.save_lesson(name, overwrite);
-            let path = saved.as_ref().ok().map(|path| path.display().to_string());
-            self.report_save(name, None, saved);
-            if let Some(path) = path {
-                self.close_save_dialog();
-                let saved = format!("Saved as {path}");
-                self.tell_keys(format!("{saved}. :lecture {name} presents it"), saved);
-            }
-            return;
+            return self.save_lesson_and_report(name, overwrite);
         }
 
-        if self.begin_save(name, overwrite).is_some() {
-            match self.await_save(PATIENCE) {
-                Some(true) => self.close_save_dialog(),
-                Some(false) => {}
-                None => {
-                    self.view.overlay = None;
-                    self.tell(format!("Saving as {name}…"));
-                }
-            }
-            return;
+        let has_started = self.start_background_save(name, overwrite);
+        if !has_started {
+            return self.save_on_current_thread(name, overwrite);
         }
+
+        match self.wait_for_background_save(MAX_BLOCKING_TIME) {
+            Some(SaveOutcome::Written) => self.close_save_dialog(),
+            Some(SaveOutcome::NotWritten) => {}
+            None => {
+                self.view.overlay = None;
+                self.tell(format!("Saving as {name}…"));
+            }
+        }
+    }
+
+    /// Writes a lesson file, and shows how to present it or why it was not written.
+    fn save_lesson_and_report(&mut self, name: &str, overwrite: Overwrite) {
+        let save_result = self.save_lesson(name, overwrite);
+        let saved_path = save_result.as_ref().ok().cloned();
+        self.report_save(name, None, save_result);
+
+        if let Some(path) = saved_path {
+            self.close_save_dialog();
+            let notice = format!("Saved as {}", path.display());
+            self.tell_keys(format!("{notice}. :lecture {name} presents it"), notice);
+        }
+    }
+
+    /// Saves the cluster without a background thread, and reports the result.
+    fn save_on_current_thread(&mut self, name: &str, overwrite: Overwrite) {
         let pose = self.cx().prepare_save();
-        let saved = self
+        let save_result = self
             .files
             .get_mut()
             .save(self.session.world_mut(), pose, name, overwrite);
-        if saved.is_ok() {
+
+        if save_result.is_ok() {
             self.close_save_dialog();
         }
-        self.report_save(name, Some(self.session.work_done()), saved);
+        self.report_save(name, Some(self.session.work_done()), save_result);
     }
 
     fn close_save_dialog(&mut self) {
-        let is_save_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
-        self.view.overlay.take_if(is_save_dialog);
+        if matches!(self.view.overlay, Some(Overlay::Save(_))) {
+            self.view.overlay = None;
+        }
     }
 
-    /// Returns `None` if the host or the cluster allows no save on another thread.
-    fn begin_save(&mut self, name: &str, overwrite: Overwrite) -> Option<()> {
-        let slots = self.autosave.saver.slots.clone()?;
-        let (mut store, run) = (slots.store()?, self.cx().current_run()?);
-        let (sender, result) = channel();
+    /// Starts to write a save on another thread. Returns false if the host or the cluster does not
+    /// support that.
+    fn start_background_save(&mut self, name: &str, overwrite: Overwrite) -> bool {
+        let Some(slots) = self.autosave.saver.slots.clone() else {
+            return false;
+        };
+        let Some(mut store) = slots.store() else {
+            return false;
+        };
+        let Some(run) = self.cx().current_run() else {
+            return false;
+        };
+
+        let (sender, receiver) = channel();
         self.background_save = Some(BackgroundSave {
             name: name.to_owned(),
             work: Some(self.session.work_done()),
-            result,
+            result: receiver,
         });
+
         let name = name.to_owned();
         slots.spawn(Box::new(move || {
-            drop(sender.send(store.save_run(&name, &run, overwrite)));
+            let save_result = store.save_run(&name, &run, overwrite);
+            drop(sender.send(save_result));
         }));
-        Some(())
+        true
     }
 
-    /// Waits for the save that is being written, and reports its result. Returns true if it is written,
-    /// and `None` if no save has ended in this time.
-    pub(super) fn await_save(&mut self, limit: Duration) -> Option<bool> {
+    /// Waits up to `timeout` for the background save, and reports its result to the user.
+    ///
+    /// Returns `None` if there is no background save, or if it has not ended in time.
+    pub(super) fn wait_for_background_save(&mut self, timeout: Duration) -> Option<SaveOutcome> {
         let background_save = self.background_save.as_ref()?;
-        let begun = self.autosave.saver.now();
-        let has_time_left = || self.autosave.saver.now().saturating_sub(begun) < limit;
-        let saved = loop {
-            match background_save.result.recv_timeout(limit.min(POLL)) {
-                Ok(saved) => break saved,
+
+        // Poll until the result arrives, or until the timeout has passed on the host's clock.
+        let start_time = self.autosave.saver.now();
+        let has_time_left = || self.autosave.saver.now().saturating_sub(start_time) < timeout;
+        let save_result = loop {
+            match background_save.result.recv_timeout(timeout.min(POLL)) {
+                Ok(save_result) => break save_result,
                 Err(RecvTimeoutError::Timeout) if has_time_left() => {}
                 Err(RecvTimeoutError::Timeout) => return None,
                 Err(RecvTimeoutError::Disconnected) => {
@@ -114,26 +152,36 @@ impl<W: Playable> App<W> {
                 }
             }
         };
-        let background_save = self.background_save.take()?;
-        let is_written = saved.is_ok();
+
+        let finished_save = self.background_save.take()?;
+        let outcome = match save_result {
+            Ok(_) => SaveOutcome::Written,
+            Err(_) => SaveOutcome::NotWritten,
+        };
         self.report_save(
-            &background_save.name,
-            background_save.work,
-            saved.map_err(FileError::from),
+            &finished_save.name,
+            finished_save.work,
+            save_result.map_err(FileError::from),
         );
-        Some(is_written)
+        Some(outcome)
     }
 
-    /// Tells the user how a save has ended. It closes no dialog: when a slow save ends, an open dialog
-    /// belongs to the next one.
-    fn report_save(&mut self, name: &str, work: Option<u64>, saved: Result<PathBuf, FileError>) {
-        match saved {
+    /// Tells the user how a save has ended, and records that the work is saved.
+    ///
+    /// `saved_work` is the session's work counter at the time of the save. It is `None` for a
+    /// lesson, and for a cluster that has been replaced since.
+    ///
+    /// This closes no dialog: when a slow save ends, an open dialog belongs to the next save.
+    fn report_save(&mut self, name: &str, saved_work: Option<u64>, save_result: Result<PathBuf, FileError>) {
+        match save_result {
             Ok(path) => {
-                self.autosave.saver.settled = work.or(self.autosave.saver.settled);
-                if work.is_some() {
-                    let name = name.to_owned();
-                    let stored = self.files.get().own_save(&name);
-                    self.autosave.user_named_save = stored.or(Some(UserNamedSave { name, stamp: None }));
+                if saved_work.is_some() {
+                    self.autosave.saver.settled = saved_work;
+                    let named_save = self.files.get().own_save(name).unwrap_or_else(|| UserNamedSave {
+                        name: name.to_owned(),
+                        stamp: None,
+                    });
+                    self.autosave.user_named_save = Some(named_save);
                 }
                 self.tell(format!("Saved as {}", path.display()));
             }
@@ -151,7 +199,7 @@ mod tests {
     use crate::testing::Keyboard;
 
     #[test]
-    fn a_slow_save_that_ends_leaves_a_newer_dialog_open() {
+    fn finished_background_save_leaves_newer_dialog_open() {
         let mut keyboard = Keyboard::new(3, 1);
         let (sender, result) = channel();
         keyboard.app.background_save = Some(BackgroundSave {

@@ -1,4 +1,4 @@
-//! The slide on the screen: turning it, answering its question, and going to the one that a link names.
+//! Moves between the slides of a lecture, and handles the answers to their questions.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::export::html::{self, PictureExportMode};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::slide::ShownSlide;
 
-/// Shows the slide that a link names.
+/// Goes to the slide at `address`, e.g. the one that a link or `--from` names.
 ///
 /// # Errors
 ///
@@ -30,12 +30,13 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
     Ok(())
 }
 
-/// Says whether a page lays out the slides itself. If not, `PgDn` goes through a long text in screenfuls.
-pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_by_host: bool) {
-    app.is_laid_out_by_host = is_by_host;
+/// Sets whether the host lays out the slides itself. If it doesn't, `PgDn` goes through a long text
+/// one screenful at a time.
+pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_laid_out_by_host: bool) {
+    app.is_laid_out_by_host = is_laid_out_by_host;
 }
 
-/// Returns the text of the current slide as HTML, with its pictures.
+/// Renders the current slide as HTML, with its pictures. Returns an empty string if none is shown.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
     app.shown_slide()
         .map(|slide| html::of_slide(slide, PictureExportMode::Included))
@@ -53,10 +54,15 @@ impl<W: Playable> App<W> {
 
     /// Goes to the next or the previous note, or to another part of a long slide.
     pub(super) fn turn_notes(&mut self, step: Step) {
-        let screenful = self.next_screenful(step);
-        match (self.parts(), screenful) {
-            ((UserActivity::Lecture(lecture), _), Some(screenful)) => lecture.scroll_to(screenful),
-            ((activity, mut cx), _) => activity.turn(&mut cx, step),
+        let screenful = self.adjacent_screenful(step);
+        let (activity, mut cx) = self.parts();
+
+        if let UserActivity::Lecture(lecture) = activity
+            && let Some(screenful) = screenful
+        {
+            lecture.scroll_to(screenful);
+        } else {
+            activity.turn(&mut cx, step);
         }
     }
 
@@ -66,41 +72,55 @@ impl<W: Playable> App<W> {
             return self.complain("Only a lecture has slides with numbers");
         };
 
-        if let Err(error) = lecture.go_to(&mut cx, address) {
+        let result = lecture.go_to(&mut cx, address);
+        if let Err(error) = result {
             self.complain(error);
         }
     }
 
-    /// Lets the run of the current slide go on for one frame.
-    pub(super) fn play_slide_frame(&mut self, wall: Duration) -> Ticked {
+    /// Advances the run of the current slide by one frame, which took `elapsed` of wall time.
+    pub(super) fn play_slide_frame(&mut self, elapsed: Duration) -> Ticked {
         match self.parts() {
-            (UserActivity::Lecture(lecture), mut cx) => lecture.play_frame(&mut cx, wall),
+            (UserActivity::Lecture(lecture), mut cx) => lecture.play_frame(&mut cx, elapsed),
             _ => Ticked::RunsOn,
         }
     }
 
-    fn next_screenful(&self, step: Step) -> Option<usize> {
-        let slide = self
-            .shown_slide()
-            .filter(|_| !self.is_laid_out_by_host && !self.is_playing_note())?;
-        let last = plan_of(&self.frame(), self.area())?.screenfuls() - 1;
-        let current = slide.screenful.min(last);
+    /// Returns the index of the next or previous screenful of a long slide, or `None` if the step
+    /// should not scroll the slide.
+    fn adjacent_screenful(&self, step: Step) -> Option<usize> {
+        let slide = self.shown_slide()?;
+        if self.is_laid_out_by_host || self.is_playing_note() {
+            return None;
+        }
+
+        let layout = plan_of(&self.frame(), self.area())?;
+        let last_index = layout.screenfuls() - 1;
+        let current_index = slide.screenful.min(last_index);
+
         match step {
-            Step::Forward => (current < last).then_some(current + 1),
-            // The way back undoes the block first.
+            Step::Forward if current_index < last_index => Some(current_index + 1),
+            Step::Forward => None,
+            // Going back first undoes what the slide or the user has done to the cluster.
             Step::Back if slide.at.is_played || slide.is_touched => None,
-            Step::Back => current.checked_sub(1),
+            Step::Back => current_index.checked_sub(1),
         }
     }
 
-    /// Handles the letter of a choice, if a student is asked.
+    /// Answers the slide's multiple-choice question if `key` is the letter of a choice.
     pub(super) fn handle_answer_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let choices = self.shown_slide().filter(|_| self.view.overlay.is_none());
-        let mut letters = ('a'..='z').take(choices.map_or(0, |slide| slide.choices));
-        let (KeyCode::Char(typed), Modifiers::NONE) = (key.code, key.modifiers) else {
+        let Some(slide) = self.shown_slide() else {
             return KeyOutcome::Ignored;
         };
-        let Some(choice) = letters.position(|letter| letter.eq_ignore_ascii_case(&typed)) else {
+        if self.view.overlay.is_some() {
+            return KeyOutcome::Ignored;
+        }
+        let (KeyCode::Char(character), Modifiers::NONE) = (key.code, key.modifiers) else {
+            return KeyOutcome::Ignored;
+        };
+
+        let mut choice_letters = ('a'..='z').take(slide.choices);
+        let Some(choice) = choice_letters.position(|letter| letter.eq_ignore_ascii_case(&character)) else {
             return KeyOutcome::Ignored;
         };
 

@@ -8,7 +8,7 @@ use raft_play_files::__private::{LogTableLabels, latest_plan};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
-use super::opening::version_of;
+use super::opening::find_saved_version;
 use super::{App, Start};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
@@ -21,13 +21,13 @@ use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 
 impl App<NarratedWorld<KeyValue>> {
-    /// Creates an application that shows an opening. The notes of `start` follow its own.
+    /// Creates an application that shows `opening`. The notes of `start` are appended to its notes.
     ///
-    /// `history` keeps the user's work. The servers' files are in `data_dir`, if it is given.
+    /// `history` stores the automatic saves. If `data_dir` is given, it holds the servers' files.
     ///
     /// # Errors
     ///
-    /// Says what can't be opened.
+    /// Fails if `opening` or `data_dir` can't be opened.
     pub fn showing<S: Store + 'static>(
         opening: Opening,
         (desk, history): (Desk<S>, Option<Arc<dyn Slots>>),
@@ -47,7 +47,7 @@ impl App<NarratedWorld<KeyValue>> {
     ///
     /// # Errors
     ///
-    /// Says why the servers must run without files.
+    /// Returns the reason if the files can't be written. The servers then run without files.
     pub fn mirror_to_temporary(&mut self, folder: PathBuf) -> Result<(), String> {
         mirror_to_temporary(self, folder)
     }
@@ -56,8 +56,8 @@ impl App<NarratedWorld<KeyValue>> {
 impl<W: Playable> App<W> {
     /// Creates an application for a cluster that is open already.
     pub(crate) fn playing(world: W, files: Owner<W>, start: Start) -> Self {
-        let mut app = Self::with(world, files, start);
-        app.begin_play(None);
+        let mut app = Self::new_without_activity(world, files, start);
+        app.begin_free_play_or_task(None);
         app.advance_activity(Some(Duration::ZERO));
         app
     }
@@ -71,9 +71,12 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     data_dir: Option<ClusterDataFolder>,
     mut start: Start,
 ) -> Result<App<NarratedWorld<M>>, OpenError> {
-    let continues = history.as_deref().and_then(|slots| version_of(&opening, slots));
+    let saved_version = history
+        .as_deref()
+        .and_then(|slots| find_saved_version(&opening, slots));
     let is_in_data_folder = data_dir.is_some();
-    let (mut files, resolved) = open_first(opening, desk, data_dir)?;
+
+    let (mut files, resolved) = open_first_cluster(opening, desk, data_dir)?;
     let ResolvedOpenRequest {
         opened,
         opening,
@@ -90,15 +93,22 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
         notes.append(&mut start.notes);
         files.get_mut().replace_notes(&notes);
     }
-    let runs = match &pose {
+
+    let should_run = match &pose {
         Some(pose) => pose.is_running,
-        // The notes of a scene may ask for a prediction.
+        // A scene with notes starts paused, because the notes may ask for a prediction.
         None => notes.is_empty() && !matches!(opening, Opening::Code(_) | Opening::Logs(..)),
     };
-    start.is_paused |= !runs;
-    start.first_steps &= matches!(opening, Opening::New(..));
+    if !should_run {
+        start.is_paused = true;
+    }
 
-    let mut app = App::with(
+    // Only a new cluster gets the hints for first steps.
+    if !matches!(opening, Opening::New(..)) {
+        start.first_steps = false;
+    }
+
+    let mut app = App::new_without_activity(
         world,
         files,
         Start {
@@ -108,8 +118,8 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
         },
     );
     app.autosave.saver.slots = history;
-    app.cx().begin_keeping(continues);
-    app.begin(opening, pose, purpose);
+    app.cx().begin_keeping(saved_version);
+    app.begin_activity(opening, pose, purpose);
 
     // The browser has an entry for the first address already.
     app.openings.navigation = None;
@@ -117,10 +127,11 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     Ok(app)
 }
 
+/// The application's files, and the first cluster that was opened with them.
 type FirstCluster<W> = (Owner<W>, ResolvedOpenRequest<W>);
 
-/// Opens the first cluster. Only that one can have a data folder.
-fn open_first<M: Inspect + Default, S: Store + 'static>(
+/// Opens the cluster that the application starts with. Only this cluster can have a data folder.
+fn open_first_cluster<M: Inspect + Default, S: Store + 'static>(
     opening: Opening,
     mut desk: Desk<S>,
     data_dir: Option<ClusterDataFolder>,
@@ -129,16 +140,16 @@ fn open_first<M: Inspect + Default, S: Store + 'static>(
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
         let seed = seed.unwrap_or_else(|| desk.store.seed());
         let opened = desk.open_folder(folder.clone(), nodes, seed)?;
-        return Ok((
-            Owner::new(desk),
-            ResolvedOpenRequest::plain(opened, Opening::New(nodes, Some(seed))),
-        ));
+        let resolved = ResolvedOpenRequest::plain(opened, Opening::New(nodes, Some(seed)));
+        return Ok((Owner::new(desk), resolved));
     }
 
+    // A quiz without a plan gets its seed from the store.
     let opening = match opening {
         Opening::Quiz(None, count) => Opening::Quiz(Some(latest_plan(desk.store.seed())), count),
         opening => opening,
     };
+
     let mut files = Owner::<NarratedWorld<M>>::new(desk);
     let mut resolved = files.get_mut().find(opening)?;
     if let Some(folder) = data_dir {
@@ -157,23 +168,25 @@ pub fn observing<S: Store + 'static>(
     App::playing(world, Owner::new(desk), start)
 }
 
-/// Treats the first cluster as these typed logs, although it has another seed or other rules.
+/// Treats the first cluster as the typed logs in `state`, even if its seed or its rules differ.
 pub fn show_as_typed<W: Playable>(app: &mut App<W>, state: State) {
-    app.begin(Opening::Logs(state, None), None, ActivityAfterOpen::Play);
+    app.begin_activity(Opening::Logs(state, None), None, ActivityAfterOpen::Play);
 }
 
-/// Executes the lines of a script that are about the view. They can name servers that join in it, so the
-/// script is repeated first.
+/// Executes the lines of a script that change the view.
 pub fn arrange_view<W: Playable>(app: &mut App<W>, lines: &[String]) {
     for line in lines {
+        // A line can name a server that joins during the script, so replay the script first.
         app.catch_up();
-        if let Err(sentence) = change_view(&mut app.view, line, app.session.snapshot()) {
-            app.complain(sentence);
+
+        let result = change_view(&mut app.view, line, app.session.snapshot());
+        if let Err(message) = result {
+            app.complain(message);
         }
     }
 }
 
-/// Returns the labels of the cluster on a screen.
+/// Returns the labels of the cluster that `app` shows, if it has any.
 pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&LogTableLabels> {
     app.session.story().labels()
 }
@@ -190,7 +203,7 @@ pub fn mirror_to_temporary<M: Inspect + Default>(
 ) -> Result<(), String> {
     let world = app.session.world_mut().world_mut();
     world.mirror_to_temporary(folder).map_err(|error| {
-        // Each server would report the same.
+        // Discard the servers' reports, which would each repeat this error.
         world.drain_complaints();
         error.to_string()
     })

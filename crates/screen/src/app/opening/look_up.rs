@@ -1,4 +1,4 @@
-//! A look at a result of the search, and the way back to the user's own run.
+//! Opens a search result, and returns from it to the screen on which the search began.
 
 use super::{NavigationHistory, SuspendedScreen};
 use crate::activity::UserActivity;
@@ -9,81 +9,92 @@ use crate::cluster::session::Playable;
 use crate::input::key::{KeyCode, KeyPress};
 use crate::state::action::Action;
 
-/// The stage of a look at a result.
+/// Whether a search result is still being opened, or is on the screen already.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SearchResultVisitStage {
     Opening,
     Shown,
 }
 
-/// The part of the [`NavigationHistory`] that leads back from a result.
+/// The part of the [`NavigationHistory`] that leads back from a search result.
 pub(super) struct SearchResultReturnPath {
-    left: Vec<SuspendedScreen>,
-    commands_of_slide: usize,
+    undo_screens: Vec<SuspendedScreen>,
+    slide_command_count: usize,
 }
 
 impl SuspendedScreen {
-    /// Returns the screen on which the first search began.
-    pub(super) fn origin(&self) -> &Self {
-        let earlier = self
-            .return_path
-            .as_ref()
-            .and_then(|return_path| return_path.left.last());
-        earlier.map_or(self, Self::origin)
+    /// Follows the return path back to the screen on which the first search began.
+    pub(super) fn search_origin(&self) -> &Self {
+        if let Some(return_path) = &self.return_path
+            && let Some(previous_screen) = return_path.undo_screens.last()
+        {
+            previous_screen.search_origin()
+        } else {
+            self
+        }
     }
 }
 
 impl NavigationHistory {
-    /// Makes the screen a result again, after the user has returned to it.
-    pub(super) fn resume_look(&mut self, return_path: SearchResultReturnPath) {
-        self.visit = Some(SearchResultVisitStage::Shown);
-        self.left = return_path.left;
-        self.commands_of_slide = return_path.commands_of_slide;
+    /// Marks the current screen as a search result again, after the user has returned to it.
+    pub(super) fn resume_search_visit(&mut self, return_path: SearchResultReturnPath) {
+        self.search_visit = Some(SearchResultVisitStage::Shown);
+        self.undo_screens = return_path.undo_screens;
+        self.slide_command_count = return_path.slide_command_count;
     }
 }
 
 impl<W: Playable> App<W> {
-    /// Opens a result of the search. `u` returns to where the first search began. On its way, it stops at
-    /// each result that the user has changed.
-    pub(in crate::app) fn look_up(&mut self, line: String) {
-        let mut was_unchanged = self.only_looks();
-        if let (
-            UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course),
-            mut cx,
-        ) = self.parts()
+    /// Opens a search result by executing its command line.
+    ///
+    /// Afterwards, `u` returns to where the first search began. On the way, it stops at each
+    /// earlier result that the user has changed.
+    pub(in crate::app) fn look_up(&mut self, command_line: String) {
+        let mut was_unchanged_result = self.is_unchanged_search_result();
+        let (activity, mut cx) = self.parts();
+        if let UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course) =
+            activity
         {
-            was_unchanged &= course.only_looks();
+            was_unchanged_result &= course.only_looks();
             course.finish_step(&mut cx);
         }
 
-        let visit = self.openings.visit.replace(SearchResultVisitStage::Opening);
-        let earlier = SearchResultReturnPath {
-            left: std::mem::take(&mut self.openings.left),
-            commands_of_slide: self.openings.commands_of_slide,
+        // Set the undo stack aside. If the command opens something, it pushes the current screen.
+        let previous_visit = self
+            .openings
+            .search_visit
+            .replace(SearchResultVisitStage::Opening);
+        let return_path = SearchResultReturnPath {
+            undo_screens: std::mem::take(&mut self.openings.undo_screens),
+            slide_command_count: self.openings.slide_command_count,
         };
-        self.dispatch_if_supported(Action::Words(line));
+        self.dispatch_if_supported(Action::Words(command_line));
 
-        let Some(left) = self.openings.left.last_mut() else {
+        let Some(previous_screen) = self.openings.undo_screens.last_mut() else {
             // Nothing was opened.
-            self.openings.visit = visit;
-            self.openings.left = earlier.left;
+            self.openings.search_visit = previous_visit;
+            self.openings.undo_screens = return_path.undo_screens;
             return;
         };
 
-        self.openings.visit = Some(SearchResultVisitStage::Shown);
-        if was_unchanged {
-            self.openings.left = earlier.left;
-            self.hold_own_lecture();
-        } else if visit.is_some() {
-            left.return_path = Some(earlier);
+        self.openings.search_visit = Some(SearchResultVisitStage::Shown);
+        if was_unchanged_result {
+            // Undo skips the previous result.
+            self.openings.undo_screens = return_path.undo_screens;
+            self.carry_over_origin_lecture();
+        } else if previous_visit.is_some() {
+            // Undo stops at the previous result, and can go further back from there.
+            previous_screen.return_path = Some(return_path);
         }
-        if !self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
-            self.tell_of_way_back();
+
+        let shows_error = self.view.toast.as_ref().is_some_and(|toast| toast.is_error);
+        if !shows_error {
+            self.show_return_hint();
         }
     }
 
-    /// Handles `u` in a step of the course or a counterexample that a search has opened. It returns from
-    /// there, as from any other result.
+    /// Handles `u` in a course step or a counterexample that a search has opened. The key returns
+    /// to the previous screen, as it does in any other result.
     pub(in crate::app) fn handle_return_key(&mut self, key: KeyPress) -> KeyOutcome {
         let (UserActivity::Course(course) | UserActivity::Story(course)) = &self.activity else {
             return KeyOutcome::Ignored;
@@ -91,7 +102,7 @@ impl<W: Playable> App<W> {
 
         let key = on_latin_layout(key).unwrap_or(key);
         let is_undo = self.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
-        let is_unchanged_result = self.openings.visit.is_some() && course.only_looks();
+        let is_unchanged_result = self.openings.search_visit.is_some() && course.only_looks();
         if !is_undo || !is_unchanged_result {
             return KeyOutcome::Ignored;
         }
@@ -101,65 +112,72 @@ impl<W: Playable> App<W> {
         KeyOutcome::Consumed
     }
 
-    fn tell_of_way_back(&mut self) {
-        let goal = if self
-            .openings
-            .left
-            .last()
-            .is_some_and(|left| left.is_in_data_folder)
-        {
-            "your data folder"
-        } else {
-            "where you were"
+    /// Says how to leave a search result, e.g. `u returns to where you were`.
+    fn show_return_hint(&mut self) {
+        let destination = match self.openings.undo_screens.last() {
+            Some(previous_screen) if previous_screen.is_in_data_folder => "your data folder",
+            Some(_) | None => "where you were",
         };
         self.tell_keys(
-            format!("{} returns to {goal}", self.toast_state.way_to("undo")),
+            format!("{} returns to {destination}", self.toast_state.way_to("undo")),
             "Your browser's Back returns to where you were.",
         );
     }
 
-    /// Returns how a user who quits in a result reaches the earlier work. The result must be saved first,
-    /// because that renames the other saves.
-    pub(in crate::app) fn way_to_origin(&self) -> Option<String> {
-        let origin = self.openings.visit.and(self.openings.left.last())?.origin();
-        let way = if origin.is_in_data_folder {
-            "start again with the same --data-dir".to_owned()
-        } else if let Some(lecture) = origin.activity.lecture() {
-            lecture.command_line()
-        } else if let Some(position) = origin.activity.position() {
-            position.command_line()?
-        } else {
-            let name = self.autosave.saver.slots.as_ref()?.find(origin.version?)?;
-            format!("{} --load {name}", self.machine_vtable().program)
-        };
-        Some(way)
+    /// Tells a user who quits in a search result how to get back to the work before the search.
+    /// Returns e.g. `raft-play --load previous`, or `None` outside a search result.
+    ///
+    /// The result must be saved before this call, because saving it renames the other saves.
+    pub(in crate::app) fn describe_return_to_search_origin(&self) -> Option<String> {
+        let is_search_result = self.openings.search_visit.is_some();
+        if !is_search_result {
+            return None;
+        }
+
+        let origin = self.openings.undo_screens.last()?.search_origin();
+        if origin.is_in_data_folder {
+            return Some("start again with the same --data-dir".to_owned());
+        }
+        if let Some(lecture) = origin.activity.lecture() {
+            return Some(lecture.command_line());
+        }
+        if let Some(position) = origin.activity.position() {
+            return position.command_line();
+        }
+
+        let slots = self.autosave.saver.slots.as_ref()?;
+        let save_name = slots.find(origin.saved_version?)?;
+        Some(format!("{} --load {save_name}", self.machine_vtable().program))
     }
 
-    /// Ends the lecture of an earlier result. A lecture in which the first search began goes on.
-    fn hold_own_lecture(&mut self) {
-        let Some(origin) = self.openings.left.last() else {
+    /// Keeps the lecture in which the search began on hold. A lecture that was itself an earlier
+    /// search result ends.
+    fn carry_over_origin_lecture(&mut self) {
+        let Some(origin) = self.openings.undo_screens.last() else {
             return;
         };
 
         if matches!(self.activity, UserActivity::Free(_)) {
-            self.view.presents = origin.presents;
+            self.view.presents = origin.is_presenting;
         }
-        self.hold_lecture(origin.activity.lecture().map(LectureActivity::set_aside));
+        self.carry_over_lecture(origin.activity.lecture().map(LectureActivity::set_aside));
     }
 
-    /// True if the user has changed nothing in what a search has opened.
-    pub(super) fn only_looks(&self) -> bool {
-        self.openings.visit.is_some() && self.session.work_done() == 0
+    /// True if the screen shows a search result, and the user has changed nothing in it.
+    pub(super) fn is_unchanged_search_result(&self) -> bool {
+        self.openings.search_visit.is_some() && self.session.work_done() == 0
     }
 
-    /// True if the user has undone all own commands in a result. At the prompt, a result is a command to type,
-    /// so any scene or lecture can be one.
-    pub(super) fn has_undone_look(&self) -> bool {
-        let is_typed = self.toast_state.is_at_prompt
-            && matches!(self.activity, UserActivity::Free(_) | UserActivity::Lecture(_));
-        let is_result = self.openings.visit.is_some() || is_typed && !self.openings.left.is_empty();
+    /// True if the screen shows a search result, and the user has undone all their commands in it.
+    pub(super) fn has_undone_changes_to_search_result(&self) -> bool {
+        // At the prompt, the user opens a result by typing its command. So any scene or lecture
+        // that has replaced another screen can be a result.
+        let may_be_result_at_prompt = self.toast_state.is_at_prompt
+            && matches!(self.activity, UserActivity::Free(_) | UserActivity::Lecture(_))
+            && !self.openings.undo_screens.is_empty();
+        let is_search_result = self.openings.search_visit.is_some() || may_be_result_at_prompt;
 
-        let (_, shown, _) = self.session.extent();
-        is_result && shown.commands <= self.openings.commands_of_slide
+        let (_, shown_moment, _) = self.session.extent();
+        is_search_result && shown_moment.commands <= self.openings.slide_command_count
     }
 }

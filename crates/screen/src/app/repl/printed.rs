@@ -1,4 +1,4 @@
-//! Remembers what the user has read, so that the prompt prints only what is new.
+//! Tracks what the prompt has printed, so that it prints only what is new.
 
 use raft_simulator::playground::MessageId;
 
@@ -7,56 +7,72 @@ use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::state::frame::FrameInput;
 use crate::state::view::PaneInput;
 
+/// What the prompt has already printed about the current cluster.
 #[derive(Default)]
 pub(super) struct PrintedSoFar {
-    /// The number of the cluster that the other fields are about.
-    opening: Option<u64>,
-    /// The number of lines of its run.
-    lines: u64,
-    /// The latest message that was on its way then.
-    message: Option<MessageId>,
+    /// Identifies the cluster that the other fields refer to. `None` before the first output.
+    cluster_number: Option<u64>,
+    /// The number of Story lines that were printed or skipped.
+    story_line_count: u64,
+    /// The newest message that was in flight at that time.
+    newest_message: Option<MessageId>,
     violation: Option<Banner>,
     note: PlainPrintout,
-    /// The progress in a task. `None` until its goals have been listed.
-    summary: Option<String>,
+    /// The summary of the progress in a task. `None` until the task's goals have been printed.
+    task_summary: Option<String>,
 }
 
 impl PrintedSoFar {
-    /// Treats the Story up to now as read, after a jump in time.
-    pub(super) fn skip_rows(&mut self, input: &PaneInput<'_>) {
-        self.lines = story::lines_passed(input);
-        self.message = input.snapshot.messages.iter().map(|message| message.id).max();
+    /// Treats the Story up to the shown moment as printed, e.g. after a jump in time.
+    pub(super) fn mark_story_as_printed(&mut self, input: &PaneInput<'_>) {
+        self.story_line_count = story::lines_passed(input);
+        self.newest_message = input.snapshot.messages.iter().map(|message| message.id).max();
     }
 
-    /// Prints each new event, for a user who has chosen the step.
+    /// Prints every new event, after the user has executed a single step.
     pub(super) fn print_step(&mut self, input: &PaneInput<'_>, out: &mut PlainPrintout) {
-        story::step(input, self.lines, self.message, out);
-        self.skip_rows(input);
+        story::step(input, self.story_line_count, self.newest_message, out);
+        self.mark_story_as_printed(input);
     }
 
-    /// Prints the new rows of the Story, or the state of a cluster that has just been opened.
-    pub(super) fn print_run(&mut self, frame: &FrameInput<'_>, opening: u64, out: &mut PlainPrintout) {
+    /// Prints the new rows of the Story, or an introduction if another cluster was opened.
+    pub(super) fn print_story_updates(
+        &mut self,
+        frame: &FrameInput<'_>,
+        cluster_number: u64,
+        out: &mut PlainPrintout,
+    ) {
         let input = &frame.pane_input;
-        if self.opening == Some(opening) {
-            story::news(input, self.lines, out);
+        if self.cluster_number == Some(cluster_number) {
+            story::news(input, self.story_line_count, out);
         } else {
-            help::greet(frame, self.opening.is_none(), out);
-            let has_run = input.snapshot.nodes.iter().any(|node| node.term.number() > 0);
-            if has_run && !frame.shows_only_text() {
-                status::print(frame, out);
-            }
-            *self = Self {
-                opening: Some(opening),
-                ..Self::default()
-            };
+            self.introduce_cluster(frame, cluster_number, out);
         }
-        self.skip_rows(input);
+        self.mark_story_as_printed(input);
+    }
+
+    /// Prints the greeting and the status of a newly opened cluster, and forgets the previous one.
+    fn introduce_cluster(&mut self, frame: &FrameInput<'_>, cluster_number: u64, out: &mut PlainPrintout) {
+        let is_first_cluster = self.cluster_number.is_none();
+        help::greet(frame, is_first_cluster, out);
+
+        let nodes = &frame.pane_input.snapshot.nodes;
+        let has_begun_term = nodes.iter().any(|node| node.term.number() > 0);
+        if has_begun_term && !frame.shows_only_text() {
+            status::print(frame, out);
+        }
+
+        *self = Self {
+            cluster_number: Some(cluster_number),
+            ..Self::default()
+        };
     }
 
     /// Prints a violation, the note and the goals of a task, if they have changed.
     pub(super) fn print_guidance(&mut self, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         let view = frame.pane_input.view;
-        if view.violation.is_some() && view.violation != self.violation && !frame.shows_only_text() {
+        let has_new_violation = view.violation.is_some() && view.violation != self.violation;
+        if has_new_violation && !frame.shows_only_text() {
             out.say("A violation has stopped time. `why` explains it, and `run` goes on");
         }
         self.violation.clone_from(&view.violation);
@@ -65,18 +81,23 @@ impl PrintedSoFar {
             self.print_note(frame, out);
         }
 
-        let Some(task) = &view.assignment else { return };
-        let progress = task.progress();
-        match self.summary.replace(progress.summary.clone()) {
+        // Print a task in full only once. After that, print its summary when it changes.
+        let Some(assignment) = &view.assignment else {
+            return;
+        };
+        let progress = assignment.progress();
+        match &self.task_summary {
             None => {
                 panes::task(&progress, out);
                 out.say(help::FOR_TASKS);
             }
-            Some(before) if before != progress.summary => out.say(&progress.summary),
+            Some(printed_summary) if *printed_summary != progress.summary => out.say(&progress.summary),
             Some(_) => {}
         }
+        self.task_summary = Some(progress.summary);
     }
 
+    /// Prints the current note, and remembers it as printed.
     pub(super) fn print_note(&mut self, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         self.note = panes::note(frame);
         out.append(self.note.clone());

@@ -5,24 +5,26 @@ use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::{Pane, Tab};
 
-/// The kind of a line's answer.
+/// How the prompt handles a line, and what it prints in reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ReplReplyKind {
-    /// It changes the run or a file. The answer is the new rows of the Story, and the messages.
+    /// The line changes the run or a file. The reply has the new Story rows, and any messages.
     Change,
-    /// It goes to another moment.
-    Moment,
-    /// It opens a pane or a window on the screen.
-    Sheet(PrintedPane),
+    /// The line goes to another moment of the run.
+    TimeTravel,
+    /// The line would open a pane or a window on the full screen. The prompt prints it instead.
+    Pane(PrintedPane),
     Run,
     Pause,
+    /// The line saves the cluster under this name.
     Save(String),
-    /// The screen would ask for its argument.
+    /// The line lacks an argument, which the full screen would ask for.
     Incomplete,
+    /// The line works only on the full screen.
     NeedsScreen,
 }
 
-/// The text that takes the place of a pane or a window.
+/// A pane or a window that the prompt prints as text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum PrintedPane {
     Status,
@@ -30,15 +32,17 @@ pub(super) enum PrintedPane {
     Story,
     Tab(Tab),
     Note,
+    /// The help, with the search text if there is one.
     Help(Option<String>),
     /// The window that the line opens.
     Window,
 }
 
 impl ReplReplyKind {
-    pub(super) fn of(intent: &PaletteIntent) -> Self {
+    /// Decides how the prompt handles a parsed line.
+    pub(super) fn from_intent(intent: &PaletteIntent) -> Self {
         match intent {
-            PaletteIntent::Action(action) => Self::of_action(action),
+            PaletteIntent::Action(action) => Self::from_action(action),
             PaletteIntent::Each(_)
             | PaletteIntent::EndFaults
             | PaletteIntent::Open(Opening::New(..) | Opening::Lecture(..))
@@ -47,16 +51,17 @@ impl ReplReplyKind {
             | PaletteIntent::Seed(_)
             | PaletteIntent::Slide(_)
             | PaletteIntent::Note(_) => Self::Change,
-            PaletteIntent::Row(_) => Self::Moment,
-            PaletteIntent::Report => Self::Sheet(PrintedPane::Json),
-            PaletteIntent::Help(search) => Self::Sheet(PrintedPane::Help(Some(search.clone()))),
-            PaletteIntent::Possible(_) => Self::Sheet(PrintedPane::Window),
-            // These are parts of the course.
+            PaletteIntent::Row(_) => Self::TimeTravel,
+            PaletteIntent::Report => Self::Pane(PrintedPane::Json),
+            PaletteIntent::Help(search) => Self::Pane(PrintedPane::Help(Some(search.clone()))),
+            PaletteIntent::Possible(_) => Self::Pane(PrintedPane::Window),
+            // All other openings are parts of the course.
             PaletteIntent::Open(_) => Self::NeedsScreen,
         }
     }
 
-    fn of_action(action: &Action) -> Self {
+    /// Decides how the prompt handles a line that stands for an action of the full screen.
+    fn from_action(action: &Action) -> Self {
         match action {
             Action::Run | Action::ToggleRun => Self::Run,
             Action::Pause => Self::Pause,
@@ -71,27 +76,27 @@ impl ReplReplyKind {
             | Action::GoToBookmark(_)
             | Action::Undo
             | Action::Redo
-            | Action::Branch(_) => Self::Moment,
+            | Action::Branch(_) => Self::TimeTravel,
 
-            Action::Zoom(Some(Pane::Logs | Pane::Cluster)) => Self::Sheet(PrintedPane::Status),
-            Action::Zoom(Some(Pane::Story)) | Action::Filter(_) => Self::Sheet(PrintedPane::Story),
+            Action::Zoom(Some(Pane::Logs | Pane::Cluster)) => Self::Pane(PrintedPane::Status),
+            Action::Zoom(Some(Pane::Story)) | Action::Filter(_) => Self::Pane(PrintedPane::Story),
             Action::Zoom(Some(Pane::Inspector))
             | Action::Pick(_)
             | Action::PickNeighbour(_)
             | Action::PickLeader
             | Action::FollowLeader
-            | Action::ToggleFields => Self::Sheet(PrintedPane::Tab(Tab::Node)),
-            Action::ShowTab(tab) => Self::Sheet(PrintedPane::Tab(*tab)),
-            Action::Ask(Question::Palette("branch ")) => Self::Sheet(PrintedPane::Tab(Tab::Branches)),
-            Action::ShowNotes(_) => Self::Sheet(PrintedPane::Note),
-            Action::Help => Self::Sheet(PrintedPane::Help(None)),
+            | Action::ToggleFields => Self::Pane(PrintedPane::Tab(Tab::Node)),
+            Action::ShowTab(tab) => Self::Pane(PrintedPane::Tab(*tab)),
+            Action::Ask(Question::Palette("branch ")) => Self::Pane(PrintedPane::Tab(Tab::Branches)),
+            Action::ShowNotes(_) => Self::Pane(PrintedPane::Note),
+            Action::Help => Self::Pane(PrintedPane::Help(None)),
             Action::Why
             | Action::WhyOf(_)
             | Action::Grade
             | Action::Compare(_)
             | Action::Possible(_)
             | Action::Ask(Question::Palette(_) | Question::Messages | Question::Links | Question::Open) => {
-                Self::Sheet(PrintedPane::Window)
+                Self::Pane(PrintedPane::Window)
             }
 
             Action::NextTab
