@@ -13,96 +13,126 @@ use crate::cluster::session::Playable;
 use crate::input::palette;
 use crate::state::action::{Action, Verb};
 
+/// A message that tells the user which server has received a proposal.
+struct ProposalNotice {
+    text: String,
+    /// The wording for hosts with buttons, if `text` names a key.
+    for_buttons: Option<String>,
+}
+
 impl<W: Playable> App<W> {
-    /// Gives a command to the cluster. If the task or the cluster refuses it, shows the reason and returns
-    /// false.
+    /// Gives a command to the cluster. If the task or the cluster refuses it, shows the reason and
+    /// returns false.
     pub(super) fn give_command(&mut self, command: Command) -> bool {
-        if !self.is_permitted(slice::from_ref(&command)) {
+        let is_permitted = self.check_task_permits(slice::from_ref(&command));
+        if !is_permitted {
             return false;
         }
-        let done = self.session.command(command);
-        let is_done = done.is_ok();
-        match done {
+
+        let result = self.session.command(command);
+        let is_accepted = result.is_ok();
+        match result {
             Ok(()) => self.tell_of_branch(),
             // The error's advice to name a server would mislead after `:remove 3`.
             Err(CommandError::NoLeader) => {
-                self.complain_of_no_leader(
+                self.show_no_leader_error(
                     "There is no leader now. Let time run until one is elected".to_owned(),
                 );
             }
             Err(error) => self.complain(error_with_names(&error, self.names())),
         }
+
         self.session.resume_after_secondary_violation();
         self.view.violation = self.session.violation();
-        is_done
+        is_accepted
     }
 
-    /// Says that there is no leader. `usual` advises to wait, so it is shown only if that can help.
-    pub(super) fn complain_of_no_leader(&mut self, usual: String) {
+    /// Shows that there is no leader. If no server can win an election, waiting won't help, so the
+    /// error gives that reason instead of `advice_to_wait`.
+    pub(super) fn show_no_leader_error(&mut self, advice_to_wait: String) {
         match self.scene().why_no_winner() {
             Some(reason) => self.complain(format!("There is no leader. {reason}")),
-            None => self.complain(usual),
+            None => self.complain(advice_to_wait),
         }
         self.toast_state.misses_leader = true;
     }
 
+    /// Removes a "There is no leader" toast once a leader has been elected.
     pub(super) fn drop_outdated_toast(&mut self) {
         if self.toast_state.misses_leader && !self.session.snapshot().leaders().is_empty() {
-            (self.view.toast, self.toast_state.misses_leader) = (None, false);
+            self.view.toast = None;
+            self.toast_state.misses_leader = false;
         }
     }
 
-    /// Executes the commands of one line at the same moment, unless the task refuses one.
-    /// One `u` undoes them all.
+    /// Executes the commands of one typed line at the same moment, as a single undo step.
+    /// Executes none if the task refuses any, and stops at the first that the cluster refuses.
     pub(super) fn give_commands(&mut self, commands: Vec<Command>) {
-        // A recovered past counts towards the task's limit.
-        if !self.recover_past() || !self.is_permitted(&commands) {
+        // Commands in the past of an opened save count towards the task's limit.
+        let is_past_recovered = self.recover_past();
+        if !is_past_recovered {
+            return;
+        }
+        let is_permitted = self.check_task_permits(&commands);
+        if !is_permitted {
             return;
         }
 
-        let before = self.session.commands().len();
-        for (place, command) in commands.into_iter().enumerate() {
+        let count_before = self.session.commands().len();
+        for (index, command) in commands.into_iter().enumerate() {
             self.dispatch_if_supported(Action::Do(command));
-            if self.session.commands().len() <= before + place {
+
+            // The session records only the commands that the cluster accepts.
+            let is_accepted = self.session.commands().len() > count_before + index;
+            if !is_accepted {
                 break;
             }
-            if place > 0 {
+            if index > 0 {
                 self.session.join_last_command();
             }
         }
     }
 
-    /// Does what a typed line asks for. If a task refuses that, it names the command of the line.
-    pub(super) fn with_typed_verb(&mut self, line: &str, work: impl FnOnce(&mut Self)) {
-        self.typed_verb = palette::line_in(line, "").ok().map(|line| line.name);
-        work(self);
+    /// Calls `execute` with `typed_verb` set to the verb of `line`, e.g. `crash` for `crash 2`.
+    /// If the task refuses a command meanwhile, its error names the verb that the user typed.
+    pub(super) fn with_typed_verb(&mut self, line: &str, execute: impl FnOnce(&mut Self)) {
+        let canonical_line = palette::line_in(line, "").ok();
+        self.typed_verb = canonical_line.map(|line| line.name);
+        execute(self);
         self.typed_verb = None;
     }
 
     /// Returns true if the current task permits all these commands. Otherwise shows the reason.
-    fn is_permitted(&mut self, commands: &[Command]) -> bool {
-        let Some(first) = commands.first() else {
+    fn check_task_permits(&mut self, commands: &[Command]) -> bool {
+        let Some(first_command) = commands.first() else {
             return true;
         };
         let verb = self
             .typed_verb
-            .or_else(|| Some(verb_of(first, self.session.snapshot())));
+            .unwrap_or_else(|| verb_of(first_command, self.session.snapshot()));
+        let attempt = AttemptedCommands {
+            verb: Some(verb),
+            commands,
+        };
 
-        let given = self.session.commands().len();
-        let permitted = self
-            .files
-            .get()
-            .permits(AttemptedCommands { verb, commands }, given);
-        permitted.map_err(|sentence| self.complain(sentence)).is_ok()
+        let earlier_command_count = self.session.commands().len();
+        if let Err(refusal) = self.files.get().permits(attempt, earlier_command_count) {
+            self.complain(refusal);
+            return false;
+        }
+        true
     }
 
-    /// Gives the command of a key such as `c`. It acts on the selected server, but `r` prefers a stopped one.
+    /// Gives the command of a key such as `c` (crash) to the selected server. `r` (restart) prefers
+    /// a stopped server.
     pub(super) fn apply_server_verb(&mut self, verb: Verb) {
         let cluster = self.session.snapshot();
         let selected = self.view.selected(cluster).and_then(|id| cluster.node(id));
-        let stopped = || self.find_server_to_restart().and_then(|id| cluster.node(id));
         let target = match verb {
-            Verb::Restart => stopped().or(selected),
+            Verb::Restart => {
+                let stopped = self.find_server_to_restart().and_then(|id| cluster.node(id));
+                stopped.or(selected)
+            }
             Verb::Crash | Verb::CutPower | Verb::Freeze | Verb::FireTimer => selected,
         };
         let Some(node) = target else {
@@ -116,51 +146,52 @@ impl<W: Playable> App<W> {
     /// last, else any stopped server.
     pub(super) fn find_server_to_restart(&self) -> Option<NodeId> {
         let cluster = self.session.snapshot();
-        let is_down_or_frozen = |id: &NodeId| {
-            let node = cluster.node(*id);
-            node.is_some_and(|node| node.condition != Condition::Up)
-        };
         if cluster.nodes.iter().all(NodeView::is_up) {
             return None;
         }
-        let by_user = self
-            .session
-            .commands()
-            .iter()
-            .rev()
-            .filter_map(|timed| match timed.command {
-                Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) | Command::Freeze(id) => {
-                    Some(id)
-                }
-                _ => None,
-            });
-        let others = cluster.nodes.iter().map(|node| node.id);
-        let selected = self.view.selected(cluster).into_iter();
-        selected.chain(by_user).chain(others).find(is_down_or_frozen)
+
+        let selected = self.view.selected(cluster);
+        let newest_commands_first = self.session.commands().iter().rev();
+        let stopped_by_user = newest_commands_first.filter_map(|timed| match timed.command {
+            Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) | Command::Freeze(id) => Some(id),
+            _ => None,
+        });
+        let all_servers = cluster.nodes.iter().map(|node| node.id);
+
+        let mut candidates = selected.into_iter().chain(stopped_by_user).chain(all_servers);
+        candidates.find(|id| {
+            cluster
+                .node(*id)
+                .is_some_and(|node| node.condition != Condition::Up)
+        })
     }
 
-    pub(super) fn propose_next(&mut self) {
-        let next = self.cx().next_value();
-        if self.propose(None, &(self.machine_vtable().example)(next)) {
-            self.proposed = next;
+    /// Proposes the state machine's next example command: `x=1`, then `x=2`, and so on.
+    pub(super) fn propose_next_value(&mut self) {
+        let value = self.cx().next_value();
+        let command = (self.machine_vtable().example)(value);
+
+        let is_accepted = self.propose(None, &command);
+        if is_accepted {
+            self.proposed = value;
         }
     }
 
     /// Starts or stops the simulated clients.
     pub(super) fn toggle_workload(&mut self) {
-        let asks = self.session.snapshot().settings.load.is_some();
-        self.give_command(Command::Load((!asks).then(Load::default)));
+        let is_running = self.session.snapshot().settings.load.is_some();
+        let load = if is_running { None } else { Some(Load::default()) };
+        self.give_command(Command::Load(load));
     }
 
-    /// Proposes a command at a server. Without a server, chooses the selected one if it leads, else
-    /// the leader with the highest term, and tells the user.
+    /// Proposes a state machine command at the server `to`. The default is the selected server if
+    /// it leads, else the leader with the highest term. If the proposal is refused, shows the
+    /// reason and returns false.
     pub(super) fn propose(&mut self, to: Option<NodeId>, command: &str) -> bool {
         let command = command.trim();
         if command.is_empty() {
-            self.complain(format!(
-                "Type a value to propose, for example {}",
-                (self.machine_vtable().example)(7)
-            ));
+            let example = (self.machine_vtable().example)(7);
+            self.complain(format!("Type a value to propose, for example {example}"));
             return false;
         }
         if let Err(error) = self.machine_vtable().check_command(command) {
@@ -168,69 +199,85 @@ impl<W: Playable> App<W> {
             return false;
         }
 
-        let (cluster, names) = (self.session.snapshot(), self.names());
-        let selected = self.view.selected(cluster);
-        let goal = to.or(self.view.proposal_goal(cluster));
-        let goal = goal.or_else(|| self.scene().receiver_without_leader());
-        let told = goal
-            .and_then(|id| cluster.node(id))
-            .filter(|node| Some(node.id) != selected);
-        let told = told.map(|node| {
-            format!(
-                "Sent {command} to {}, which is in term {}",
-                names.of(node.id),
-                node.term
-            )
-        });
-        // The user may not know that there is another leader by now.
-        let newest = cluster.leaders().first().map(|leader| leader.id);
-        let (told, for_buttons) = match (goal, newest) {
-            (Some(old), Some(id)) if to.is_none() && old != id && !self.toast_state.is_at_prompt => {
-                let (old, new) = (names.of(old), names.of(id));
-                let news = format!("{old} gets {command}, but {new} leads now.");
-                (
-                    Some(format!(
-                        "{news} Press {} to select {new}, and write there",
-                        id.number()
-                    )),
-                    Some(format!("{news} Click {new} to write there")),
-                )
-            }
-            _ => (told, None),
-        };
-        let command = Command::Propose {
-            to: goal,
+        let receiver = to
+            .or(self.view.proposal_goal(self.session.snapshot()))
+            .or_else(|| self.scene().receiver_without_leader());
+        let is_default_receiver = to.is_none();
+        let notice = receiver.and_then(|id| self.format_proposal_notice(command, id, is_default_receiver));
+
+        let proposal = Command::Propose {
+            to: receiver,
             command: command.to_owned(),
         };
-        if !self.is_permitted(slice::from_ref(&command)) {
+        let is_permitted = self.check_task_permits(slice::from_ref(&proposal));
+        if !is_permitted {
             return false;
         }
-        match self.session.command(command) {
-            Ok(()) => {
-                if let Some(told) = told {
-                    self.tell(told);
-                }
-                if let Some(text) = for_buttons {
-                    self.cx().reword_for_buttons(text);
-                }
-                self.tell_of_branch();
-                true
+        let result = self.session.command(proposal);
+        if let Err(error) = result {
+            self.show_proposal_error(&error);
+            return false;
+        }
+
+        if let Some(notice) = notice {
+            self.tell(notice.text);
+            if let Some(text) = notice.for_buttons {
+                self.cx().reword_for_buttons(text);
             }
-            Err(error @ CommandError::NoLeader) => {
-                self.complain_of_no_leader(format!(
-                    "{error}: :propose 3 {}",
-                    (self.machine_vtable().example)(1)
-                ));
-                if self.scene().why_no_winner().is_none() {
-                    self.cx()
-                        .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
-                }
-                false
-            }
-            Err(error) => {
-                self.complain(error_with_names(&error, self.names()));
-                false
-            }
+        }
+        self.tell_of_branch();
+        true
+    }
+
+    /// Returns e.g. `Sent x=1 to S2, which is in term 3`, or `None` if the proposal goes to the
+    /// selected server as the user expects.
+    fn format_proposal_notice(
+        &self,
+        command: &str,
+        receiver: NodeId,
+        is_default_receiver: bool,
+    ) -> Option<ProposalNotice> {
+        let cluster = self.session.snapshot();
+        let receiver_name = self.names().of(receiver);
+
+        // The user may not know that there is another leader by now.
+        if is_default_receiver
+            && !self.toast_state.is_at_prompt
+            && let Some(newest_leader) = cluster.leaders().first()
+            && newest_leader.id != receiver
+        {
+            let leader_name = self.names().of(newest_leader.id);
+            let leader_key = newest_leader.id.number();
+            let warning = format!("{receiver_name} gets {command}, but {leader_name} leads now.");
+            return Some(ProposalNotice {
+                text: format!("{warning} Press {leader_key} to select {leader_name}, and write there"),
+                for_buttons: Some(format!("{warning} Click {leader_name} to write there")),
+            });
+        }
+
+        if self.view.selected(cluster) == Some(receiver) {
+            return None;
+        }
+        let term = cluster.node(receiver)?.term;
+        Some(ProposalNotice {
+            text: format!("Sent {command} to {receiver_name}, which is in term {term}"),
+            for_buttons: None,
+        })
+    }
+
+    fn show_proposal_error(&mut self, error: &CommandError) {
+        if !matches!(error, CommandError::NoLeader) {
+            return self.complain(error_with_names(error, self.names()));
+        }
+
+        // The error advises to name a server, so add an example of that.
+        let example = (self.machine_vtable().example)(1);
+        self.show_no_leader_error(format!("{error}: :propose 3 {example}"));
+
+        let can_elect_leader = self.scene().why_no_winner().is_none();
+        if can_elect_leader {
+            self.cx()
+                .reword_for_buttons("There is no leader now. Press ▶ until there is one.".to_owned());
         }
     }
 }

@@ -5,39 +5,49 @@ use crate::cluster::session::Playable;
 use crate::draw::slide::letters_of;
 use crate::input::key::KeyCode;
 use crate::input::keymap::{self, KeyGroup, KeyHint};
+use crate::state::slide::ShownSlide;
 
 impl<W: Playable> App<W> {
-    /// Returns the hints of the key bar.
+    /// Returns the hints for a key bar of this width.
     pub(super) fn bar(&self, width: u16) -> Vec<KeyHint> {
-        // The window of a search names its own keys.
+        // The search window lists its keys itself.
         if self.search().is_some() {
             return Vec::new();
         }
 
-        let mut bar = keymap::bar(&self.scene(), width);
-        // In a lecture, this key is the start button of a clicker.
-        bar.retain(|hint| self.activity.lecture().is_none() || hint.keys != KeyCode::F(5).to_string());
+        let mut hints = keymap::bar(&self.scene(), width);
 
-        // A slide has no hints of its own.
-        if let Some(slide) = self
-            .shown_slide()
-            .filter(|_| !self.view.presents && self.view.overlay.is_none())
-        {
-            let hint = |keys: String, what: &str| KeyHint {
-                keys,
-                what: what.to_owned(),
-                group: KeyGroup::Time,
-            };
-            let answer = (slide.choices > 0).then(|| hint(letters_of(slide), "answer"));
-            let taken: Vec<String> = ('a'..='z').take(slide.choices).map(String::from).collect();
-            bar.retain(|hint| !taken.contains(&hint.keys));
-            bar.splice(
-                ..0,
-                answer
-                    .into_iter()
-                    .chain([hint(KeyCode::PageDown.to_string(), "next")]),
-            );
+        // In a lecture, `F5` is the start button of a presentation clicker.
+        if self.activity.lecture().is_some() {
+            let start_key = KeyCode::F(5).to_string();
+            hints.retain(|hint| hint.keys != start_key);
         }
-        bar
+
+        // A slide draws no hints itself, so the key bar shows them.
+        if let Some(slide) = self.shown_slide()
+            && !self.view.presents
+            && self.view.overlay.is_none()
+        {
+            prepend_slide_hints(&mut hints, slide);
+        }
+        hints
+    }
+}
+
+/// Puts the hints of a slide first: e.g. `a-c answer` if it has a question, then `PgDn next`.
+fn prepend_slide_hints(hints: &mut Vec<KeyHint>, slide: &ShownSlide) {
+    let new_hint = |keys: String, label: &str| KeyHint {
+        keys,
+        what: label.to_owned(),
+        group: KeyGroup::Time,
+    };
+
+    // The letters of the answers lose their usual meaning.
+    let answer_keys: Vec<String> = ('a'..='z').take(slide.choices).map(String::from).collect();
+    hints.retain(|hint| !answer_keys.contains(&hint.keys));
+
+    hints.insert(0, new_hint(KeyCode::PageDown.to_string(), "next"));
+    if slide.choices > 0 {
+        hints.insert(0, new_hint(letters_of(slide), "answer"));
     }
 }

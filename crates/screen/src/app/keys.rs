@@ -16,8 +16,8 @@ use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::view::{Overlay, PartitionDraft};
 
-/// The longest time between the two digits of a server.
-const SECOND_DIGIT: Duration = Duration::from_secs(1);
+/// The longest time between the two digits of a server number.
+const SECOND_DIGIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Whether a handler has used a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,56 +31,64 @@ pub(super) enum KeyOutcome {
 
 type KeyHandler<W> = fn(&mut App<W>, KeyPress) -> KeyOutcome;
 
-/// The input that earlier keys have begun.
+/// The unfinished input of earlier key presses.
 #[derive(Default)]
 pub(super) struct PendingKeys {
     /// The first digit of a selected server.
     server_digit: Option<PendingDigit>,
-    /// The first digit of a link's other end. A cut cannot be corrected like a selection, so it waits.
+    /// The first digit of a link's other end. A cut cannot be corrected like a selection, so it
+    /// waits.
     link_digit: Option<u64>,
 }
 
-/// A digit that a second one can follow.
+/// The first digit of a server number, while a second digit can still follow.
 struct PendingDigit {
     number: u64,
     time_left: Duration,
-    /// The draft before the digit moved a server.
+    /// The partition draft before the digit moved a server. `None` outside the partition dialog.
     draft: Option<PartitionDraft>,
 }
 
 impl PendingKeys {
-    pub(super) fn pass_time(&mut self, wall: Duration) {
-        self.server_digit.take_if(|digit| {
-            digit.time_left = digit.time_left.saturating_sub(wall);
-            digit.time_left.is_zero()
-        });
+    /// Counts down the time left for a second digit, and forgets the first digit when it runs out.
+    pub(super) fn advance_digit_timeout(&mut self, elapsed: Duration) {
+        let Some(digit) = &mut self.server_digit else {
+            return;
+        };
+
+        digit.time_left = digit.time_left.saturating_sub(elapsed);
+        if digit.time_left.is_zero() {
+            self.server_digit = None;
+        }
     }
 }
 
-fn digit_of(key: KeyPress) -> Option<u64> {
+/// Returns 7 for the key `7`. Returns `None` for other keys, or if a modifier is held.
+fn key_to_digit(key: KeyPress) -> Option<u64> {
     match (key.code, key.modifiers) {
-        (KeyCode::Char(letter), Modifiers::NONE) => letter.to_digit(10).map(u64::from),
+        (KeyCode::Char(character), Modifiers::NONE) => character.to_digit(10).map(u64::from),
         _ => None,
     }
 }
 
-/// Returns what the same key types on a US keyboard, if it has typed a letter of the Russian layout.
+/// Maps a letter of the Russian layout to the same physical key on a US keyboard, e.g. `й` to `q`.
+/// Returns `None` for any other key.
 pub(super) fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
     const RUSSIAN: &str = "йцукенгшщзхъфывапролджэячсмитьбюЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЭЯЧСМИТЬБЮ";
     const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.QWERTYUIOP{}ASDFGHJKL:\"ZXCVBNM<>";
 
-    let mut letters = RUSSIAN
-        .chars()
-        .map(KeyCode::Char)
-        .zip(LATIN.chars().map(KeyCode::Char));
-    let (_, code) = letters.find(|(russian, _)| *russian == key.code)?;
-    Some(KeyPress { code, ..key })
+    let mut key_pairs = RUSSIAN.chars().zip(LATIN.chars());
+    let (_, latin) = key_pairs.find(|(russian, _)| key.code == KeyCode::Char(*russian))?;
+    Some(KeyPress {
+        code: KeyCode::Char(latin),
+        ..key
+    })
 }
 
 impl<W: Playable> App<W> {
-    /// The handlers that see a key before the key table does, in this order. The first one that consumes
-    /// the key ends the search. A handler that changes the cluster or the activity must refresh the view,
-    /// which [`update`](Self::update) does for it if the change is an action.
+    /// The handlers that see a key before the key table does, in this order. The first one that
+    /// consumes the key ends the search. A handler that changes the cluster or the activity must
+    /// refresh the view, which [`update`](Self::update) does for it if the change is an action.
     const KEY_HANDLERS: [KeyHandler<W>; 6] = [
         Self::handle_search_key,
         Self::handle_rule_help_key,
@@ -95,7 +103,9 @@ impl<W: Playable> App<W> {
         self.view.last_key = Some(key.to_string());
 
         // A clicker has no `Esc`, so it can turn to the next note from any window.
-        if matches!(key.code, KeyCode::PageDown | KeyCode::PageUp) && self.activity.next_turn().is_some() {
+        let is_page_key = matches!(key.code, KeyCode::PageDown | KeyCode::PageUp);
+        let is_in_lecture = self.activity.next_turn().is_some();
+        if is_page_key && is_in_lecture {
             self.view.overlay = None;
         }
 
@@ -103,7 +113,8 @@ impl<W: Playable> App<W> {
         let first_digit = self.pending_keys.server_digit.take();
 
         for handler in Self::KEY_HANDLERS {
-            if handler(self, key) == KeyOutcome::Consumed {
+            let outcome = handler(self, key);
+            if outcome == KeyOutcome::Consumed {
                 return;
             }
         }
@@ -124,7 +135,7 @@ impl<W: Playable> App<W> {
         if let Action::Pick(id) | Action::MoveIntoGroup(id) = action {
             self.pending_keys.server_digit = Some(PendingDigit {
                 number: id.number(),
-                time_left: SECOND_DIGIT,
+                time_left: SECOND_DIGIT_TIMEOUT,
                 draft: self.view.draft().cloned(),
             });
         }
@@ -134,8 +145,12 @@ impl<W: Playable> App<W> {
     /// Returns the action for S12 if `key` is a `2` that follows a `1`, and if that server exists.
     fn complete_server_number(&mut self, first_digit: Option<PendingDigit>, key: KeyPress) -> Option<Action> {
         let first_digit = first_digit?;
-        let id = NodeId::new(10 * first_digit.number + digit_of(key)?);
-        self.session.snapshot().node(id)?;
+        let second_digit = key_to_digit(key)?;
+        let id = NodeId::new(10 * first_digit.number + second_digit);
+        let server_exists = self.session.snapshot().node(id).is_some();
+        if !server_exists {
+            return None;
+        }
 
         let Some(draft) = first_digit.draft else {
             return Some(Action::Pick(id));
@@ -147,11 +162,14 @@ impl<W: Playable> App<W> {
 
     /// Handles `?` on a rule in the palette, which shows the harm of breaking that rule.
     fn handle_rule_help_key(&mut self, key: KeyPress) -> KeyOutcome {
-        let (Some(Overlay::Palette(rules)), KeyCode::Char('?')) = (&mut self.view.overlay, key.code) else {
+        if key.code != KeyCode::Char('?') {
+            return KeyOutcome::Ignored;
+        }
+        let Some(Overlay::Palette(palette)) = &mut self.view.overlay else {
             return KeyOutcome::Ignored;
         };
 
-        let has_selected_rule = palette::ask_for_harm(rules);
+        let has_selected_rule = palette::ask_for_harm(palette);
         if !has_selected_rule {
             return KeyOutcome::Ignored;
         }
@@ -161,7 +179,8 @@ impl<W: Playable> App<W> {
 
     /// Handles the buttons of a clicker in a presented lecture.
     fn handle_clicker_key(&mut self, key: KeyPress) -> KeyOutcome {
-        if self.activity.lecture().is_none() || !self.view.presents || self.view.overlay.is_some() {
+        let is_presenting_lecture = self.activity.lecture().is_some() && self.view.presents;
+        if !is_presenting_lecture || self.view.overlay.is_some() {
             return KeyOutcome::Ignored;
         }
 
@@ -174,7 +193,7 @@ impl<W: Playable> App<W> {
             KeyCode::Esc if is_plain_view => {
                 let closed_toast = self.view.toast.take();
                 if closed_toast.is_none() {
-                    self.select_leader();
+                    self.follow_leader();
                 }
             }
             _ => return KeyOutcome::Ignored,
@@ -182,7 +201,8 @@ impl<W: Playable> App<W> {
         KeyOutcome::Consumed
     }
 
-    /// Handles the digits of a link's other end, if the cluster has servers with two digits.
+    /// Reads a two-digit server number in the prompt for a link's other end. If S12 exists, `1`
+    /// waits for either `Enter` (S1) or a second digit.
     fn handle_link_digit_key(&mut self, key: KeyPress) -> KeyOutcome {
         let first_digit = self.pending_keys.link_digit.take();
         if !matches!(self.view.overlay, Some(Overlay::Link { .. })) {
@@ -192,7 +212,7 @@ impl<W: Playable> App<W> {
         let nodes = &self.session.snapshot().nodes;
         let begins_longer_number =
             |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
-        match (first_digit, digit_of(key)) {
+        match (first_digit, key_to_digit(key)) {
             (None, Some(digit)) if begins_longer_number(digit) => {
                 self.pending_keys.link_digit = Some(digit);
                 self.tell(format!("Press Enter for S{digit}, or a second digit"));

@@ -1,10 +1,10 @@
-//! Executes typed lines while no frames pass: those of the prompt, and those of `--do`.
+//! Executes the typed lines of the `--repl` prompt and of `--do`, where no frames advance time.
 //!
-//! Time runs between them by the rules of a script, so the same lines give the same run in both places.
+//! Time runs between the lines as it does in a script, so the same lines produce the same run.
 
 use std::time::Duration;
 
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::__private::language::{CanonicalLine, WaitCommand, time_of, verb_called};
 use raft_play_files::__private::player::{CommandPrerequisite, awaits_elections, comes_first, misses_leader};
 use raft_play_files::__private::slides::command_of;
@@ -41,44 +41,53 @@ impl LineError {
     }
 }
 
-/// A line that has been understood.
+/// A typed line, with the intent that it resolves to.
 pub(super) struct ParsedLine {
-    /// The user's words, without a comment.
+    /// The typed text, without its comment.
     pub(super) text: String,
+    /// The line with synonyms replaced by the command's canonical name.
     pub(super) line: CanonicalLine,
     pub(super) intent: PaletteIntent,
 }
 
-/// A moment of one of the clusters that an application has shown.
+/// Identifies a moment among all clusters that the application has shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RunPosition {
+    /// Identifies the cluster: the number of clusters that were shown before it.
     pub(super) opening: u64,
     branch: BranchId,
     moment: Moment,
 }
 
-/// The commands since time last ran.
+/// The commands that were given since time last ran, and have not had their effect yet.
 #[derive(Clone, Copy)]
-struct CommandsSinceTimeRan {
-    /// The index of the first one.
-    first: usize,
-    /// True if a server led before them.
-    was_led: bool,
-    /// The place after the last one. They are pending only there.
+struct PendingCommands {
+    /// The index of the first one among the session's commands.
+    first_index: usize,
+    /// True if the cluster had a leader before them.
+    had_leader: bool,
+    /// The position after the last one. They are pending only at that position.
     position: RunPosition,
 }
 
-/// The state between two lines.
+/// The stretch of time in which the cluster settled after a command.
+#[derive(Clone, Copy)]
+struct SettlingPeriod {
+    /// The number of story lines that the run had produced right after the command.
+    start_line_count: u64,
+    /// The position at which the cluster had settled.
+    end: RunPosition,
+}
+
+/// Executes typed lines, and keeps the state that one line leaves for the next.
 pub(super) struct LineRunner<'a, W: Playable> {
     pub(super) app: &'a mut App<W>,
-    /// The messages for the user. Errors among them are warnings, and not the fault of a line.
+    /// The messages for the user. Errors among them are only warnings, and fail no line.
     pub(super) said: Vec<Toast>,
-    pending: Option<CommandsSinceTimeRan>,
+    pending: Option<PendingCommands>,
     /// The latest leader before a command.
-    leader: Option<NodeId>,
-    /// The number of lines of the run after the last command, and the place at which the cluster has then
-    /// settled.
-    settled: Option<(u64, RunPosition)>,
+    last_leader: Option<NodeId>,
+    last_settling: Option<SettlingPeriod>,
 }
 
 /// Executes the lines of `--do` before a screen opens.
@@ -94,10 +103,10 @@ pub fn give_first<W: Playable>(app: &mut App<W>, lines: &[String]) -> Result<(),
         }
     }
 
-    // A screen has room for one message.
+    // A screen has room for one message: the last error, or else the last notice.
     let toast = runner.said.into_iter().max_by_key(|toast| toast.is_error);
     app.view.toast = toast;
-    app.read_disk();
+    app.refresh_disk_records();
     Ok(())
 }
 
@@ -107,8 +116,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             app,
             said: Vec::new(),
             pending: None,
-            leader: None,
-            settled: None,
+            last_leader: None,
+            last_settling: None,
         };
         runner.finish_opening();
         runner
@@ -123,7 +132,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
     }
 
-    /// Keeps the application's message, which the next one would replace.
+    /// Takes the application's file warnings and its toast, before the next toast replaces it.
     pub(super) fn collect(&mut self) {
         for text in self.app.toast_state.file_warnings.drain(..) {
             self.said.push(Toast {
@@ -137,17 +146,14 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             return;
         };
 
-        // The usual words about typed logs name a key that no line can replace.
-        if self.app.toast_state.is_at_prompt
-            && self.app.is_editing_logs()
-            && self.app.toast_state.verdict.is_some()
-        {
+        let toast_state = &self.app.toast_state;
+        let is_verdict_at_prompt = toast_state.is_at_prompt && toast_state.verdict.is_some();
+
+        // The usual verdict on typed logs names the key `e`, which has no equivalent at the prompt.
+        if is_verdict_at_prompt && self.app.is_editing_logs() {
             toast.text = toast.for_buttons.take().unwrap_or(toast.text);
         }
-        if self.app.toast_state.is_at_prompt
-            && self.app.toast_state.verdict.is_some()
-            && self.app.can_return()
-        {
+        if is_verdict_at_prompt && self.app.can_return() {
             toast
                 .text
                 .push_str("\nThis is another cluster. `undo` returns to yours");
@@ -166,92 +172,104 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.collect();
     }
 
-    fn pending(&self) -> Option<CommandsSinceTimeRan> {
+    /// Returns the commands that still await their effect, unless the run has moved since.
+    fn pending_commands(&self) -> Option<PendingCommands> {
         self.pending.filter(|pending| pending.position == self.position())
     }
 
-    /// Returns what a line means when its moment has come, or `None` if it has only a comment.
-    pub(super) fn read(&mut self, whole: &str) -> Result<Option<ParsedLine>, LineError> {
-        let mistake = |problem: String| LineError::new(whole.trim(), problem);
-        // A comment would hide all commands after it.
-        if whole.trim().contains('\r') {
-            return Err(mistake(
-                "These lines end with CR alone. Save them with LF or CRLF".to_owned(),
-            ));
-        }
+    /// Parses a line such as `crash leader # comment`. Returns `None` if it has no command.
+    ///
+    /// May let time run first, because the meaning of a line depends on the cluster: `crash leader`
+    /// waits until there is a leader.
+    pub(super) fn read(&mut self, raw_line: &str) -> Result<Option<ParsedLine>, LineError> {
+        let to_line_error = |problem: String| LineError::new(raw_line.trim(), problem);
 
-        let mut text = command_of(whole);
+        let mut text = extract_command(raw_line).map_err(to_line_error)?;
         if text.is_empty() {
             return Ok(None);
-        }
-        if neutralised(&text) != text {
-            return Err(mistake(
-                "This line has an invisible or control character. Delete it".to_owned(),
-            ));
         }
 
         let is_question = text.ends_with('?');
         let advice = "Try `help commands` or `help WORDS`";
-        let line = palette::our_line(&text, &self.scope(), advice).map_err(|problem| {
-            mistake(
-                match command_for(&text).filter(|command| !palette::needs_screen(command)) {
-                    Some(command) => format!("That is a key of the full screen. Here, type `{command}`"),
-                    None if is_question => format!("That is not a command. {HOW_TO_ASK}"),
-                    None => problem,
-                },
-            )
-        })?;
+        let line = palette::our_line(&text, &self.scope(), advice)
+            .map_err(|problem| to_line_error(explain_unknown_command(&text, problem)))?;
+
+        // In free text, such as a note, `#` begins no comment.
         if palette::has_prose(&line) {
-            whole.trim().trim_start_matches(':').clone_into(&mut text);
+            raw_line.trim().trim_start_matches(':').clone_into(&mut text);
         }
 
-        let verb = verb_called(line.name);
-        if let Some(verb) = verb {
-            let last = self.pending().and(self.app.session.commands().last());
-            if last.is_some_and(|last| comes_first(&last.command, verb.kind)) {
-                self.let_request_finish();
+        let intent = match self.resolve_intent(&text, &line) {
+            Ok(intent) => intent,
+            // A question can begin with a command, such as `why`.
+            Err(problem) if is_question => {
+                let problem = problem.trim_end_matches('.');
+                return Err(to_line_error(format!("{problem}. {HOW_TO_ASK}")));
             }
-            if let Some(prerequisite) =
-                CommandPrerequisite::message(verb, &line.arguments, &self.scope().context())
-            {
-                self.wait_for(prerequisite);
-            }
-        }
-
-        let mut intent = palette::intent(&text, &self.scope());
-        if intent.is_err() && verb.is_some() && misses_leader(&text, self.app.session.snapshot()) {
-            self.wait_for(CommandPrerequisite::Leader);
-            intent = palette::intent(&text, &self.scope());
-        }
-
-        // A question can begin with a command, such as `why`.
-        if is_question {
-            intent = intent.map_err(|problem| format!("{}. {HOW_TO_ASK}", problem.trim_end_matches('.')));
-        }
-
-        let intent = match intent.map_err(mistake)? {
-            // The screen would prefer the selected server to the newest leader.
-            PaletteIntent::Action(Action::Propose { to, command }) => {
-                PaletteIntent::Action(Action::Do(Command::Propose { to, command }))
-            }
-            // In a task, `submit` alone would spend a command on a value that the student never chose.
-            PaletteIntent::Action(Action::ProposeNext)
-                if line.is_translated && self.app.view.assignment.is_some() =>
-            {
-                return Err(mistake(
-                    "`write x=1` sends a value, and `hand-in` saves your solution".to_owned(),
-                ));
-            }
-            // The screen would draw another seed.
-            PaletteIntent::Action(Action::NewCluster(nodes)) => {
-                PaletteIntent::Open(Opening::New(Some(nodes), Some(self.app.session.snapshot().seed)))
-            }
-            intent => intent,
+            Err(problem) => return Err(to_line_error(problem)),
         };
+        let intent = self.apply_script_defaults(intent, &line).map_err(to_line_error)?;
         Ok(Some(ParsedLine { text, line, intent }))
     }
 
-    /// As in a script, no server is selected. A line that needs one falls back to the meaning of its key.
+    /// Returns the intent of a line. For a cluster command, first lets time run until the command
+    /// can be given, as a script does.
+    fn resolve_intent(&mut self, text: &str, line: &CanonicalLine) -> Result<PaletteIntent, String> {
+        let Some(verb) = verb_called(line.name) else {
+            return palette::intent(text, &self.scope());
+        };
+
+        // `elect S1` must take effect before `write x=1`, for example.
+        if self.pending_commands().is_some()
+            && let Some(previous) = self.app.session.commands().last()
+            && comes_first(&previous.command, verb.kind)
+        {
+            self.complete_previous_command();
+        }
+
+        // A command about a message, such as `drop`, needs that message in flight.
+        let prerequisite = CommandPrerequisite::message(verb, &line.arguments, &self.scope().context());
+        if let Some(prerequisite) = prerequisite {
+            self.wait_for_prerequisite(prerequisite);
+        }
+
+        let intent = palette::intent(text, &self.scope());
+        if intent.is_err() && misses_leader(text, self.app.session.snapshot()) {
+            self.wait_for_prerequisite(CommandPrerequisite::Leader);
+            return palette::intent(text, &self.scope());
+        }
+        intent
+    }
+
+    /// Replaces the choices that the screen would make for the user with those of a script.
+    fn apply_script_defaults(
+        &self,
+        intent: PaletteIntent,
+        line: &CanonicalLine,
+    ) -> Result<PaletteIntent, String> {
+        let is_in_task = self.app.view.assignment.is_some();
+        match intent {
+            // The screen would prefer the selected server to the newest leader.
+            PaletteIntent::Action(Action::Propose { to, command }) => {
+                let proposal = Command::Propose { to, command };
+                Ok(PaletteIntent::Action(Action::Do(proposal)))
+            }
+            // In a task, `submit` alone would spend a command on a value that the student never
+            // chose.
+            PaletteIntent::Action(Action::ProposeNext) if line.is_translated && is_in_task => {
+                Err("`write x=1` sends a value, and `hand-in` saves your solution".to_owned())
+            }
+            // The screen would draw another seed.
+            PaletteIntent::Action(Action::NewCluster(nodes)) => {
+                let seed = self.app.session.snapshot().seed;
+                Ok(PaletteIntent::Open(Opening::New(Some(nodes), Some(seed))))
+            }
+            intent => Ok(intent),
+        }
+    }
+
+    /// Returns everything that a line can refer to. As in a script, no server is selected, so a
+    /// line that needs one falls back to the meaning of its key.
     pub(super) fn scope(&self) -> CommandScope<'_> {
         CommandScope {
             selected: None,
@@ -259,102 +277,135 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
     }
 
+    /// Executes a line. Returns an error if the application refuses it with an error toast.
     pub(super) fn execute(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
-        let opening = self.position().opening;
-        self.attempt(parsed);
+        let opening_before = self.position().opening;
+        self.dispatch_line(parsed);
 
-        let is_refused = self.app.view.toast.is_some() && verb_called(parsed.line.name).is_some();
-        if is_refused && self.app.toast_state.misses_leader && self.wait_for(CommandPrerequisite::Leader) {
-            self.app.view.toast = None;
-            self.attempt(parsed);
+        // If a command was refused for lack of a leader, wait for an election and retry once.
+        let is_cluster_command = verb_called(parsed.line.name).is_some();
+        let has_no_leader_error = self.app.view.toast.is_some() && self.app.toast_state.misses_leader;
+        if is_cluster_command && has_no_leader_error {
+            let has_leader = self.wait_for_prerequisite(CommandPrerequisite::Leader);
+            if has_leader {
+                self.app.view.toast = None;
+                self.dispatch_line(parsed);
+            }
         }
 
-        // A warning about a cluster that has been opened is no refusal.
-        if self.position().opening != opening {
-            self.leader = None;
+        // A warning about a newly opened cluster is no refusal, so collect it before the check
+        // below.
+        let has_opened_cluster = self.position().opening != opening_before;
+        if has_opened_cluster {
+            self.last_leader = None;
             self.finish_opening();
         }
         let refusal = self.app.view.toast.take_if(|toast| toast.is_error);
 
         self.follow();
-        refusal.map_or(Ok(()), |toast| Err(LineError::new(&parsed.text, toast.text)))
+        match refusal {
+            Some(toast) => Err(LineError::new(&parsed.text, toast.text)),
+            None => Ok(()),
+        }
     }
 
+    /// Refreshes the application after an action. The refresh can replace the action's toast, so
+    /// toasts are collected both before and after it.
     pub(super) fn follow(&mut self) {
         self.collect();
         self.app.refresh_after_action();
         self.collect();
     }
 
-    fn attempt(&mut self, parsed: &ParsedLine) {
+    /// Dispatches the intent of a line, and records an accepted cluster command as pending.
+    fn dispatch_line(&mut self, parsed: &ParsedLine) {
         if let PaletteIntent::Wait(wait) = &parsed.intent {
-            return self.wait(wait);
+            return self.run_wait_command(wait);
         }
 
-        let is_for_cluster = verb_called(parsed.line.name).is_some();
-        let leader = self
-            .app
-            .session
-            .snapshot()
-            .leaders()
-            .first()
-            .map(|leader| leader.id);
-        let before = self.position();
-        let pending = self.pending().unwrap_or(CommandsSinceTimeRan {
-            first: self.app.session.commands().len(),
-            was_led: leader.is_some(),
-            position: before,
+        // Remember the state before the command.
+        let cluster = self.app.session.snapshot();
+        let leader_before = cluster.leaders().first().map(|leader| leader.id);
+        let position_before = self.position();
+        let pending = self.pending_commands().unwrap_or(PendingCommands {
+            first_index: self.app.session.commands().len(),
+            had_leader: leader_before.is_some(),
+            position: position_before,
         });
 
-        if is_for_cluster {
+        // A cluster command lets time continue after a violation.
+        let is_cluster_command = verb_called(parsed.line.name).is_some();
+        if is_cluster_command {
             self.app.session.go_on();
         }
         self.app
             .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
 
         let position = self.position();
-        if is_for_cluster && position != before && position.opening == before.opening {
-            self.pending = Some(CommandsSinceTimeRan { position, ..pending });
-            self.leader = leader.or(self.leader);
+        let has_advanced_same_cluster =
+            position != position_before && position.opening == position_before.opening;
+        if is_cluster_command && has_advanced_same_cluster {
+            self.pending = Some(PendingCommands { position, ..pending });
+            self.last_leader = leader_before.or(self.last_leader);
         }
     }
 
-    fn wait(&mut self, wait: &WaitCommand) {
+    /// Executes a line such as `wait 100ms` or `until a new leader`.
+    fn run_wait_command(&mut self, wait: &WaitCommand) {
         self.pending = None;
 
-        // After `crash leader`, the election is over before the user can type `until a new leader`.
-
-        if let (WaitCommand::Until(condition), Some((told, position))) = (wait, self.settled)
-            && position == self.position()
-            && time_of(condition).is_none()
-            && let Some(at) = self.app.session.end_of_earlier_wait(told, wait, self.leader)
-        {
-            return self.app.tell(format!("This has happened already, at {at} s"));
+        match self.find_wait_end_during_settling(wait) {
+            Some(time) => self.app.tell(format!("This has happened already, at {time} s")),
+            None => self.app.run_wait_command(wait, self.last_leader),
         }
-        self.app.wait(wait, self.leader);
     }
 
-    /// Lets time run until a command is possible. Returns false, and lets none run, if it never will be.
-    fn wait_for(&mut self, prerequisite: CommandPrerequisite) -> bool {
+    /// Returns the time at which the condition of an `until` line became true, if that happened
+    /// while the cluster settled after the previous command.
+    ///
+    /// After `crash leader`, the election is over before the user can type `until a new leader`.
+    fn find_wait_end_during_settling(&mut self, wait: &WaitCommand) -> Option<VirtualTime> {
+        let WaitCommand::Until(condition) = wait else {
+            return None;
+        };
+        let settling = self.last_settling?;
+
+        let has_moved_since = settling.end != self.position();
+        let waits_for_clock_time = time_of(condition).is_some();
+        if has_moved_since || waits_for_clock_time {
+            return None;
+        }
+        self.app
+            .session
+            .end_of_earlier_wait(settling.start_line_count, wait, self.last_leader)
+    }
+
+    /// Lets time run until a command is possible, and returns true if it then is. No time passes if
+    /// the prerequisite is known to be out of reach.
+    fn wait_for_prerequisite(&mut self, prerequisite: CommandPrerequisite) -> bool {
         let wait = prerequisite.wait();
         if self.app.session.is_hopeless(&wait) {
             return false;
         }
 
-        let pending = self.pending();
+        let pending = self.pending_commands();
         let outcome = self.app.let_time_run(|session| session.wait(&wait, None));
         self.app.tell_of_branch();
 
+        // Pending commands stay pending at the new position.
         let position = self.position();
-        self.pending = pending.map(|pending| CommandsSinceTimeRan { position, ..pending });
+        self.pending = pending.map(|pending| PendingCommands { position, ..pending });
         outcome == WaitOutcome::Met
     }
 
-    fn let_request_finish(&mut self) {
-        let before = self.position();
-        self.pass_time(|session| session.complete_commands(false));
+    /// Lets time run until the previous command has had its effect. At the prompt, tells the user
+    /// why time has passed.
+    fn complete_previous_command(&mut self) {
+        let position_before = self.position();
+        let awaits_elections = false;
+        self.advance_cluster(|session| session.complete_commands(awaits_elections));
 
-        if self.position() != before && self.app.toast_state.is_at_prompt {
+        if self.position() != position_before && self.app.toast_state.is_at_prompt {
             self.app.tell(
                 "As in a script, the earlier command was completed first. `wait 0ms` after it prevents that",
             );
@@ -362,31 +413,44 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
     }
 
-    /// Lets the latest commands have their effect, as the end of a script does.
+    /// Lets time run until the pending commands have had their effect, as the end of a script does.
     pub(super) fn end_script(&mut self) {
-        if let Some(pending) = self.pending() {
-            let commands = self.app.session.commands()[pending.first..]
-                .iter()
-                .map(|timed| &timed.command);
-            let may_elect = pending.was_led && awaits_elections(commands);
-            self.pass_time(|session| session.complete_commands(may_elect));
-        }
+        let Some(pending) = self.pending_commands() else {
+            return;
+        };
+
+        // If the commands have removed a leader, the next election is part of their effect.
+        let timed_commands = &self.app.session.commands()[pending.first_index..];
+        let commands = timed_commands.iter().map(|timed| &timed.command);
+        let includes_election = pending.had_leader && awaits_elections(commands);
+        self.advance_cluster(|session| session.complete_commands(includes_election));
     }
 
     /// True if commands have not had their effect yet, and no violation has stopped time.
     pub(super) fn is_unsettled(&self) -> bool {
-        self.pending().is_some() && self.app.session.violation().is_none()
+        self.pending_commands().is_some() && self.app.session.violation().is_none()
     }
 
     /// Lets time run until the cluster has settled.
     pub(super) fn run(&mut self) {
-        let follows_command = self.pending().is_some();
-        let told = self.app.session.world_mut().told();
-        self.pass_time(|session| session.settle(follows_command));
-        self.settled = follows_command.then(|| (told, self.position()));
+        let follows_command = self.pending_commands().is_some();
+        let start_line_count = self.app.session.world_mut().told();
+        self.advance_cluster(|session| session.settle(follows_command));
+
+        // A later `until` line may wait for something that has happened in this period.
+        self.last_settling = if follows_command {
+            Some(SettlingPeriod {
+                start_line_count,
+                end: self.position(),
+            })
+        } else {
+            None
+        };
     }
 
-    fn pass_time(&mut self, run: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
+    /// Lets `run_session` advance the cluster's time, and reports why it stopped. In manual mode,
+    /// no time passes.
+    fn advance_cluster(&mut self, run_session: impl FnOnce(&mut Session<W>) -> WaitOutcome) {
         self.pending = None;
         let app = &mut *self.app;
         if app.session.is_manual() {
@@ -394,15 +458,43 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         }
 
         app.activity.interrupt();
-        let outcome = app.let_time_run(run);
+        let outcome = app.let_time_run(run_session);
         app.view.violation = app.session.violation();
 
         app.tell_of_branch();
         if outcome == WaitOutcome::Stopped {
             app.complain("Time has stopped before the cluster has settled. `run` goes on");
         } else if app.session.is_over() {
-            app.tell_of_end();
+            app.announce_end_of_task();
         }
         self.follow();
     }
+}
+
+/// Returns `crash 2` for `:crash 2 # comment`, and an empty string for a line without a command.
+fn extract_command(raw_line: &str) -> Result<String, String> {
+    // Lines that end with CR alone arrive as one line, so a comment would hide all later commands.
+    if raw_line.trim().contains('\r') {
+        return Err("These lines end with CR alone. Save them with LF or CRLF".to_owned());
+    }
+
+    let command = command_of(raw_line);
+    if neutralised(&command) != command {
+        return Err("This line has an invisible or control character. Delete it".to_owned());
+    }
+    Ok(command)
+}
+
+/// Returns the error for a line that names no command. If the line is the name of a key or a
+/// question, the error gives advice for that. Otherwise it is `parse_error`.
+fn explain_unknown_command(text: &str, parse_error: String) -> String {
+    if let Some(command) = command_for(text)
+        && !palette::needs_screen(command)
+    {
+        return format!("That is a key of the full screen. Here, type `{command}`");
+    }
+    if text.ends_with('?') {
+        return format!("That is not a command. {HOW_TO_ASK}");
+    }
+    parse_error
 }

@@ -1,10 +1,10 @@
-//! The table of links, in which the user cuts links and changes their latency and loss. The sliders,
-//! which change all links and timers.
+//! The table of links, in which the user cuts links and changes their latency and loss. The
+//! sliders, which change all links and timers.
 
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::playground::{Command, LinkSettings, Span};
+use raft_simulator::playground::{Command, Span};
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -15,100 +15,101 @@ use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Overlay};
 
 /// A loss rate of 10 %, in parts per million.
-const TENTH_PPM: u32 = 100_000;
+const LOSS_STEP_PPM: u32 = 100_000;
 /// A loss rate of 100 %, in parts per million.
-const ALL_PPM: u32 = 1_000_000;
-/// The latency that a link without latency gets when the user makes it slower.
-const LEAST: Duration = Duration::from_millis(1);
+const TOTAL_LOSS_PPM: u32 = 1_000_000;
+/// Slowing a link doubles at least this latency, because doubling zero would change nothing.
+const MIN_LATENCY_TO_DOUBLE: Duration = Duration::from_millis(1);
 
 impl<W: Playable> App<W> {
-    /// Opens the table. Selects the link from the selected server to the first other one.
-    pub(super) fn link_table(&self) -> Option<Overlay> {
+    /// Creates the table of links, with the link from the selected server to the first other one
+    /// selected. Returns `None` if there are fewer than two servers.
+    pub(super) fn new_link_table(&self) -> Option<Overlay> {
         let cluster = self.session.snapshot();
         let from = self.view.selected(cluster)?;
-        let mut others = cluster.nodes.iter().map(|node| node.id).filter(|id| *id != from);
-        let to = others.next()?;
+        let to = cluster.nodes.iter().find(|node| node.id != from)?.id;
         Some(Overlay::Links(LinkChoice { from, to }))
     }
 
-    pub(super) fn move_link(&mut self, way: Direction) {
-        let ids: Vec<NodeId> = self.session.snapshot().nodes.iter().map(|node| node.id).collect();
-        let Some(Overlay::Links(choice)) = &mut self.view.overlay else {
+    /// Moves the selection in the table of links by one cell. It stops at the edges.
+    pub(super) fn move_link_selection(&mut self, direction: Direction) {
+        let nodes = &self.session.snapshot().nodes;
+        let Some(Overlay::Links(link)) = &mut self.view.overlay else {
             return;
         };
-        let end = match way {
-            Direction::Up | Direction::Down => &mut choice.from,
-            Direction::Left | Direction::Right => &mut choice.to,
+
+        // Senders are the rows, and receivers are the columns.
+        let moved_end = match direction {
+            Direction::Up | Direction::Down => &mut link.from,
+            Direction::Left | Direction::Right => &mut link.to,
         };
-        let Some(at) = ids.iter().position(|id| id == end) else {
+        let Some(index) = nodes.iter().position(|node| node.id == *moved_end) else {
             return;
         };
-        let goal = match way {
-            Direction::Up | Direction::Left => at.checked_sub(1),
-            Direction::Down | Direction::Right => Some(at + 1),
+
+        let new_index = match direction {
+            Direction::Up | Direction::Left => index.saturating_sub(1),
+            Direction::Down | Direction::Right => index + 1,
         };
-        if let Some(id) = goal.and_then(|goal| ids.get(goal)) {
-            *end = *id;
+        if let Some(node) = nodes.get(new_index) {
+            *moved_end = node.id;
         }
     }
 
     /// Selects a link at the first click, and cuts or restores it at the second.
-    pub(super) fn press_link(&mut self, pressed: LinkChoice) {
-        let Some(Overlay::Links(choice)) = &mut self.view.overlay else {
+    pub(super) fn handle_link_click(&mut self, clicked_link: LinkChoice) {
+        let Some(Overlay::Links(selected_link)) = &mut self.view.overlay else {
             return;
         };
-        if std::mem::replace(choice, pressed) == pressed {
-            self.on_link(LinkVerb::Cut);
+
+        if *selected_link == clicked_link {
+            self.change_selected_link(LinkVerb::Cut);
+        } else {
+            *selected_link = clicked_link;
         }
     }
 
-    pub(super) fn on_link(&mut self, verb: LinkVerb) {
+    /// Cuts or restores the link that is selected in the table, or changes its latency or loss.
+    pub(super) fn change_selected_link(&mut self, verb: LinkVerb) {
         let Some(Overlay::Links(LinkChoice { from, to })) = self.view.overlay else {
             return;
         };
-        let cluster = self.session.snapshot();
         if from == to {
             return self.complain(format!("{} has no link to itself", self.names().of(from)));
         }
-        let changed = |change: fn(LinkSettings) -> LinkSettings| {
-            Ok(Command::Link {
-                from: Some(from),
-                to: Some(to),
-                settings: change(cluster.link(from, to)),
-            })
-        };
-        let command = match verb {
-            LinkVerb::Cut => prompt::toggle_link(cluster, self.session.story().names(), from, to, true),
-            LinkVerb::CutBothWays => {
-                prompt::toggle_link(cluster, self.session.story().names(), from, to, false)
+
+        let mut settings = self.session.snapshot().link(from, to);
+        match verb {
+            LinkVerb::Cut | LinkVerb::CutBothWays => {
+                let is_one_way = verb == LinkVerb::Cut;
+                return self.toggle_link(from, to, is_one_way);
             }
-            LinkVerb::Slower => changed(|settings| LinkSettings {
-                latency: scaled(settings.latency, |part| part.max(LEAST) * 2),
-                ..settings
-            }),
-            LinkVerb::Quicker => changed(|settings| LinkSettings {
-                latency: scaled(settings.latency, |part| part / 2),
-                ..settings
-            }),
-            LinkVerb::MoreLoss => changed(|settings| LinkSettings {
-                loss_ppm: (settings.loss_ppm + TENTH_PPM).min(ALL_PPM),
-                ..settings
-            }),
-            LinkVerb::LessLoss => changed(|settings| LinkSettings {
-                loss_ppm: settings.loss_ppm.saturating_sub(TENTH_PPM),
-                ..settings
-            }),
-        };
-        match command {
+            LinkVerb::Slower => {
+                settings.latency =
+                    map_span_bounds(settings.latency, |bound| bound.max(MIN_LATENCY_TO_DOUBLE) * 2);
+            }
+            LinkVerb::Quicker => settings.latency = map_span_bounds(settings.latency, |bound| bound / 2),
+            LinkVerb::MoreLoss => settings.loss_ppm = (settings.loss_ppm + LOSS_STEP_PPM).min(TOTAL_LOSS_PPM),
+            LinkVerb::LessLoss => settings.loss_ppm = settings.loss_ppm.saturating_sub(LOSS_STEP_PPM),
+        }
+
+        self.give_command(Command::Link {
+            from: Some(from),
+            to: Some(to),
+            settings,
+        });
+    }
+
+    /// Cuts a link, or restores it if it is cut. Shows an error if that is impossible.
+    pub(super) fn toggle_link(&mut self, from: NodeId, to: NodeId, is_one_way: bool) {
+        match prompt::toggle_link(self.session.snapshot(), self.names(), from, to, is_one_way) {
             Ok(command) => {
                 self.give_command(command);
             }
-            Err(sentence) => self.complain(sentence),
+            Err(error) => self.complain(error),
         }
     }
-}
 
-impl<W: Playable> App<W> {
     /// Moves the selected slider by one position.
     pub(super) fn move_slider(&mut self, step: Step) {
         let Some(Overlay::Sliders(slider)) = self.view.overlay else {
@@ -120,16 +121,19 @@ impl<W: Playable> App<W> {
     }
 
     /// Selects a slider, and sets its value if the click was on a position.
-    pub(super) fn press_slider(&mut self, slider: Slider, value: Option<u64>) {
+    pub(super) fn handle_slider_click(&mut self, slider: Slider, clicked_value: Option<u64>) {
         self.view.overlay = Some(Overlay::Sliders(slider));
+
         let settings = &self.session.snapshot().settings;
-        if let Some(value) = value.filter(|value| *value != slider.value(settings)) {
+        if let Some(value) = clicked_value
+            && value != slider.value(settings)
+        {
             self.give_command(slider.set(settings, value));
         }
     }
 }
 
-/// Changes both ends of a span. Returns the old span if the new one would be invalid.
-fn scaled(span: Span, change: fn(Duration) -> Duration) -> Span {
+/// Applies `change` to both bounds of a span. Returns the old span if the new one would be invalid.
+fn map_span_bounds(span: Span, change: fn(Duration) -> Duration) -> Span {
     Span::new(change(span.min()), change(span.max())).unwrap_or(span)
 }

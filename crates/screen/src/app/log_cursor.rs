@@ -1,6 +1,5 @@
 //! The cursor in the logs. The arrow keys select an entry or a server, which can then be explained.
 
-use raft_consensus::Log;
 use raft_consensus::types::LogIndex;
 
 use super::App;
@@ -15,76 +14,108 @@ use crate::state::view::{Overlay, Pane};
 impl<W: Playable> App<W> {
     /// Creates the cursor at the last entry of the selected server, or at the server itself if its
     /// log is empty. If the logs are not visible, zooms them.
-    pub(super) fn finger(&mut self) -> Option<Overlay> {
-        self.view.selected(self.session.snapshot())?;
+    pub(super) fn open_log_cursor(&mut self) -> Option<Overlay> {
+        let has_server = self.view.selected(self.session.snapshot()).is_some();
+        if !has_server {
+            return None;
+        }
+
         let layout = Layout::of_frame(self.area(), &self.frame());
-        if layout.is_some_and(|layout| layout.logs.is_none()) {
+        let are_logs_hidden = layout.is_some_and(|layout| layout.logs.is_none());
+        if are_logs_hidden {
             self.view.zoom = Some(Pane::Logs);
         }
-        let entry = self.last_entry();
-        self.keep_in_view(entry);
-        Some(Overlay::Point(entry))
+
+        let cursor = self.last_index_of_selected_server();
+        self.scroll_entry_into_view(cursor);
+        Some(Overlay::Point(cursor))
     }
 
-    /// Returns the last entry of the selected server.
-    fn last_entry(&self) -> Option<LogIndex> {
+    /// Returns `None` if the selected server's log has no entries.
+    fn last_index_of_selected_server(&self) -> Option<LogIndex> {
         let cluster = self.session.snapshot();
-        let node = cluster.node(self.view.selected(cluster)?)?;
-        Some(node.log.last_index()).filter(|last| *last >= node.log.first_index())
+        let selected = self.view.selected(cluster)?;
+        let log = &cluster.node(selected)?.log;
+
+        let has_entries = log.last_index() >= log.first_index();
+        has_entries.then_some(log.last_index())
     }
 
-    pub(super) fn move_finger(&mut self, reach: Reach) {
-        let Some(Overlay::Point(entry)) = self.view.overlay else {
+    /// Moves the cursor along the logs, or to another server. A cursor of `None` is on the server
+    /// itself, to the left of the first entry.
+    pub(super) fn move_log_cursor(&mut self, movement: Reach) {
+        let Some(Overlay::Point(cursor)) = self.view.overlay else {
             return;
         };
-        let logs = || self.session.snapshot().nodes.iter().map(|node| &node.log);
-        let first = logs().map(Log::first_index).min();
-        let last = logs().map(Log::last_index).max();
-        let goal = match (reach, entry) {
-            (Reach::Last, _) => self.last_entry(),
-            (Reach::Cell(Direction::Left), Some(index)) if Some(index) > first => Some(index.previous()),
-            (Reach::Node | Reach::Cell(Direction::Left), _) => None,
-            (Reach::Cell(Direction::Right), Some(index)) if Some(index) < last => Some(index.next()),
-            (Reach::Cell(Direction::Right), Some(index)) => Some(index),
-            (Reach::Cell(Direction::Right), None) => first.filter(|first| Some(*first) <= last),
-            (Reach::Cell(Direction::Up), entry) => {
-                self.pick_neighbour(Step::Back);
-                entry
+
+        // The cursor can reach the indices of all logs, not only those of the selected server.
+        let nodes = &self.session.snapshot().nodes;
+        let first_index = nodes.iter().map(|node| node.log.first_index()).min();
+        let last_index = nodes.iter().map(|node| node.log.last_index()).max();
+        let has_entries = first_index <= last_index;
+
+        let new_cursor = match movement {
+            Reach::Node => None,
+            Reach::Last => self.last_index_of_selected_server(),
+            Reach::Cell(Direction::Left) => match cursor {
+                Some(index) if cursor > first_index => Some(index.previous()),
+                Some(_) | None => None,
+            },
+            Reach::Cell(Direction::Right) => match cursor {
+                Some(index) if cursor < last_index => Some(index.next()),
+                None if has_entries => first_index,
+                Some(_) | None => cursor,
+            },
+            Reach::Cell(Direction::Up) => {
+                self.select_adjacent_server(Step::Back);
+                cursor
             }
-            (Reach::Cell(Direction::Down), entry) => {
-                self.pick_neighbour(Step::Forward);
-                entry
+            Reach::Cell(Direction::Down) => {
+                self.select_adjacent_server(Step::Forward);
+                cursor
             }
         };
-        self.view.overlay = Some(Overlay::Point(goal));
-        self.keep_in_view(goal);
+
+        self.view.overlay = Some(Overlay::Point(new_cursor));
+        self.scroll_entry_into_view(new_cursor);
     }
 
-    /// Scrolls the logs until the entry is visible. This can take several steps, because the width
-    /// of the cells depends on the visible entries.
-    fn keep_in_view(&mut self, entry: Option<LogIndex>) {
-        const STEPS: usize = 8;
-        let Some(entry) = entry.map(LogIndex::number) else {
+    /// Scrolls the logs until the entry is visible. This can take several attempts, because the
+    /// width of the cells depends on the visible entries.
+    fn scroll_entry_into_view(&mut self, entry: Option<LogIndex>) {
+        const MAX_ATTEMPTS: usize = 8;
+        let Some(index) = entry.map(LogIndex::number) else {
             return;
         };
-        for _ in 0..STEPS {
-            let seen = draw::visible_indices(&self.frame(), self.area());
-            match seen.filter(|seen| !seen.contains(&entry)) {
-                Some(seen) if entry < *seen.start() => self.view.log_scroll = Some(entry),
-                Some(seen) => self.view.log_scroll = Some(seen.start() + (entry - seen.end())),
-                None => return,
+
+        for _ in 0..MAX_ATTEMPTS {
+            let Some(visible) = draw::visible_indices(&self.frame(), self.area()) else {
+                return;
+            };
+            if visible.contains(&index) {
+                return;
             }
+
+            let first_visible = if index < *visible.start() {
+                index
+            } else {
+                let overshoot = index - visible.end();
+                visible.start() + overshoot
+            };
+            self.view.log_scroll = Some(first_visible);
         }
     }
 
-    pub(super) fn why_pointed_at(&mut self, entry: Option<LogIndex>) {
+    /// Explains the selected server's entry at the cursor, or the server itself for `None`.
+    pub(super) fn explain_at_log_cursor(&mut self, cursor: Option<LogIndex>) {
         let Some(node) = self.view.selected(self.session.snapshot()) else {
             return;
         };
-        let thing = entry.map_or(Explainable::Node(node), |index| Explainable::Entry {
-            node,
-            index,
-        });
-        self.why_of(thing, Some(AskedIn::Logs(entry)));
+
+        let subject = match cursor {
+            Some(index) => Explainable::Entry { node, index },
+            None => Explainable::Node(node),
+        };
+        self.explain_subject(subject, Some(AskedIn::Logs(cursor)));
     }
 }

@@ -11,106 +11,107 @@ use crate::state::message_list::MessageList;
 use crate::state::view::Overlay;
 
 impl<W: Playable> App<W> {
-    /// Opens the message list.
-    pub(super) fn message_list(&self) -> Overlay {
+    pub(super) fn new_message_list(&self) -> Overlay {
         Overlay::Messages(MessageList::new(self.session.snapshot()))
     }
 
-    /// Acts on the selected row. The selection stays in its row.
-    pub(super) fn on_message(&mut self, verb: MessageVerb) {
+    /// Drops, holds, releases, duplicates or delivers the selected message. In manual mode, a row
+    /// can be another event, such as a timer, which only `Deliver` executes.
+    pub(super) fn apply_message_verb(&mut self, verb: MessageVerb) {
         let cluster = self.session.snapshot();
-        let Some(Overlay::Messages(hand)) = &mut self.view.overlay else {
+        let Some(Overlay::Messages(list)) = &mut self.view.overlay else {
             return;
         };
-        hand.settle(cluster);
-        let Some((_, choice)) = hand.chosen(&hand.rows(cluster)) else {
+
+        // The selection stays in its row, even if the command removes the selected event.
+        list.settle(cluster);
+        let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
             return self.tell("There is nothing to select");
         };
         if verb == MessageVerb::Deliver {
-            hand.let_go();
+            list.let_go();
         }
-        match (choice, verb) {
-            (Choice::Message(id), verb) => {
-                self.give_command(verb.command(id));
-            }
-            (_, MessageVerb::Deliver) => {
-                self.give_command(choice.command());
-            }
-            (_, MessageVerb::Drop | MessageVerb::Hold | MessageVerb::Release | MessageVerb::Duplicate) => {
-                self.complain("This is not a message. g executes it now");
-            }
+
+        if let Choice::Message(id) = event {
+            self.give_command(verb.command(id));
+        } else if verb == MessageVerb::Deliver {
+            self.give_command(event.command());
+        } else {
+            self.complain("This is not a message. g executes it now");
         }
     }
 
-    /// Explains the selected row. The list is open again after the explanation is closed.
-    pub(super) fn why_chosen(&mut self) {
-        let cluster = self.session.snapshot();
-        if let Some(Overlay::Point(entry)) = self.view.overlay {
-            return self.why_pointed_at(entry);
+    /// Explains what is selected in the logs or in the message list. Closing the explanation
+    /// returns there.
+    pub(super) fn explain_selection(&mut self) {
+        if let Some(Overlay::Point(cursor)) = self.view.overlay {
+            return self.explain_at_log_cursor(cursor);
         }
-        let Some(Overlay::Messages(hand)) = &mut self.view.overlay else {
+        let Some(Overlay::Messages(list)) = &mut self.view.overlay else {
             return;
         };
-        hand.settle(cluster);
-        match hand.chosen(&hand.rows(cluster)) {
-            Some((_, choice)) => {
-                let (thing, list) = (explanation::thing_of(cluster, choice), *hand);
-                self.why_of(thing, Some(AskedIn::Messages(list)));
-            }
-            None => self.tell("There is nothing to select"),
-        }
+
+        let cluster = self.session.snapshot();
+        list.settle(cluster);
+        let Some((_, event)) = list.chosen(&list.rows(cluster)) else {
+            return self.tell("There is nothing to select");
+        };
+
+        let subject = explanation::thing_of(cluster, event);
+        let asked_in = AskedIn::Messages(*list);
+        self.explain_subject(subject, Some(asked_in));
     }
 
     /// Limits the list to one server. If it is limited to that server already, removes the limit.
-    pub(super) fn list_only(&mut self, id: NodeId) {
+    pub(super) fn toggle_message_server_filter(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_none() {
-            self.complain(crate::state::prompt::missing_server(
-                self.session.snapshot(),
-                self.session.story().names(),
-                id,
-            ));
-        } else if let Some(Overlay::Messages(hand)) = &mut self.view.overlay {
-            hand.only(id);
+            return self.show_missing_server_error(id);
+        }
+
+        if let Some(Overlay::Messages(list)) = &mut self.view.overlay {
+            list.only(id);
         }
     }
 
-    /// Hides or shows routine messages.
-    pub(super) fn fold_messages(&mut self) {
-        if let Some(Overlay::Messages(hand)) = &mut self.view.overlay {
-            hand.fold();
+    /// Hides or shows routine messages, such as heartbeats.
+    pub(super) fn toggle_routine_messages(&mut self) {
+        if let Some(Overlay::Messages(list)) = &mut self.view.overlay {
+            list.fold();
         }
     }
 
     /// Selects a row at the first click, and executes its event at the second.
-    pub(super) fn press_message(&mut self, place: usize) {
-        let cluster = self.session.snapshot();
-        if let Some(Overlay::Messages(hand)) = &mut self.view.overlay
-            && hand.choose(cluster, place)
-        {
-            self.on_message(MessageVerb::Deliver);
+    pub(super) fn handle_message_click(&mut self, row: usize) {
+        let Some(Overlay::Messages(list)) = &mut self.view.overlay else {
+            return;
+        };
+
+        let was_selected = list.choose(self.session.snapshot(), row);
+        if was_selected {
+            self.apply_message_verb(MessageVerb::Deliver);
         }
     }
 
     /// Switches manual mode on or off. Manual mode opens the list of events.
-    pub(super) fn toggle_manual(&mut self) {
+    pub(super) fn toggle_manual_mode(&mut self) {
         let was_manual = self.session.is_manual();
-        if !self.give_command(Command::Manual(Switch::from(!was_manual))) {
+        let is_accepted = self.give_command(Command::Manual(Switch::from(!was_manual)));
+        if !is_accepted {
             return;
         }
 
+        let toggle_key = self.toast_state.way_to("manual");
         if was_manual {
             if matches!(self.view.overlay, Some(Overlay::Messages(_))) {
                 self.view.overlay = None;
             }
             self.tell(format!(
-                "Events happen by themselves again. {} returns to manual mode",
-                self.toast_state.way_to("manual")
+                "Events happen by themselves again. {toggle_key} returns to manual mode"
             ));
         } else {
-            self.view.overlay = Some(self.message_list());
+            self.view.overlay = Some(self.new_message_list());
             self.tell(format!(
-                "Manual mode: you choose the next event. {} ends it",
-                self.toast_state.way_to("manual")
+                "Manual mode: you choose the next event. {toggle_key} ends it"
             ));
         }
     }

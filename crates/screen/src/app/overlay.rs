@@ -1,22 +1,21 @@
-//! Reactions of the overlays to input.
+//! Opens and closes the overlays, and routes input to the open one.
 
 use raft_consensus::types::NodeId;
 use raft_play_files::lesson::CommandKind;
-use raft_simulator::playground::Command;
 use tui_input::{Input, InputRequest};
 
 use super::App;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::input::palette::{self, Entered};
+use crate::input::palette::{self, CommandFeedback, CommandScope, Entered};
 use crate::state::action::{Action, Question};
 use crate::state::explanation::AskedIn;
 use crate::state::overlay::Mode;
-use crate::state::prompt;
+use crate::state::prompt::{self, History};
 use crate::state::search::SearchSession;
 use crate::state::sliders::Slider;
-use crate::state::view::Overlay;
+use crate::state::view::{Overlay, Palette};
 
 /// Input for an overlay.
 pub(super) enum OverlayInput<'a> {
@@ -41,6 +40,7 @@ pub(super) enum LineEdit<'a> {
 }
 
 impl LineEdit<'_> {
+    /// Applies this edit to the typed line.
     pub(super) fn into_line(self, line: &mut Input) {
         match self {
             Self::Key(request) => {
@@ -51,34 +51,62 @@ impl LineEdit<'_> {
     }
 }
 
-/// Says why pasted text can't be inserted or used.
-fn refusal(
+/// Returns an error if the input pastes too much text, or confirms several pasted lines in a prompt
+/// that takes only one.
+fn find_paste_error(
     overlay: &Overlay,
     search: Option<&SearchSession>,
-    overlay_input: &OverlayInput<'_>,
+    input: &OverlayInput<'_>,
 ) -> Option<String> {
-    let input = match (overlay, search) {
+    // In the help, the user types into its search, which begins empty.
+    let typed_line = match (overlay, search) {
         (Overlay::Help(_), Some(search)) => &search.input,
         (Overlay::Help(_), None) => &Input::default(),
         _ => overlay.input()?,
     };
-    match (overlay_input, overlay) {
-        (OverlayInput::Type(LineEdit::Text(text)), _) if !prompt::has_room(input, text) => Some(format!(
+
+    if let OverlayInput::Type(LineEdit::Text(text)) = input
+        && !prompt::has_room(typed_line, text)
+    {
+        return Some(format!(
             "Nothing is pasted, because a line has up to {} characters.",
             prompt::PASTE_LIMIT
-        )),
-        // Some commands take several lines, and a question can have them, too.
-        (_, Overlay::Palette(_)) => None,
-        _ if search.is_some_and(|search| !search.results.is_empty()) => None,
-        (OverlayInput::Confirm, _) if input.value().contains(prompt::LINE_END) => {
-            Some(prompt::SEVERAL_LINES.to_owned())
-        }
-        _ => None,
+        ));
     }
+
+    // Some commands take several lines, and a search question can have them, too.
+    let has_search_results = search.is_some_and(|search| !search.results.is_empty());
+    let allows_several_lines = matches!(overlay, Overlay::Palette(_)) || has_search_results;
+    let is_confirm = matches!(input, OverlayInput::Confirm);
+    if is_confirm && !allows_several_lines && typed_line.value().contains(prompt::LINE_END) {
+        return Some(prompt::SEVERAL_LINES.to_owned());
+    }
+    None
+}
+
+/// Handles `↑` or `↓` in the palette. The input history is above the list of candidates, so the
+/// keys walk through it while no candidate is selected.
+///
+/// Returns true if the step was within the list, which leaves the typed line unchanged.
+fn step_through_palette(palette: &mut Palette, history: &mut History, step: Step) -> bool {
+    if palette.selected.is_none() {
+        let has_recalled_line = history.walk(step, &mut palette.input);
+        if has_recalled_line {
+            return false;
+        }
+    }
+    palette::select(palette, step)
+}
+
+/// Appends a sentence to `text`, with exactly one full stop between them.
+fn append_sentence(text: &mut String, sentence: &str) {
+    let separator = if text.is_empty() { "" } else { ". " };
+    *text = format!("{}{separator}{sentence}", text.trim_end_matches('.'));
 }
 
 impl<W: Playable> App<W> {
-    pub(super) fn ask(&mut self, question: Question) {
+    /// Opens the prompt or the dialog for `question`, in place of any open overlay.
+    pub(super) fn open_overlay(&mut self, question: Question) {
         let needs_links = matches!(
             question,
             Question::Partition | Question::Link { .. } | Question::Links
@@ -86,6 +114,7 @@ impl<W: Playable> App<W> {
         if needs_links && self.session.snapshot().nodes.len() < 2 {
             return self.complain("There is only one server, so there is no link.");
         }
+
         let selected = self.view.selected(self.session.snapshot());
         let overlay = match question {
             Question::Palette(prefix) => Some(Overlay::Palette(palette::begun_with(prefix, &self.scope()))),
@@ -98,10 +127,10 @@ impl<W: Playable> App<W> {
                 .map(|id| prompt::partition_draft(self.session.snapshot(), id))
                 .map(Overlay::Partition),
             Question::Link { one_way } => selected.map(|from| Overlay::Link { from, one_way }),
-            Question::Messages => Some(self.message_list()),
-            Question::Links => self.link_table(),
+            Question::Messages => Some(self.new_message_list()),
+            Question::Links => self.new_link_table(),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
-            Question::Point => self.finger(),
+            Question::Point => self.open_log_cursor(),
             Question::Save => Some(Overlay::Save(self.new_save_dialog())),
             Question::Open => Some(Overlay::Open(self.new_open_dialog())),
         };
@@ -110,92 +139,90 @@ impl<W: Playable> App<W> {
         self.windows.prepare_prompt(self.mode(), previous);
     }
 
-    /// Closes the overlay. Returns to the view in which the user asked for an explanation, if there
-    /// is one. Returns false if no overlay was open.
-    pub(super) fn leave_overlay(&mut self) -> bool {
+    /// Closes the overlay. Closing the filter prompt also clears the filter, and closing an
+    /// explanation returns to the view in which the user asked for it.
+    pub(super) fn close_overlay(&mut self) {
         match self.view.overlay.take() {
-            Some(Overlay::Filter(_)) => {
-                self.session.show_only(None);
-                true
-            }
-            Some(Overlay::Because(because)) => {
-                self.view.overlay = because.asked_in.map(|asked_in| match asked_in {
-                    AskedIn::Messages(hand) => Overlay::Messages(hand),
-                    AskedIn::Logs(entry) => Overlay::Point(entry),
+            Some(Overlay::Filter(_)) => self.session.show_only(None),
+            Some(Overlay::Because(explanation)) => {
+                self.view.overlay = explanation.asked_in.map(|asked_in| match asked_in {
+                    AskedIn::Messages(list) => Overlay::Messages(list),
+                    AskedIn::Logs(cursor) => Overlay::Point(cursor),
                 });
-                true
             }
-            left => left.is_some(),
+            Some(_) | None => {}
         }
     }
 
-    /// Executes the command of the partition prompt, or explains what is wrong.
-    fn enter_partition(&mut self, command: Result<Command, String>) {
-        match command {
-            Ok(command) => {
-                if self.give_command(command) {
-                    self.view.overlay = None;
-                }
-            }
-            Err(sentence) => self.complain(sentence),
+    /// Partitions the network as drafted, and closes the dialog. After an error, it stays open.
+    fn confirm_partition(&mut self) {
+        let Some(draft) = self.view.draft() else {
+            return;
+        };
+        let command = match prompt::partition(draft) {
+            Ok(command) => command,
+            Err(error) => return self.complain(error),
+        };
+
+        let is_accepted = self.give_command(command);
+        if is_accepted {
+            self.view.overlay = None;
         }
     }
 
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
     pub(super) fn handle_overlay_input(&mut self, input: OverlayInput<'_>) {
         match (self.mode(), &input) {
-            (Mode::Why, OverlayInput::Choose(step)) => return self.explain_next(*step),
-            (Mode::Why, OverlayInput::Confirm) => return self.go_to_explained(),
+            (Mode::Why, OverlayInput::Choose(step)) => return self.explain_adjacent_step(*step),
+            (Mode::Why, OverlayInput::Confirm) => return self.go_to_explained_step(),
             _ => {}
         }
 
-        let overlay = self.view.overlay.as_ref();
-        if let Some(refusal) = overlay.and_then(|overlay| refusal(overlay, self.search(), &input)) {
-            self.complain(refusal);
-        } else if let Some(input) = self.handle_search_input(input) {
-            self.pass_to_overlay(input);
+        if let Some(overlay) = &self.view.overlay
+            && let Some(error) = find_paste_error(overlay, self.search(), &input)
+        {
+            return self.complain(error);
+        }
+
+        // A search sees the input before the window that shows it.
+        let unhandled_input = self.handle_search_input(input);
+        if let Some(input) = unhandled_input {
+            self.dispatch_overlay_input(input);
         }
     }
 
-    fn pass_to_overlay(&mut self, overlay_input: OverlayInput<'_>) {
-        let pages = self.help_pages();
-        let input_history = self.windows.input_histories.entry(self.view.mode()).or_default();
+    /// Updates the input history, and calls the open overlay's handler for the input.
+    fn dispatch_overlay_input(&mut self, input: OverlayInput<'_>) {
+        let help_page_count = self.count_help_pages();
+        let history = self.windows.input_histories.entry(self.view.mode()).or_default();
         let cluster = self.session.snapshot();
         let Some(overlay) = &mut self.view.overlay else {
             return;
         };
-        match (&overlay_input, overlay.input()) {
-            (OverlayInput::Type(_), _) => input_history.restart(),
-            (OverlayInput::Confirm, Some(input)) => input_history.remember(input.value()),
-            (
-                OverlayInput::Choose(_)
-                | OverlayInput::Node(_)
-                | OverlayInput::Row(_)
-                | OverlayInput::Confirm,
-                _,
-            ) => {}
+
+        match (&input, overlay.input()) {
+            (OverlayInput::Type(_), _) => history.restart(),
+            (OverlayInput::Confirm, Some(typed_line)) => history.remember(typed_line.value()),
+            _ => {}
         }
-        match (overlay, overlay_input) {
-            (Overlay::Help(page), OverlayInput::Choose(step)) => prompt::choose(page, pages, step),
+
+        match (overlay, input) {
+            (Overlay::Help(page), OverlayInput::Choose(step)) => prompt::choose(page, help_page_count, step),
 
             (Overlay::Palette(palette), OverlayInput::Choose(step)) => {
-                // The input history is above the list. While it is shown, the arrow keys walk
-                // through it.
-                let is_selecting = palette.selected.is_some();
-                if (is_selecting || !input_history.walk(step, &mut palette.input))
-                    && palette::select(palette, step)
-                {
-                    return;
+                let is_within_list = step_through_palette(palette, history, step);
+                if !is_within_list {
+                    self.with_palette(palette::list_candidates);
                 }
-                self.with_palette(palette::list_candidates);
             }
             (Overlay::Palette(palette), OverlayInput::Type(edit)) => {
                 edit.into_line(&mut palette.input);
                 self.with_palette(palette::list_candidates);
             }
             (Overlay::Palette(palette), OverlayInput::Row(row)) if row < palette.candidates.len() => {
-                let before = palette.selected.replace(row);
-                self.confirm_second(before == Some(row));
+                let was_selected = palette.selected == Some(row);
+                palette.selected = Some(row);
+                self.confirm_second(was_selected);
             }
             (Overlay::Palette(_), OverlayInput::Confirm) => self.enter_palette(),
 
@@ -203,43 +230,42 @@ impl<W: Playable> App<W> {
 
             (Overlay::Save(_), input) => self.handle_save_dialog_input(input),
 
-            (Overlay::Propose(input), OverlayInput::Type(edit)) => edit.into_line(input),
-            (Overlay::Propose(input) | Overlay::Filter(input), OverlayInput::Choose(step)) => {
-                if input_history.walk(step, input) {
-                    self.filter_as_typed();
+            (Overlay::Propose(typed_line), OverlayInput::Type(edit)) => edit.into_line(typed_line),
+            (Overlay::Propose(typed_line) | Overlay::Filter(typed_line), OverlayInput::Choose(step)) => {
+                let has_recalled_line = history.walk(step, typed_line);
+                if has_recalled_line {
+                    self.apply_typed_filter();
                 }
             }
-            (Overlay::Propose(input), OverlayInput::Confirm) => {
-                let command = input.value().to_owned();
-                if self.propose(None, &command) {
+            (Overlay::Propose(typed_line), OverlayInput::Confirm) => {
+                let command = typed_line.value().to_owned();
+                let is_accepted = self.propose(None, &command);
+                if is_accepted {
                     self.view.overlay = None;
                 }
             }
 
-            (Overlay::Filter(input), OverlayInput::Type(edit)) => {
-                edit.into_line(input);
-                self.filter_as_typed();
+            (Overlay::Filter(typed_line), OverlayInput::Type(edit)) => {
+                edit.into_line(typed_line);
+                self.apply_typed_filter();
             }
             (Overlay::Filter(_), OverlayInput::Confirm) => self.view.overlay = None,
 
-            (Overlay::Partition(draft), OverlayInput::Confirm) => {
-                let command = prompt::partition(draft);
-                self.enter_partition(command);
-            }
-            (Overlay::Partition(_), OverlayInput::Node(id)) => self.move_into_group(id),
+            (Overlay::Partition(_), OverlayInput::Confirm) => self.confirm_partition(),
+            (Overlay::Partition(_), OverlayInput::Node(id)) => self.move_server_into_partition_group(id),
 
-            (Overlay::Link { .. }, OverlayInput::Node(id)) => self.link_to(id),
+            (Overlay::Link { .. }, OverlayInput::Node(id)) => self.confirm_link_prompt(id),
 
-            (Overlay::Messages(hand), OverlayInput::Choose(step)) => hand.step(cluster, step),
-            (Overlay::Messages(_), OverlayInput::Node(id)) => self.list_only(id),
-            (Overlay::Messages(_), OverlayInput::Row(row)) => self.press_message(row),
+            (Overlay::Messages(list), OverlayInput::Choose(step)) => list.step(cluster, step),
+            (Overlay::Messages(_), OverlayInput::Node(id)) => self.toggle_message_server_filter(id),
+            (Overlay::Messages(_), OverlayInput::Row(row)) => self.handle_message_click(row),
 
             (Overlay::Sliders(slider), OverlayInput::Choose(step)) => {
                 *slider = slider.neighbour(step);
             }
 
-            (Overlay::Compare(_), OverlayInput::Choose(step)) => self.compare_at(step),
-            (Overlay::Compare(_), OverlayInput::Confirm) => self.show_compared(),
+            (Overlay::Compare(_), OverlayInput::Choose(step)) => self.step_comparison(step),
+            (Overlay::Compare(_), OverlayInput::Confirm) => self.switch_to_compared_branch(),
 
             (
                 _,
@@ -252,153 +278,154 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Applies the typed story filter.
-    fn filter_as_typed(&mut self) {
-        if let Some(Overlay::Filter(input)) = &self.view.overlay {
-            self.session.show_only(Filter::new(input.value()));
+    /// Filters the Story by the text in the filter prompt, if that prompt is open.
+    fn apply_typed_filter(&mut self) {
+        if let Some(Overlay::Filter(typed_line)) = &self.view.overlay {
+            self.session.show_only(Filter::new(typed_line.value()));
             self.view.story_scroll = None;
         }
     }
 
     /// Confirms the overlay if the clicked row was selected already.
-    pub(super) fn confirm_second(&mut self, was_chosen: bool) {
-        if was_chosen {
+    pub(super) fn confirm_second(&mut self, was_selected: bool) {
+        if was_selected {
             self.handle_overlay_input(OverlayInput::Confirm);
         }
     }
 
-    pub(super) fn complete(&mut self) {
+    /// Completes the line in the palette with the highlighted candidate.
+    pub(super) fn complete_palette_line(&mut self) {
         self.with_palette(palette::fill_in);
     }
 
-    /// Changes the palette. It is taken out of the view meanwhile, because `work` needs the scope
-    /// of the view.
-    fn with_palette<T>(
-        &mut self,
-        work: impl FnOnce(&mut crate::state::view::Palette, &palette::CommandScope<'_>) -> T,
-    ) -> Option<T> {
+    /// Calls `change` on the open palette, and returns its result. Returns `None` if no palette is
+    /// open.
+    fn with_palette<T>(&mut self, change: impl FnOnce(&mut Palette, &CommandScope<'_>) -> T) -> Option<T> {
+        // Take the palette out of the view meanwhile, because the scope borrows all of `self`.
         match self.view.overlay.take() {
             Some(Overlay::Palette(mut palette)) => {
-                let done = work(&mut palette, &self.scope());
+                let result = change(&mut palette, &self.scope());
                 self.remark_in(&mut palette);
                 self.view.overlay = Some(Overlay::Palette(palette));
-                Some(done)
+                Some(result)
             }
-            other => {
-                self.view.overlay = other;
+            other_overlay => {
+                self.view.overlay = other_overlay;
                 None
             }
         }
     }
 
-    /// Parses the line in the palette, and dispatches its action. If that is refused, the palette stays open.
+    /// Handles `Enter` in the palette: parses its line, closes it, and dispatches the action. If
+    /// the action is refused, the palette opens again.
     fn enter_palette(&mut self) {
         let Some(Entered::Run(action)) = self.with_palette(palette::confirm) else {
             return;
         };
-        let palette = self.view.overlay.take();
-        let mut feedback = match &palette {
-            Some(Overlay::Palette(palette)) if palette.selected.is_none() => {
-                palette::answer_to(palette.input.value(), &self.scope())
-            }
-            _ => palette::CommandFeedback::default(),
+        let Some(Overlay::Palette(palette)) = self.view.overlay.take() else {
+            return;
         };
-        // That advice is to crash a server and restart it.
-        if !(self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart)) {
+
+        let feedback = self.prepare_command_feedback(&palette);
+        if matches!(action, Action::Export(_)) {
+            self.restore_window_behind_palette();
+        }
+
+        let selected_candidate = palette.selected.and_then(|row| palette.candidates.get(row));
+        let line = selected_candidate.map_or(palette.input.value(), |candidate| &candidate.words);
+        self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
+
+        self.append_feedback_to_toast(feedback);
+        self.reopen_palette_if_refused(palette);
+    }
+
+    /// Returns the sentences to show after the typed line has succeeded or was refused, e.g.
+    /// `That was :crash 2` for a synonym. A candidate from the list gets none.
+    fn prepare_command_feedback(&self, palette: &Palette) -> CommandFeedback {
+        if palette.selected.is_some() {
+            return CommandFeedback::default();
+        }
+        let mut feedback = palette::answer_to(palette.input.value(), &self.scope());
+
+        // The advice after a refusal is to crash a server and restart it, which a task may forbid.
+        let can_follow_advice =
+            self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart);
+        if !can_follow_advice {
             feedback.refused = None;
         }
-        if matches!(action, Action::Export(_)) {
-            match self.windows.behind_palette.clone() {
-                Some(Overlay::Why(line)) => self.show_step(line),
-                covered => self.view.overlay = covered,
-            }
-        }
-        let line = match &palette {
-            Some(Overlay::Palette(palette)) => {
-                let selected = palette.selected.and_then(|row| palette.candidates.get(row));
-                selected.map_or(palette.input.value(), |row| &row.words)
-            }
-            Some(_) | None => "",
-        };
-        self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
-        self.add_answer(feedback);
+        feedback
+    }
 
-        // If a command was refused, the palette stays open and shows the reason, so that the user
-        // can correct the command. Logs that Raft can't reach are not refused: they open with a verdict.
-        if self.view.overlay.is_none()
-            && self.toast_state.verdict.is_none()
-            && let Some(Overlay::Palette(mut palette)) = palette
-            && let Some(refusal) = self.view.toast.take_if(|toast| toast.is_error)
-        {
-            palette.error = Some(refusal.text);
+    /// Shows the window that the palette has replaced, so that an export includes it.
+    fn restore_window_behind_palette(&mut self) {
+        match self.windows.behind_palette.clone() {
+            Some(Overlay::Why(line)) => self.show_explanation_step(line),
+            window => self.view.overlay = window,
+        }
+    }
+
+    /// Moves an error toast into the palette and opens it again, so that the user can correct the
+    /// refused command.
+    fn reopen_palette_if_refused(&mut self, mut palette: Palette) {
+        // Logs that Raft can't reach are not refused: they open with a verdict.
+        if self.view.overlay.is_some() || self.toast_state.verdict.is_some() {
+            return;
+        }
+
+        let refusal = self.view.toast.take_if(|toast| toast.is_error);
+        if let Some(toast) = refusal {
+            palette.error = Some(toast.text);
             self.view.overlay = Some(Overlay::Palette(palette));
         }
     }
 
-    /// Adds our own words for a typed line to the message that it has caused.
-    fn add_answer(&mut self, feedback: palette::CommandFeedback) {
-        let toast = self.view.toast.as_ref();
-        let is_refused = toast.is_some_and(|toast| toast.is_error);
-        let Some(sentence) = (if is_refused {
+    /// Adds the feedback on a typed line to the toast that the line has caused. If there is no
+    /// toast, shows the feedback alone, unless the line has opened a window.
+    fn append_feedback_to_toast(&mut self, feedback: CommandFeedback) {
+        let is_refused = self.view.toast.as_ref().is_some_and(|toast| toast.is_error);
+        let sentence = if is_refused {
             feedback.refused
         } else {
             feedback.done
-        }) else {
+        };
+        let Some(sentence) = sentence else {
             return;
         };
 
-        match &mut self.view.toast {
-            Some(toast) => {
-                for text in [Some(&mut toast.text), toast.for_buttons.as_mut()]
-                    .into_iter()
-                    .flatten()
-                {
-                    let gap = if text.is_empty() { "" } else { ". " };
-                    *text = format!("{}{gap}{sentence}", text.trim_end_matches('.'));
-                }
+        if let Some(toast) = &mut self.view.toast {
+            append_sentence(&mut toast.text, &sentence);
+            if let Some(text) = &mut toast.for_buttons {
+                append_sentence(text, &sentence);
             }
-            None if self.view.overlay.is_none() => self.tell(sentence),
-            None => {}
+        } else if self.view.overlay.is_none() {
+            self.tell(sentence);
         }
     }
 
-    pub(super) fn move_into_group(&mut self, id: NodeId) {
+    /// Moves a server into the current group of the partition draft.
+    pub(super) fn move_server_into_partition_group(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_none() {
-            self.complain(prompt::missing_server(
-                self.session.snapshot(),
-                self.session.story().names(),
-                id,
-            ));
-        } else if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
+            return self.show_missing_server_error(id);
+        }
+
+        if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
             prompt::move_node(draft, id);
         }
     }
 
-    pub(super) fn new_group(&mut self) {
+    pub(super) fn add_partition_group(&mut self) {
         if let Some(Overlay::Partition(draft)) = &mut self.view.overlay {
             prompt::new_group(draft);
         }
     }
 
-    pub(super) fn link_to(&mut self, to: NodeId) {
+    /// Closes the prompt for a link's other end, and cuts or restores the link to the server `to`.
+    pub(super) fn confirm_link_prompt(&mut self, to: NodeId) {
         let Some(Overlay::Link { from, one_way }) = self.view.overlay else {
             return;
         };
-        match prompt::toggle_link(
-            self.session.snapshot(),
-            self.session.story().names(),
-            from,
-            to,
-            one_way,
-        ) {
-            Ok(command) => {
-                self.view.overlay = None;
-                self.give_command(command);
-            }
-            Err(sentence) => {
-                self.view.overlay = None;
-                self.complain(sentence);
-            }
-        }
+
+        self.view.overlay = None;
+        self.toggle_link(from, to, one_way);
     }
 }

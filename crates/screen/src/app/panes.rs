@@ -10,76 +10,85 @@ use crate::state::prompt::missing_server;
 use crate::state::view::{Pane, Selection, Tab};
 
 impl<W: Playable> App<W> {
+    /// Selects a server, or shows an error if it doesn't exist.
     pub(super) fn pick(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_some() {
             self.view.selection = Selection::Node(id);
         } else {
-            self.complain(missing_server(
-                self.session.snapshot(),
-                self.session.story().names(),
-                id,
-            ));
+            self.show_missing_server_error(id);
         }
     }
 
-    pub(super) fn pick_neighbour(&mut self, step: Step) {
-        // The order is that of the rows on the screen.
-        let ids: Vec<NodeId> = self
-            .scene()
-            .groups()
-            .into_iter()
-            .flat_map(|group| group.servers)
-            .collect();
+    /// Shows e.g. `There is no S7. The servers are S1 to S5`.
+    pub(super) fn show_missing_server_error(&mut self, id: NodeId) {
+        let error = missing_server(self.session.snapshot(), self.names(), id);
+        self.complain(error);
+    }
+
+    /// Selects the previous or the next server in the order of the rows on the screen. Wraps around
+    /// at both ends.
+    pub(super) fn select_adjacent_server(&mut self, step: Step) {
+        let groups = self.scene().groups();
+        let ids: Vec<NodeId> = groups.into_iter().flat_map(|group| group.servers).collect();
         let selected = self.view.selected(self.session.snapshot());
-        let Some(at) = ids.iter().position(|id| Some(*id) == selected) else {
+        let Some(index) = ids.iter().position(|id| Some(*id) == selected) else {
             return;
         };
-        let goal = match step {
-            Step::Back => (at + ids.len() - 1) % ids.len(),
-            Step::Forward => (at + 1) % ids.len(),
+
+        let new_index = match step {
+            Step::Back => (index + ids.len() - 1) % ids.len(),
+            Step::Forward => (index + 1) % ids.len(),
         };
-        self.view.selection = Selection::Node(ids[goal]);
+        self.view.selection = Selection::Node(ids[new_index]);
     }
 
-    /// Selects the leader with the highest term, and follows it.
-    pub(super) fn select_leader(&mut self) {
-        (self.view.selection, self.view.last_leader) = (Selection::Leader, None);
+    /// Makes the selection follow the leader, starting with the one that has the highest term.
+    pub(super) fn follow_leader(&mut self) {
+        self.view.selection = Selection::Leader;
+        self.view.last_leader = None;
     }
 
-    pub(super) fn pick_leader(&mut self) {
+    /// Selects the leader with the highest term. If a leader is selected already, selects the next
+    /// one, because stale leaders can exist beside it.
+    pub(super) fn select_next_leader(&mut self) {
         let cluster = self.session.snapshot();
         let leaders = cluster.leaders();
-        let selected = self.view.selected(cluster);
-        let at = leaders.iter().position(|leader| Some(leader.id) == selected);
-        let next = at.map_or(0, |at| (at + 1) % leaders.len());
-        match leaders.get(next).map(|leader| leader.id) {
-            Some(id) => self.view.selection = Selection::Node(id),
-            None => self.complain_of_no_leader("There is no leader now. Wait for an election.".to_owned()),
+        if leaders.is_empty() {
+            return self.show_no_leader_error("There is no leader now. Wait for an election.".to_owned());
         }
+
+        let selected = self.view.selected(cluster);
+        let selected_index = leaders.iter().position(|leader| Some(leader.id) == selected);
+        let next_index = selected_index.map_or(0, |index| (index + 1) % leaders.len());
+        self.view.selection = Selection::Node(leaders[next_index].id);
     }
 
-    /// Does the first of these that applies: closes the overlay, clears the story filter, ends the
-    /// zoom, hides the notes, follows the leader again.
+    /// Handles `Esc`. Does the first of these that applies: closes the overlay, clears the story
+    /// filter, ends the zoom, hides the notes, resets the selection, the tab and the scrolling.
     pub(super) fn back(&mut self) {
-        if self.leave_overlay() {
-            return;
+        if self.view.overlay.is_some() {
+            return self.close_overlay();
         }
         if self.session.story().filter().is_some() {
             return self.session.show_only(None);
         }
-        if self.view.zoom.take().is_some() {
+        if self.view.zoom.is_some() {
+            self.view.zoom = None;
             return;
         }
-        // A tab that the user has opened goes before the notes.
-        if self.view.tab == Tab::Node && !self.view.notes.hidden && !self.view.notes.steps.is_empty() {
+
+        // A tab that the user has opened closes before the notes do.
+        let shows_notes = !self.view.notes.hidden && !self.view.notes.steps.is_empty();
+        if shows_notes && self.view.tab == Tab::Node {
             self.view.notes.hidden = true;
-        } else {
-            self.select_leader();
-            self.view.tab = Tab::Node;
-            self.view.log_scroll = None;
-            self.view.story_scroll = None;
-            self.view.disk_scroll = None;
+            return;
         }
+
+        self.follow_leader();
+        self.view.tab = Tab::Node;
+        self.view.log_scroll = None;
+        self.view.story_scroll = None;
+        self.view.disk_scroll = None;
     }
 
     pub(super) fn cycle_zoom(&mut self) {
@@ -96,13 +105,18 @@ impl<W: Playable> App<W> {
     pub(super) fn show_tab(&mut self, tab: Tab) {
         self.view.tab = tab;
         self.view.disk_scroll = None;
-        // A server's pane is shown only for a server that the user has selected.
-        let selection = self.view.selection;
-        if let (Tab::Node, Some(id)) = (tab, self.view.selected(self.session.snapshot())) {
+
+        // The node tab is shown only for an explicitly selected server, not for a followed leader.
+        let previous_selection = self.view.selection;
+        if tab == Tab::Node
+            && let Some(id) = self.view.selected(self.session.snapshot())
+        {
             self.view.selection = Selection::Node(id);
         }
+
+        // A zoomed inspector needs no explicit selection.
         if !self.has_inspector() {
-            self.view.selection = selection;
+            self.view.selection = previous_selection;
             self.view.zoom = Some(Pane::Inspector);
         }
     }

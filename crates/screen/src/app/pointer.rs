@@ -14,20 +14,19 @@ use crate::draw::{self, Hit};
 use crate::input::keymap;
 use crate::state::action::{Action, Place};
 use crate::state::explanation::Explainable;
-use crate::state::prompt;
 use crate::state::sliders::Slider;
 use crate::state::view::{Overlay, Pane, Selection, Tab};
 
 /// What was under the mouse when the button was pressed.
 pub(super) enum MousePressTarget {
-    /// A server.
+    /// A server. Dragging to another server cuts or restores their link.
     Node {
         /// The server.
-        from: NodeId,
+        id: NodeId,
         /// The position of the mouse.
-        at: Place,
-        /// The thing to explain on release, if the server was selected already.
-        again: Option<Explainable>,
+        press_place: Place,
+        /// The server or entry to explain on release, if the server was selected already.
+        subject_to_explain: Option<Explainable>,
     },
     /// The timeline. Dragging moves through time.
     Time,
@@ -35,8 +34,8 @@ pub(super) enum MousePressTarget {
     Slider(Slider),
 }
 
-/// Returns the thing that can be explained at this position.
-fn thing_at(hit: Hit) -> Option<Explainable> {
+/// Returns the server or the log entry under the mouse.
+fn hit_to_explainable(hit: Hit) -> Option<Explainable> {
     match hit {
         Hit::Node(id) => Some(Explainable::Node(id)),
         Hit::Entry { node, index } => Some(Explainable::Entry { node, index }),
@@ -50,9 +49,12 @@ impl<W: Playable> App<W> {
         self.pressed.is_some()
     }
 
+    /// Handles a press of the mouse button. The layers of the screen are tested from top to bottom.
     pub(super) fn press(&mut self, place: Place) {
         self.pressed = None;
         let position = Position::new(place.column, place.row);
+
+        // While search results are shown, only they react to clicks.
         if let Some(search) = self.search()
             && !self.lists_commands()
         {
@@ -61,106 +63,132 @@ impl<W: Playable> App<W> {
             }
             return;
         }
+
         // The help covers everything else, also the key bar.
         if matches!(self.view.overlay, Some(Overlay::Help(_))) {
             self.view.overlay = None;
             return;
         }
-        if let Some(action) = self.key_at(place) {
+
+        if let Some(action) = self.key_bar_action_at(position) {
             return self.dispatch_if_supported(action);
         }
         if let Some(line) = draw::step_at(&self.frame(), self.area(), position) {
-            return self.why_line(line);
+            return self.explain_story_line(line);
         }
         if let Some(row) = draw::row_at(&self.frame(), self.area(), position) {
-            return self.why_row(row);
+            return self.explain_story_row(row);
         }
-        match self.hit(place) {
-            Hit::Node(id) => self.press_node(id, Explainable::Node(id), place),
-            Hit::Entry { node, index } => self.press_node(node, Explainable::Entry { node, index }, place),
-            Hit::Line(line) => self.why_line(line),
-            Hit::Row(row) => self.handle_overlay_input(OverlayInput::Row(row)),
-            Hit::Time(at) => {
-                self.pressed = Some(MousePressTarget::Time);
-                self.go_to_time(at);
+
+        match self.hit_test(place) {
+            Hit::Node(id) => self.handle_server_click(id, Explainable::Node(id), place),
+            Hit::Entry { node, index } => {
+                self.handle_server_click(node, Explainable::Entry { node, index }, place);
             }
-            Hit::Link(link) => self.press_link(link),
+            Hit::Line(line) => self.explain_story_line(line),
+            Hit::Row(row) => self.handle_overlay_input(OverlayInput::Row(row)),
+            Hit::Time(time) => {
+                self.pressed = Some(MousePressTarget::Time);
+                self.go_to_time(time);
+            }
+            Hit::Link(link) => self.handle_link_click(link),
             Hit::Slider(slider, value) => {
                 self.pressed = Some(MousePressTarget::Slider(slider));
-                self.press_slider(slider, value);
+                self.handle_slider_click(slider, value);
             }
             Hit::Pane(_) | Hit::Nothing => {}
         }
     }
 
-    fn press_node(&mut self, id: NodeId, thing: Explainable, at: Place) {
+    /// Selects the clicked server, or passes it to the open overlay. `subject` is the server itself
+    /// or the clicked entry of its log.
+    fn handle_server_click(&mut self, id: NodeId, subject: Explainable, place: Place) {
         if self.view.course.is_some() {
             return self.pick(id);
         }
-        // A click ends the selection with the keyboard.
+
+        // A click closes the keyboard's cursor in the logs.
         if matches!(self.view.overlay, Some(Overlay::Point(_))) {
             self.view.overlay = None;
         }
         if self.view.overlay.is_some() {
-            self.handle_overlay_input(OverlayInput::Node(id));
-        } else {
-            let again = (self.view.selection == Selection::Node(id)).then_some(thing);
-            self.pick(id);
-            self.pressed = Some(MousePressTarget::Node { from: id, at, again });
+            return self.handle_overlay_input(OverlayInput::Node(id));
         }
+
+        // Only the release shows whether this is a second click or the start of a drag.
+        let was_selected = self.view.selection == Selection::Node(id);
+        self.pick(id);
+        self.pressed = Some(MousePressTarget::Node {
+            id,
+            press_place: place,
+            subject_to_explain: was_selected.then_some(subject),
+        });
     }
 
-    /// Moves through time while the user drags along the timeline, even if the pointer leaves its
-    /// row. Moves a slider while the user drags along it.
-    pub(super) fn drag(&mut self, place: Place) {
-        if let Some(MousePressTarget::Slider(pressed)) = self.pressed
-            && let Hit::Slider(slider, value) = self.hit(place)
-            && slider == pressed
-        {
-            return self.press_slider(slider, value);
-        }
-        let layout = Layout::of_frame(self.area(), &self.frame());
-        if let (Some(MousePressTarget::Time), Some(layout)) = (&self.pressed, layout) {
-            let row = layout.timeline.y;
-            if let Hit::Time(at) = self.hit(Place { row, ..place }) {
-                self.go_to_time(at);
+    /// Moves a slider or moves through time, depending on where the drag began.
+    pub(super) fn handle_mouse_drag(&mut self, place: Place) {
+        match self.pressed {
+            Some(MousePressTarget::Slider(pressed_slider)) => {
+                if let Hit::Slider(slider, value) = self.hit_test(place)
+                    && slider == pressed_slider
+                {
+                    self.handle_slider_click(slider, value);
+                }
             }
+            Some(MousePressTarget::Time) => {
+                let Some(layout) = Layout::of_frame(self.area(), &self.frame()) else {
+                    return;
+                };
+
+                // Only the column counts, so the drag continues if the pointer leaves the timeline.
+                let row = layout.timeline.y;
+                if let Hit::Time(time) = self.hit_test(Place { row, ..place }) {
+                    self.go_to_time(time);
+                }
+            }
+            Some(MousePressTarget::Node { .. }) | None => {}
         }
     }
 
+    /// Handles the release of the mouse button. A second click on a server or an entry explains it,
+    /// and a drag to another server cuts or restores their link.
     pub(super) fn release(&mut self, place: Place) {
-        let Some(MousePressTarget::Node { from, at, again }) = self.pressed.take() else {
+        let Some(MousePressTarget::Node {
+            id: from,
+            press_place,
+            subject_to_explain,
+        }) = self.pressed.take()
+        else {
             return;
         };
-        let hit = self.hit(place);
-        if let Some(thing) = again.filter(|thing| thing_at(hit) == Some(*thing)) {
-            return self.why_of(thing, None);
+
+        let hit = self.hit_test(place);
+        if let Some(subject) = subject_to_explain
+            && hit_to_explainable(hit) == Some(subject)
+        {
+            return self.explain_subject(subject, None);
         }
-        let to = match hit {
-            // The pane of the selected server can have moved another card under the mouse.
-            _ if place == at => return,
-            Hit::Node(to) | Hit::Entry { node: to, .. } if to != from => to,
-            _ => return,
-        };
-        match prompt::toggle_link(
-            self.session.snapshot(),
-            self.session.story().names(),
-            from,
-            to,
-            false,
-        ) {
-            Ok(command) => {
-                self.give_command(command);
-            }
-            Err(sentence) => self.complain(sentence),
+
+        // This is no drag, even if the selected server's pane has moved another card under the
+        // mouse.
+        if place == press_place {
+            return;
+        }
+        if let Hit::Node(to) | Hit::Entry { node: to, .. } = hit
+            && to != from
+        {
+            let is_one_way = false;
+            self.toggle_link(from, to, is_one_way);
         }
     }
 
-    pub(super) fn wheel(&mut self, place: Place, step: Step) {
+    /// Moves the selection of the open overlay, or else scrolls the pane under the mouse.
+    pub(super) fn handle_mouse_wheel(&mut self, place: Place, step: Step) {
         if self.view.overlay.is_some() {
             return self.handle_overlay_input(OverlayInput::Choose(step));
         }
-        match self.hit(place) {
+
+        match self.hit_test(place) {
             Hit::Entry { .. } | Hit::Pane(Pane::Logs) => self.scroll_logs(step),
             Hit::Line(_) | Hit::Pane(Pane::Story) => self.scroll_story(step),
             Hit::Pane(Pane::Inspector) if self.view.tab == Tab::Disk => self.scroll_disk(step),
@@ -168,25 +196,35 @@ impl<W: Playable> App<W> {
         }
     }
 
+    /// Scrolls the Story. `story_scroll` is the last visible line, or `None` to follow the newest.
     fn scroll_story(&mut self, step: Step) {
-        const ROWS: usize = 3;
-        let Some(seen) = draw::visible_lines(&self.frame(), self.area()) else {
+        const ROWS_PER_STEP: usize = 3;
+        let Some(visible_lines) = draw::visible_lines(&self.frame(), self.area()) else {
             return;
         };
         let story = self.session.story();
-        let last = story.row_at(seen.end - 1);
-        self.view.story_scroll = match step {
-            Step::Back if story.row_at(seen.start) == 0 => return,
-            Step::Back => story.line_at(last.saturating_sub(ROWS)),
-            // One line can begin several rows.
-            Step::Forward => (last + ROWS..story.row_count().saturating_sub(1))
-                .filter_map(|row| story.line_at(row))
-                .find(|line| *line >= seen.end),
-        };
+        let last_visible_row = story.row_at(visible_lines.end - 1);
+
+        match step {
+            Step::Back => {
+                let is_at_top = story.row_at(visible_lines.start) == 0;
+                if !is_at_top {
+                    self.view.story_scroll = story.line_at(last_visible_row.saturating_sub(ROWS_PER_STEP));
+                }
+            }
+            Step::Forward => {
+                // One line can begin several rows, so skip rows whose first line is visible
+                // already.
+                let newest_row = story.row_count().saturating_sub(1);
+                self.view.story_scroll = (last_visible_row + ROWS_PER_STEP..newest_row)
+                    .filter_map(|row| story.line_at(row))
+                    .find(|line| *line >= visible_lines.end);
+            }
+        }
     }
 
     /// Scrolls the disk records if they are visible, else the logs.
-    pub(super) fn scroll(&mut self, step: Step) {
+    pub(super) fn scroll_disk_or_logs(&mut self, step: Step) {
         if self.session.disk().is_some() {
             self.scroll_disk(step);
         } else {
@@ -194,47 +232,66 @@ impl<W: Playable> App<W> {
         }
     }
 
+    /// Scrolls the disk records. `disk_scroll` is the last visible record, or `None` to follow the
+    /// newest.
     fn scroll_disk(&mut self, step: Step) {
-        const WRITES: u64 = 3;
-        let Some((first, last)) = draw::visible_writes(&self.frame(), self.area()) else {
+        const RECORDS_PER_STEP: u64 = 3;
+        let Some((first_visible, last_visible)) = draw::visible_writes(&self.frame(), self.area()) else {
             return;
         };
         let Some(records) = self.session.disk() else {
             return;
         };
-        let end = records.earlier + records.writes.len() as u64;
-        self.view.disk_scroll = match step {
-            Step::Back if first <= records.earlier => return,
-            Step::Back => Some(last.saturating_sub(WRITES).max(records.earlier)),
-            Step::Forward => Some(last + WRITES).filter(|last| last + 1 < end),
-        };
+
+        // Records are numbered from the start of the disk's log, but only the latest are available.
+        let first_available = records.earlier;
+        let record_count = first_available + records.writes.len() as u64;
+
+        match step {
+            Step::Back => {
+                if first_visible > first_available {
+                    let new_last = last_visible.saturating_sub(RECORDS_PER_STEP);
+                    self.view.disk_scroll = Some(new_last.max(first_available));
+                }
+            }
+            Step::Forward => {
+                let new_last = last_visible + RECORDS_PER_STEP;
+                let reaches_newest = new_last + 1 >= record_count;
+                self.view.disk_scroll = if reaches_newest { None } else { Some(new_last) };
+            }
+        }
     }
 
+    /// Scrolls the logs. `log_scroll` is the first visible index, or `None` to follow their end.
     fn scroll_logs(&mut self, step: Step) {
-        const ENTRIES: u64 = 3;
+        const ENTRIES_PER_STEP: u64 = 3;
+        let Some(visible) = draw::visible_indices(&self.frame(), self.area()) else {
+            return;
+        };
         let nodes = self.session.snapshot().nodes.iter();
-        let last = nodes
+        let last_index = nodes
             .map(|node| node.log.last_index().number())
             .max()
             .unwrap_or(0);
-        let Some(seen) = draw::visible_indices(&self.frame(), self.area()) else {
-            return;
-        };
+
         self.view.log_scroll = match step {
-            Step::Back => Some(seen.start().saturating_sub(ENTRIES).max(1)),
-            Step::Forward => Some(seen.start() + ENTRIES).filter(|_| seen.end() + ENTRIES < last),
+            Step::Back => Some(visible.start().saturating_sub(ENTRIES_PER_STEP).max(1)),
+            Step::Forward if visible.end() + ENTRIES_PER_STEP >= last_index => None,
+            Step::Forward => Some(visible.start() + ENTRIES_PER_STEP),
         };
     }
 
     /// Returns the action of the key bar's hint at this position.
-    fn key_at(&self, place: Place) -> Option<Action> {
-        let place = Position::new(place.column, place.row);
-        let bar = self.bar(self.size.width);
-        let key = draw::key_in(&self.frame(), &bar, self.area(), place)?;
-        keymap::action(self.mode(), keymap::parse_key(&key).ok()?.press()?)
+    fn key_bar_action_at(&self, position: Position) -> Option<Action> {
+        let hints = self.bar(self.size.width);
+        let key_name = draw::key_in(&self.frame(), &hints, self.area(), position)?;
+
+        let key = keymap::parse_key(&key_name).ok()?;
+        keymap::action(self.mode(), key.press()?)
     }
 
-    fn hit(&self, place: Place) -> Hit {
+    /// Returns what is drawn at this cell of the screen.
+    fn hit_test(&self, place: Place) -> Hit {
         draw::hit_in(&self.frame(), self.area(), Position::new(place.column, place.row))
     }
 }

@@ -1,12 +1,14 @@
-//! "Can this happen?" on the screen: typed and edited logs, questions, and the runs that answer them.
+//! "Can this happen?" on the screen: typed and edited logs, questions, and the runs that answer
+//! them.
 
 use std::time::Duration;
 
-use raft_consensus::types::{LogIndex, NodeId, Term};
+use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
 use raft_play_files::__private::{EditedServer, edited, labelled, typed};
 use raft_play_files::possible;
 use raft_play_files::possible::{Answer, Question, State, Verdict};
 use raft_play_files::save::SavedRun;
+use raft_simulator::__private::ServerNames;
 
 use super::App;
 use super::opening::NavigationKind;
@@ -21,36 +23,43 @@ use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::ClusterSource;
 use crate::store::open::ResolvedOpenRequest;
 
-/// Wall time for a search on a page, which hears no `Esc` meanwhile.
-const PAGE_LIMIT: Duration = Duration::from_secs(3);
+/// The wall time limit for a search on a web page, where `Esc` can't interrupt it.
+const PAGE_SEARCH_LIMIT: Duration = Duration::from_secs(3);
+
+/// The result of a search for the answer to a question.
+struct SearchOutcome {
+    answer: Answer,
+    /// True if the run that demonstrates the answer can continue the current run as a branch.
+    can_branch: bool,
+}
 
 impl<W: Playable> App<W> {
-    /// Says so if Raft can't reach the state that was opened.
+    /// Shows a warning if Raft can't reach the state that was opened.
     pub(super) fn warn_of_start(&mut self) {
-        let reason = self
-            .session
-            .has_impossible_start()
-            .then(|| possible::objection(self.session.snapshot()));
-        if let Some(reason) = reason.flatten() {
-            self.refute(&self.names().replace_usual_names(&reason));
+        if !self.session.has_impossible_start() {
+            return;
+        }
+
+        if let Some(reason) = possible::objection(self.session.snapshot()) {
+            self.show_unreachable_verdict(&self.names().replace_usual_names(&reason));
         }
     }
 
-    /// Opens logs that the user has typed.
-    pub(super) fn type_logs(&mut self, state: State) {
+    /// Opens a cluster with the logs that the user has typed.
+    pub(super) fn open_typed_logs(&mut self, state: State) {
         match self.open(Opening::Logs(state, None)) {
             Ok(()) => self.session.note_work(),
-            Err(sentence) => self.complain(sentence),
+            Err(error) => self.complain(error),
         }
     }
 
-    /// True if the cluster is nothing but typed logs.
+    /// True if the cluster is nothing but typed logs: it has no commands, branches or bookmarks.
     pub(super) fn is_editing_logs(&self) -> bool {
         let journey = self.session.journey();
-        let is_bare = self.session.extent().2.commands == 0
-            && journey.branches.is_empty()
-            && journey.bookmarks.is_empty();
-        is_bare && self.has_typed_logs()
+        let (_, _, end_of_branch) = self.session.extent();
+        let is_untouched =
+            end_of_branch.commands == 0 && journey.branches.is_empty() && journey.bookmarks.is_empty();
+        is_untouched && self.has_typed_logs()
     }
 
     /// True if the cluster began with logs that the user typed or edited.
@@ -58,150 +67,178 @@ impl<W: Playable> App<W> {
         matches!(&self.activity, UserActivity::Free(free) if free.has_typed_logs)
     }
 
-    /// Gives a state the labels of the current run.
-    fn labelled(&self, state: State) -> State {
-        typed::with_labels(state, self.session.story().labels().cloned().unwrap_or_default())
+    /// Returns `state` with the labels of the current run, such as its server names.
+    fn apply_current_labels(&self, state: State) -> State {
+        let labels = self.session.story().labels().cloned().unwrap_or_default();
+        typed::with_labels(state, labels)
     }
 
-    /// Says at once whether typed logs are possible.
+    /// Runs a short search, and tells the user whether Raft can reach the typed logs.
     pub(super) fn judge(&mut self, state: &State) {
-        // The answer must have the names as the screen shows them, which are not always the typed ones.
-        let unnamed = typed::without_names(state.clone());
-        let Ok(answer) = possible::ask_of_logs(&unnamed, Question::Occurs, &mut || false) else {
+        // The answer must use the names on the screen, which are not always the typed ones.
+        let unnamed_state = typed::without_names(state.clone());
+        let mut may_search_longer = || false;
+        let Ok(answer) = possible::ask_of_logs(&unnamed_state, Question::Occurs, &mut may_search_longer)
+        else {
             return;
         };
 
-        let shown = self.names();
-        let first = shown
-            .custom_name(NodeId::new(1))
-            .filter(|name| name.ends_with('0'));
-        let remarks = typed::remarks_on(state)
-            .into_iter()
-            .chain(typed::screen_legend(state))
-            .chain(first.map(|first| format!("The key 1 picks {first}.")));
-        let reason = shown.replace_usual_names(&answer.reason);
-        let remarks: String = remarks.flat_map(|remark| [" ".to_owned(), remark]).collect();
-
+        let remarks = self.format_state_remarks(state);
         match answer.answer {
             Verdict::Yes => {
                 self.tell_keys(
                     format!("This state is possible.{remarks} :possible shows how, and e edits it"),
                     format!("This state is possible.{remarks}"),
                 );
-                self.give_verdict("This state is possible.", remarks.trim_start());
+                self.store_verdict("This state is possible.", remarks.trim_start());
             }
-            Verdict::Never if typed::is_part_of_a_cluster(&unnamed) => {
+            Verdict::Never if typed::is_part_of_a_cluster(&unnamed_state) => {
                 const HEADLINE: &str = "These logs occur only in a larger cluster.";
                 let advice = format!("`/ ?` adds a server.{remarks}");
                 self.tell(format!("{HEADLINE} {advice}"));
-                self.give_verdict(HEADLINE, &advice);
+                self.store_verdict(HEADLINE, &advice);
             }
-            Verdict::Never => self.refute(&format!("{reason}{remarks}")),
+            Verdict::Never => {
+                let reason = self.names().replace_usual_names(&answer.reason);
+                self.show_unreachable_verdict(&format!("{reason}{remarks}"));
+            }
             _ => {
                 let text = "A short search found no run that leads to this state, and no reason against one";
                 self.tell(text);
-                self.give_verdict(text, "");
+                self.store_verdict(text, "");
             }
         }
     }
 
-    fn refute(&mut self, reason: &str) {
+    /// Returns the remarks on typed logs, each after a space, e.g. ` The key 1 picks S0.`
+    fn format_state_remarks(&self, state: &State) -> String {
+        let mut remarks = typed::remarks_on(state);
+        if let Some(legend) = typed::screen_legend(state) {
+            remarks.push(legend);
+        }
+
+        // The keys count servers from 1, even if their names count from 0.
+        if let Some(first_name) = self.names().custom_name(NodeId::new(1))
+            && first_name.ends_with('0')
+        {
+            remarks.push(format!("The key 1 picks {first_name}."));
+        }
+
+        remarks.iter().flat_map(|remark| [" ", remark]).collect()
+    }
+
+    /// Shows an error that Raft can't reach the current state. It stays until the user acts.
+    fn show_unreachable_verdict(&mut self, reason: &str) {
         const HEADLINE: &str = "Raft can't reach this state.";
         self.cx().doubt(format!("{HEADLINE} {reason}"));
-        self.give_verdict(HEADLINE, reason);
+        self.store_verdict(HEADLINE, reason);
     }
 
-    /// Gives a page the parts of the toast.
-    fn give_verdict(&mut self, headline: &str, reason: &str) {
-        self.toast_state.verdict = self
-            .view
-            .toast
-            .as_ref()
-            .map(|toast| context::CanThisHappenVerdict {
-                headline: headline.to_owned(),
-                reason: reason.to_owned(),
-                is_bad: toast.is_error,
-            });
-    }
-
-    pub(super) fn edit_logs(&mut self, edit: LogEdit) {
-        let (cursor, selection) = (
-            self.view.finger().flatten(),
-            self.view.selected(self.session.snapshot()),
-        );
-        let edited = self.activity.check_may_ask(&self.view).and_then(|()| {
-            let mut state = possible::plain_state(self.session.snapshot()).map_err(
-                |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
-            )?;
-            let server = state
-                .servers
-                .iter_mut()
-                .find(|server| Some(server.id) == selection)
-                .ok_or("There is no server.")?;
-            let cursor = apply(edit, cursor.map(LogIndex::number), server)?;
-            possible::wrong_alone(server).map_or(Ok(()), Err)?;
-            let server = EditedServer {
-                id: server.id,
-                term: Term::new(server.term),
-                log: server.log.terms().map(Term::new).collect(),
-                commit: LogIndex::new(server.commit),
-            };
-
-            // As text, the state has no votes, and its limits are checked.
-            let state: State = format!("{:#}", self.labelled(state)).parse()?;
-            self.open_edited(&server, state)?;
-            Ok(cursor)
+    /// Stores the current toast's headline and reason separately, for the web page. Must be called
+    /// after the toast is shown, because a new toast clears the verdict.
+    fn store_verdict(&mut self, headline: &str, reason: &str) {
+        let toast = self.view.toast.as_ref();
+        self.toast_state.verdict = toast.map(|toast| context::CanThisHappenVerdict {
+            headline: headline.to_owned(),
+            reason: reason.to_owned(),
+            is_bad: toast.is_error,
         });
-        let cursor = match edited {
-            Ok(cursor) => cursor,
-            Err(sentence) => return self.complain(sentence),
+    }
+
+    /// Edits the selected server at the cursor in the logs, or shows why that is impossible.
+    pub(super) fn edit_logs(&mut self, edit: LogEdit) {
+        let cursor = self.view.finger().flatten();
+        let selected = self.view.selected(self.session.snapshot());
+        let new_cursor = match self.try_edit_logs(edit, selected, cursor) {
+            Ok(new_cursor) => new_cursor,
+            Err(error) => return self.complain(error),
+        };
+        self.session.note_work();
+
+        // The edit has opened a new cluster, which has reset the selection and closed the cursor.
+        self.view.selection = selected.map_or(Selection::Leader, Selection::Node);
+        self.view.overlay = Some(Overlay::Point(new_cursor));
+    }
+
+    /// Edits one server, and opens a cluster with the result. Returns the new cursor.
+    fn try_edit_logs(
+        &mut self,
+        edit: LogEdit,
+        server_id: Option<NodeId>,
+        cursor: Option<LogIndex>,
+    ) -> Result<Option<LogIndex>, String> {
+        self.activity.check_may_ask(&self.view)?;
+        let mut state = possible::plain_state(self.session.snapshot()).map_err(
+            |_| "Only logs without snapshots, changes of the members and broken rules can be edited",
+        )?;
+        let server = state
+            .servers
+            .iter_mut()
+            .find(|server| Some(server.id) == server_id)
+            .ok_or("There is no server.")?;
+
+        let new_cursor = apply_log_edit(edit, cursor.map(LogIndex::number), server)?;
+        if let Some(problem) = possible::wrong_alone(server) {
+            return Err(problem);
+        }
+        let edited_server = EditedServer {
+            id: server.id,
+            term: Term::new(server.term),
+            log: server.log.terms().map(Term::new).collect(),
+            commit: LogIndex::new(server.commit),
         };
 
-        self.session.note_work();
-        self.view.selection = selection.map_or(Selection::Leader, Selection::Node);
-        self.view.overlay = Some(Overlay::Point(cursor.map(LogIndex::new)));
+        // A round trip through text drops the state's votes, and checks its limits.
+        let state_text = format!("{:#}", self.apply_current_labels(state));
+        let state: State = state_text.parse()?;
+
+        self.reopen_with_edited_server(&edited_server, state)?;
+        Ok(new_cursor.map(LogIndex::new))
     }
 
     /// Opens the cluster again with one server changed. `state` describes the result.
-    fn open_edited(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
-        let before = self.files.get_mut().current_run(self.session.world_mut());
-        let before = before.ok_or("The logs of your own programs can't be edited")?;
+    fn reopen_with_edited_server(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
+        let current_run = self.files.get_mut().current_run(self.session.world_mut());
+        let current_run = current_run.ok_or("The logs of your own programs can't be edited")?;
         let mut save =
-            edited(&before.save, server, self.machine_vtable()).map_err(|error| error.to_string())?;
+            edited(&current_run.save, server, self.machine_vtable()).map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
-        let relation = self.is_editing_logs().then_some(NavigationKind::NextEdit);
-        let notes = self.view.notes.clone();
-        let is_board = self.session.story().labels().is_some();
+        let navigation_kind = self.is_editing_logs().then_some(NavigationKind::NextEdit);
+        let previous_notes = self.view.notes.clone();
+        let has_labels = self.session.story().labels().is_some();
         self.replace(
             |files| {
-                let labels = is_board.then(|| typed::labels_of(&state));
-                let opened = files.open(ClusterSource::state(save, labels))?;
-                Ok(ResolvedOpenRequest::plain(opened, Opening::Logs(state, None)))
+                let labels = has_labels.then(|| typed::labels_of(&state));
+                let cluster = files.open(ClusterSource::state(save, labels))?;
+                Ok(ResolvedOpenRequest::plain(cluster, Opening::Logs(state, None)))
             },
-            relation,
+            navigation_kind,
         )?;
-        if self.view.notes.steps == notes.steps {
-            self.view.notes = notes;
+
+        // If the notes are the same, stay at the current one.
+        if self.view.notes.steps == previous_notes.steps {
+            self.view.notes = previous_notes;
         }
         Ok(())
     }
 
-    pub(super) fn ask_here(&mut self, outcome: Outcome) {
+    /// Answers whether the selected server can lead next, or whether the entry at the cursor can be
+    /// lost or committed.
+    pub(super) fn answer_question_at_cursor(&mut self, outcome: Outcome) {
         let cluster = self.session.snapshot();
         let Some(node) = self.view.selected(cluster).and_then(|id| cluster.node(id)) else {
             return;
         };
-        let position = self
-            .view
-            .finger()
-            .flatten()
-            .and_then(|index| node.log.position_at(index));
+
+        let cursor = self.view.finger().flatten();
+        let position = cursor.and_then(|index| node.log.position_at(index));
         let entry = position.map(|position| possible::Entry {
             term: position.term.number(),
             index: position.index.number(),
         });
+
         match (outcome, entry) {
             (Outcome::Leads, _) => self.ask_possible(Question::LeadsNext(node.id)),
             (Outcome::Lost, Some(entry)) => self.ask_possible(Question::Lost(entry)),
@@ -213,157 +250,224 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Answers a question that the palette could not read.
-    pub(super) fn ask_in_words(&mut self, text: &str) {
-        match typed::asked_of(&self.labelled(State::default()), text) {
-            Ok(parsed) => self.show_answer(parsed.question, parsed.remark()),
-            Err(sentence) => self.complain(sentence),
+    /// Answers a question that the palette could not parse, e.g. because it uses custom server
+    /// names.
+    pub(super) fn answer_typed_question(&mut self, text: &str) {
+        let labelled_state = self.apply_current_labels(State::default());
+        match typed::asked_of(&labelled_state, text) {
+            Ok(parsed) => self.search_and_show_answer(parsed.question, parsed.remark()),
+            Err(error) => self.complain(error),
         }
     }
 
+    /// Answers a "Can this happen?" question about the current cluster.
     pub(super) fn ask_possible(&mut self, question: Question) {
-        self.show_answer(question, None);
+        self.search_and_show_answer(question, None);
     }
 
-    /// `remark` takes the place of the question.
-    fn show_answer(&mut self, question: Question, remark: Option<&str>) {
+    /// Searches for the answer, opens the run that demonstrates it, and shows the answer after the
+    /// question. If there is a `remark`, it is shown in place of the question.
+    fn search_and_show_answer(&mut self, question: Question, remark: Option<&str>) {
+        // Opening the run can replace the cluster, and its server names with it.
         let names = self.names().clone();
-        let asked = remark.map_or_else(|| names.replace_usual_names(&question.sentence()), str::to_owned);
-        let shown = self.answer_of(question).and_then(|(answer, can_branch)| {
-            self.show_run(&answer, question, can_branch)?;
-            Ok(answer)
-        });
-        let answer = match shown {
-            Ok(answer) => answer,
-            Err(sentence) => return self.complain(sentence),
+        let heading = match remark {
+            Some(remark) => remark.to_owned(),
+            None => names.replace_usual_names(&question.sentence()),
         };
+
+        let SearchOutcome { answer, can_branch } = match self.search_for_answer(question) {
+            Ok(outcome) => outcome,
+            Err(error) => return self.complain(error),
+        };
+        let result = self.open_answer_run(&answer, question, can_branch);
+        if let Err(error) = result {
+            return self.complain(error);
+        }
+
+        // A survey has several lines, so a terminal shows it in a window.
         if answer.is_survey() && self.view.host == Host::Terminal {
             self.windows.why.clear_arrival();
             self.view.overlay = Some(Overlay::Because(Box::new(Because {
-                thing: asked,
+                thing: heading,
                 cause: Cause::Untold(names.replace_usual_names(&answer.sentence())),
                 asked_in: None,
             })));
-            return;
+        } else {
+            self.show_answer_toast(&heading, &answer, &names);
         }
-        let text = format!(
-            "{asked} {}",
-            names.replace_usual_names(&answer.sentence()).replace('\n', " ")
-        );
-        let button = if answer.run.is_some() {
-            " ▶ plays the run."
-        } else {
-            ""
-        };
-        let key = if answer.run.is_some() {
-            format!(" {} plays the run", self.toast_state.way_to("notes on"))
-        } else {
-            String::new()
-        };
-        self.tell_keys(format!("{text}{key}"), format!("{text}{button}"));
-        self.cx().prolong();
-        let (verdict, reason) = answer.headline();
-        let headline = format!("{asked} {}", names.replace_usual_names(&verdict));
-        let reason = names.replace_usual_names(&reason);
-        self.give_verdict(headline.trim_end(), &format!("{reason}{button}"));
     }
 
-    /// Returns the answer, and true if its run can continue this one.
-    fn answer_of(&mut self, question: Question) -> Result<(Answer, bool), String> {
+    /// Shows an answer in a long-lasting toast. If it has a run, also says how to play that.
+    fn show_answer_toast(&mut self, heading: &str, answer: &Answer, names: &ServerNames) {
+        let mut key_hint = String::new();
+        let mut button_hint = "";
+        if answer.run.is_some() {
+            key_hint = format!(" {} plays the run", self.toast_state.way_to("notes on"));
+            button_hint = " ▶ plays the run.";
+        }
+
+        let answer_line = names.replace_usual_names(&answer.sentence()).replace('\n', " ");
+        let text = format!("{heading} {answer_line}");
+        self.tell_keys(format!("{text}{key_hint}"), format!("{text}{button_hint}"));
+        self.cx().prolong();
+
+        let (verdict, reason) = answer.headline();
+        let headline = format!("{heading} {}", names.replace_usual_names(&verdict));
+        let reason = names.replace_usual_names(&reason);
+        self.store_verdict(headline.trim_end(), &format!("{reason}{button_hint}"));
+    }
+
+    /// Searches until the question is answered, the user stops the search, or a web page runs out
+    /// of time.
+    fn search_for_answer(&mut self, question: Question) -> Result<SearchOutcome, String> {
         self.activity.check_may_ask(&self.view)?;
         let run = self.files.get_mut().current_run(self.session.world_mut());
         let save = run.ok_or("This can't be asked about your own programs")?.save;
-        let has_time = (self.view.host == Host::Page).then(|| self.session.time_limit(PAGE_LIMIT));
-        let mut work = self.session.begin_work("searching");
-        let mut goes_on = || {
-            work.goes_on(raft_consensus::types::VirtualTime::default())
-                && has_time.as_ref().is_none_or(|has_time| has_time())
+
+        let time_limit = match self.view.host {
+            Host::Page => Some(self.session.time_limit(PAGE_SEARCH_LIMIT)),
+            Host::Terminal => None,
         };
-        let answer = possible::ask(&save, question, &mut goes_on)?;
-        Ok((answer, question != Question::Occurs && save.then.is_empty()))
+        let mut work = self.session.begin_work("searching");
+        let mut may_continue = || {
+            let is_still_wanted = work.goes_on(VirtualTime::default());
+            is_still_wanted && time_limit.as_ref().is_none_or(|has_time_left| has_time_left())
+        };
+        let answer = possible::ask(&save, question, &mut may_continue)?;
+
+        // The run for `Occurs` leads up to the current state, so it can't continue from there.
+        let can_branch = question != Question::Occurs && save.then.is_empty();
+        Ok(SearchOutcome { answer, can_branch })
     }
 
-    /// Opens the run of an answer at its beginning, with its notes.
-    fn show_run(&mut self, answer: &Answer, question: Question, can_branch: bool) -> Result<(), String> {
+    /// Opens the run that demonstrates an answer at its beginning, with its notes. It becomes a
+    /// branch of the current run if possible, and a new cluster otherwise.
+    fn open_answer_run(
+        &mut self,
+        answer: &Answer,
+        question: Question,
+        can_branch: bool,
+    ) -> Result<(), String> {
         let Some(save) = typed::scene_of(answer, question, self.session.story().names()) else {
             return Ok(());
         };
-        // A lecture goes on after the answer, as after a look at another cluster.
-        if let (UserActivity::Lecture(lecture), true) = (&self.activity, can_branch) {
-            let mut free = Box::<FreePlay>::default();
-            free.lecture = Some(lecture.set_aside());
-            self.activity = UserActivity::Free(free);
-        }
-        if can_branch && self.session.add_branch(&save.then) {
-            (self.view.overlay, self.view.pace) = (None, Pace::Paused);
-            if let (UserActivity::Free(free), mut cx) = self.parts() {
-                free.explain_branch(&mut cx, save.notes);
+
+        if can_branch {
+            self.set_lecture_aside();
+            let has_branched = self.session.add_branch(&save.then);
+            if has_branched {
+                self.view.overlay = None;
+                self.view.pace = Pace::Paused;
+                if let (UserActivity::Free(free_play), mut cx) = self.parts() {
+                    free_play.explain_branch(&mut cx, save.notes);
+                }
+                return Ok(());
             }
-            return Ok(());
         }
 
-        let asked = possible::plain_state(self.session.snapshot())
-            .map(|state| Opening::Logs(self.labelled(state), Some(question)));
+        // The page's address holds the logs and the question. Read the logs before they are
+        // replaced.
+        let question_opening = possible::plain_state(self.session.snapshot())
+            .map(|state| Opening::Logs(self.apply_current_labels(state), Some(question)));
+
         let run = labelled(SavedRun::from(save), self.session.story().labels().cloned());
         self.open(Opening::Run(Box::new(run)))?;
-        if let UserActivity::Free(free) = &mut self.activity {
-            free.is_answer = true;
+        if let UserActivity::Free(free_play) = &mut self.activity {
+            free_play.is_answer = true;
         }
-        self.openings.address = asked.map(|opening| opening.address()).unwrap_or_default();
+
+        self.openings.address = question_opening
+            .map(|opening| opening.address())
+            .unwrap_or_default();
         if let Some(navigation) = &mut self.openings.navigation {
             navigation.address.clone_from(&self.openings.address);
         }
         Ok(())
     }
+
+    /// Switches from a lecture to free play, from which the lecture can continue later.
+    fn set_lecture_aside(&mut self) {
+        if let UserActivity::Lecture(lecture) = &self.activity {
+            let mut free_play = Box::<FreePlay>::default();
+            free_play.lecture = Some(lecture.set_aside());
+            self.activity = UserActivity::Free(free_play);
+        }
+    }
 }
 
-/// Changes a server, and returns the new cursor. Terms never decrease in a log, so neighbours follow.
-fn apply(edit: LogEdit, cursor: Option<u64>, server: &mut possible::Server) -> Result<Option<u64>, String> {
+/// Edits a server at `cursor`, and returns the new cursor. A cursor is a log index, or `None` for
+/// the server itself.
+fn apply_log_edit(
+    edit: LogEdit,
+    cursor: Option<u64>,
+    server: &mut possible::Server,
+) -> Result<Option<u64>, String> {
     if server.log.last().index > possible::ENTRIES_MAX {
         return Err(format!(
             "Only logs of up to {} entries can be edited",
             possible::ENTRIES_MAX
         ));
     }
+
+    // Log indices begin at 1. The cursor can be beyond the end of this server's log.
     let mut terms: Vec<u64> = server.log.terms().collect();
-    let place = cursor
+    let entry_offset = cursor
         .and_then(|index| usize::try_from(index - 1).ok())
-        .filter(|place| *place < terms.len());
-    let moved = |term: u64, step| {
-        if step == Step::Forward {
-            term + 1
-        } else {
-            term.saturating_sub(1)
-        }
-    };
-    let mut cursor = cursor;
-    match (edit, place) {
+        .filter(|offset| *offset < terms.len());
+
+    let mut new_cursor = cursor;
+    match (edit, entry_offset) {
         (LogEdit::Append, _) => {
             terms.push(terms.last().copied().unwrap_or(1));
-            cursor = Some(terms.len() as u64);
+            new_cursor = Some(terms.len() as u64);
         }
-        (LogEdit::Term(step), Some(place)) => {
-            let new = moved(terms[place], step).max(1);
-            for (other, term) in terms.iter_mut().enumerate() {
-                *term = match other.cmp(&place) {
-                    std::cmp::Ordering::Less => new.min(*term),
-                    std::cmp::Ordering::Equal => new,
-                    std::cmp::Ordering::Greater => new.max(*term),
-                };
-            }
+
+        // The cursor is on an entry.
+        (LogEdit::Term(step), Some(offset)) => {
+            let new_term = step_term(terms[offset], step).max(1);
+            set_entry_term(&mut terms, offset, new_term);
         }
-        (LogEdit::Delete, Some(place)) => {
-            terms.truncate(place);
-            cursor = Some(place as u64).filter(|index| *index > 0);
+        (LogEdit::Delete, Some(offset)) => {
+            terms.truncate(offset);
+            new_cursor = if terms.is_empty() {
+                None
+            } else {
+                Some(terms.len() as u64)
+            };
         }
-        (LogEdit::Commit, Some(place)) => server.commit = place as u64 + 1,
+        (LogEdit::Commit, Some(offset)) => server.commit = offset as u64 + 1,
+
         (_, None) if cursor.is_some() => return Err("This log has no entry here".to_owned()),
-        (LogEdit::Term(step), None) => server.term = moved(server.term, step),
+
+        // The cursor is on the server.
+        (LogEdit::Term(step), None) => server.term = step_term(server.term, step),
         (LogEdit::Delete, None) => terms.clear(),
         (LogEdit::Commit, None) => server.commit = 0,
     }
+
+    // Keep the server's term and commit index consistent with its new log.
     server.log = terms.into_iter().collect();
     server.term = server.term.max(server.log.last().term);
     server.commit = server.commit.min(server.log.last().index);
-    Ok(cursor)
+    Ok(new_cursor)
+}
+
+/// Returns the next or the previous term. Stops at 0.
+fn step_term(term: u64, step: Step) -> u64 {
+    match step {
+        Step::Forward => term + 1,
+        Step::Back => term.saturating_sub(1),
+    }
+}
+
+/// Sets the term of one entry. Terms never decrease in a log, so earlier entries are lowered and
+/// later entries are raised as far as needed.
+fn set_entry_term(terms: &mut [u64], offset: usize, new_term: u64) {
+    for earlier_term in &mut terms[..offset] {
+        *earlier_term = new_term.min(*earlier_term);
+    }
+    terms[offset] = new_term;
+    for later_term in &mut terms[offset + 1..] {
+        *later_term = new_term.max(*later_term);
+    }
 }

@@ -1,4 +1,4 @@
-//! The search, in the help and in the list of saves. In that list, the saves that match come first.
+//! The search in the help and in the open dialog. The open dialog lists matching saves first.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use tui_input::Input;
 
 use super::App;
 use super::keys::KeyOutcome;
-use super::overlay::OverlayInput;
+use super::overlay::{LineEdit, OverlayInput};
 use crate::cluster::session::Playable;
 use crate::draw;
 use crate::input::key::{KeyCode, KeyPress};
@@ -18,46 +18,49 @@ use crate::state::prompt;
 use crate::state::search::{SearchResult, SearchResultAction, SearchSession};
 use crate::state::view::{OpenDialog, OpenRow, Overlay};
 
-/// Returns the results for a field of the page, for its JSON.
+/// Returns the results for the web page's search field, best first, to be serialized as JSON.
 pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize + use<W> {
     palette::found(question, &[], &app.scope())
 }
 
-/// Says which words in that field were corrected, and which are unknown.
+/// Returns a notice for the web page's search field that lists corrected and unknown words.
 pub fn notice_for(question: &str) -> Option<String> {
     palette::search_notice(question, &[])
 }
 
-/// Opens one of those results. `line` is its link.
+/// Opens a search result. `line` is the command that the result links to, e.g. `open figure-7`.
 pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
     app.view.toast = None;
     app.look_up(line);
     app.refresh_after_action();
 }
 
-/// True if pasted text has a place. In the help, it begins a search.
+/// True if the open window accepts pasted text. In the help, the text begins a search.
 pub fn takes_text<W: Playable>(app: &App<W>) -> bool {
     app.mode().types() || app.mode() == Mode::Help
 }
 
 impl<W: Playable> App<W> {
+    /// Opens the first page of the help, or the search results for `question`.
     pub(super) fn open_help(&mut self, question: Option<String>) {
         self.view.overlay = Some(Overlay::Help(0));
-        self.windows.search = question.map(|question| self.search_for(question.into()));
+        self.windows.search = question.map(|question| self.run_search(question.into()));
     }
 
     /// Returns the search that is on the screen.
     pub(crate) fn search(&self) -> Option<&SearchSession> {
-        self.windows.search_in(self.mode())
+        self.windows.search_for_mode(self.mode())
     }
 
     /// True if the help shows all commands instead of results.
     pub(crate) fn lists_commands(&self) -> bool {
-        let asks = |search: &SearchSession| palette::asks_for_commands(search.input.value());
-        self.mode() == Mode::Help && self.search().is_some_and(asks)
+        let Some(search) = self.search() else {
+            return false;
+        };
+        self.mode() == Mode::Help && palette::asks_for_commands(search.input.value())
     }
 
-    /// Returns the rows for the pages of the help.
+    /// Returns the rows that the help lists: all commands if the user asks for them, else `keys`.
     pub(crate) fn help_rows(&self, keys: &[KeyHint]) -> Vec<KeyHint> {
         if self.lists_commands() {
             palette::all_commands(&self.scope())
@@ -66,7 +69,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    pub(super) fn help_pages(&self) -> usize {
+    pub(super) fn count_help_pages(&self) -> usize {
         let help = draw::HelpContent {
             rows: &self.help_rows(&self.keys()),
             lecture_keys: &keymap::of_lecture(&self.frame()),
@@ -75,7 +78,8 @@ impl<W: Playable> App<W> {
         help.pages(self.area())
     }
 
-    fn search_for(&self, input: Input) -> SearchSession {
+    /// Searches for the typed text, and returns a session with the first result selected.
+    fn run_search(&self, input: Input) -> SearchSession {
         let is_course = self.view.course.is_some();
         let keys = if is_course {
             keymap::of_course()
@@ -84,13 +88,19 @@ impl<W: Playable> App<W> {
         };
         let mut results = palette::found(input.value(), &keys, &self.scope());
 
-        // The course has no palette.
-        results.retain(|result| !(is_course && matches!(result.link, Some(SearchResultAction::Types(_)))));
-        results.extend(draw::signs_with(input.value().trim()).map(|sign| SearchResult {
-            title: sign.to_owned(),
-            source: "sign".to_owned(),
-            ..SearchResult::default()
-        }));
+        // The course has no palette, so drop the results that would type into it.
+        if is_course {
+            results.retain(|result| !matches!(result.link, Some(SearchResultAction::Types(_))));
+        }
+
+        // Matching items of the legend come last.
+        for sign in draw::signs_with(input.value().trim()) {
+            results.push(SearchResult {
+                title: sign.to_owned(),
+                source: "sign".to_owned(),
+                ..SearchResult::default()
+            });
+        }
 
         SearchSession {
             notice: palette::search_notice(input.value(), &keys),
@@ -100,153 +110,203 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Handles a key of the search in the help.
+    /// Handles a key while the help is open. `/` begins a search, which then gets all further keys.
     pub(super) fn handle_search_key(&mut self, key: KeyPress) -> KeyOutcome {
         let Some(Overlay::Help(page)) = &mut self.view.overlay else {
             return KeyOutcome::Ignored;
         };
 
-        match (&self.windows.search, key.code) {
-            (None, KeyCode::Char('/')) => {
-                self.windows.search = Some(SearchSession {
-                    returns_to_keys: true,
-                    ..SearchSession::default()
-                });
+        let Some(search) = &self.windows.search else {
+            if key.code != KeyCode::Char('/') {
+                return KeyOutcome::Ignored;
             }
-            (None, _) => return KeyOutcome::Ignored,
-            (Some(search), KeyCode::Esc) if search.returns_to_keys => {
-                *page = 0;
-                self.windows.search = None;
-            }
-            // Both windows have the same keys.
-            (Some(_), _) => match keymap::action(Mode::Open, key) {
-                Some(action) => self.update(action),
-                None => return KeyOutcome::Ignored,
-            },
+            self.windows.search = Some(SearchSession {
+                returns_to_keys: true,
+                ..SearchSession::default()
+            });
+            return KeyOutcome::Consumed;
+        };
+
+        // If the search began in the list of keys, `Esc` returns there instead of closing the help.
+        if key.code == KeyCode::Esc && search.returns_to_keys {
+            *page = 0;
+            self.windows.search = None;
+            return KeyOutcome::Consumed;
         }
+
+        // The search has the same key bindings as the open dialog.
+        let Some(action) = keymap::action(Mode::Open, key) else {
+            return KeyOutcome::Ignored;
+        };
+        self.update(action);
         KeyOutcome::Consumed
     }
 
-    /// Handles input for the search. Returns it if it is for the window instead.
+    /// Handles input for the search. Returns the input that the search's window must handle
+    /// instead, or `None` if it is consumed.
     pub(super) fn handle_search_input<'t>(&mut self, input: OverlayInput<'t>) -> Option<OverlayInput<'t>> {
-        let chosen = self.search().map(|search| (search.chosen, search.results.len()));
-        match (input, chosen) {
-            (OverlayInput::Type(typed), _) if self.mode() == Mode::Help => {
-                let mut before = self.windows.search.take().unwrap_or_default();
-                typed.into_line(&mut before.input);
+        if self.mode() == Mode::Help
+            && let OverlayInput::Type(edit) = input
+        {
+            self.edit_help_search(edit);
+            return None;
+        }
 
-                self.view.overlay = Some(Overlay::Help(0));
-                self.windows.search = Some(SearchSession {
-                    returns_to_keys: before.returns_to_keys,
-                    ..self.search_for(before.input)
-                });
+        // The list of all commands has pages like the help, and no results to select.
+        if self.lists_commands() {
+            if matches!(input, OverlayInput::Confirm) {
+                self.view.overlay = None;
+                return None;
             }
-            (OverlayInput::Confirm, _) if self.lists_commands() => self.view.overlay = None,
-            (input, _) if self.lists_commands() => return Some(input),
+            return Some(input);
+        }
 
-            (OverlayInput::Choose(step), Some((mut chosen, count))) => {
-                prompt::choose(&mut chosen, count, step);
-                self.choose_result(chosen);
+        let Some(search) = self.search() else {
+            return Some(input);
+        };
+        let mut selected_row = search.chosen;
+        match input {
+            OverlayInput::Choose(step) => {
+                prompt::choose(&mut selected_row, search.results.len(), step);
+                self.select_search_result(selected_row);
             }
-            (OverlayInput::Row(row), Some((chosen, _))) if row != chosen => self.choose_result(row),
-            (OverlayInput::Confirm | OverlayInput::Row(_), Some((chosen, _))) if self.means_save(chosen) => {
-                return Some(OverlayInput::Confirm);
+            OverlayInput::Row(row) if row != selected_row => self.select_search_result(row),
+            // A click on the selected row confirms it. The open dialog opens saves itself.
+            OverlayInput::Confirm | OverlayInput::Row(_) => {
+                if self.is_save_requested(selected_row) {
+                    return Some(OverlayInput::Confirm);
+                }
+                self.open_selected_result();
             }
-            (OverlayInput::Confirm | OverlayInput::Row(_), Some(_)) => self.follow_link(),
-            (input, _) => return Some(input),
+            OverlayInput::Type(_) | OverlayInput::Node(_) => return Some(input),
         }
         None
     }
 
-    /// Searches for the text in the list of saves, unless it is a path.
+    /// Edits the text of the help's search, and searches again. Begins a search if there is none.
+    fn edit_help_search(&mut self, edit: LineEdit<'_>) {
+        let mut previous_search = self.windows.search.take().unwrap_or_default();
+        edit.into_line(&mut previous_search.input);
+
+        self.view.overlay = Some(Overlay::Help(0));
+        self.windows.search = Some(SearchSession {
+            returns_to_keys: previous_search.returns_to_keys,
+            ..self.run_search(previous_search.input)
+        });
+    }
+
+    /// Searches for the filter text of the open dialog, and lists the results after the matching
+    /// saves. Ends the search if the text is empty or a path.
     pub(super) fn search_beyond(&mut self, dialog: &OpenDialog) {
-        let typed = dialog.filter.value().trim();
-        if typed.is_empty() || is_path(typed) {
+        let filter_text = dialog.filter.value().trim();
+        if filter_text.is_empty() || looks_like_path(filter_text) {
             self.windows.search = None;
             return;
         }
 
-        let mut search = self.search_for(dialog.filter.clone());
-        let saves: Vec<SearchResult> = dialog.rows.iter().map(of_save).collect();
-        search
-            .results
-            .retain(|result| saves.iter().all(|save| save.link != result.link));
-        // The search does not know the names of the user's saves.
-        search.notice.take_if(|_| !saves.is_empty());
+        let mut search = self.run_search(dialog.filter.clone());
+        let saves: Vec<SearchResult> = dialog.rows.iter().map(save_to_search_result).collect();
+
+        // The search does not know the names of the user's saves, so its notice could be wrong.
+        if !saves.is_empty() {
+            search.notice = None;
+        }
+
+        // Put the saves first, and list none of them twice.
+        let is_listed_save = |result: &SearchResult| saves.iter().any(|save| save.link == result.link);
+        search.results.retain(|result| !is_listed_save(result));
         search.results.splice(..0, saves);
 
         self.windows.search = Some(search);
-        self.choose_result(dialog.chosen);
+        self.select_search_result(dialog.chosen);
     }
 
-    fn choose_result(&mut self, chosen: usize) {
+    /// Selects a result. If it is a save, also selects it in the open dialog and shows its preview.
+    fn select_search_result(&mut self, row: usize) {
+        // The first results are the rows of the open dialog, so they have the same indices.
         if let Some(Overlay::Open(dialog)) = &mut self.view.overlay
-            && chosen < dialog.rows.len()
+            && row < dialog.rows.len()
         {
-            dialog.chosen = chosen;
+            dialog.chosen = row;
             self.refresh_preview();
         }
 
         let Some(search) = &mut self.windows.search else {
             return;
         };
-        search.chosen = chosen;
+        search.chosen = row;
+
         if let Some(Overlay::Open(dialog)) = &self.view.overlay
-            && chosen < dialog.rows.len()
+            && row < dialog.rows.len()
         {
-            search.results[chosen].details.clone_from(&dialog.preview);
+            search.results[row].details.clone_from(&dialog.preview);
         }
     }
 
-    /// True if the user has chosen a save, or has typed the name of one that the list lacks.
-    fn means_save(&mut self, chosen: usize) -> bool {
-        let (Some(Overlay::Open(dialog)), Some(search)) = (&self.view.overlay, &self.windows.search) else {
+    /// True if the user has selected a save in the open dialog, or has typed the name of one that
+    /// the list lacks.
+    fn is_save_requested(&mut self, selected_row: usize) -> bool {
+        let Some(Overlay::Open(dialog)) = &self.view.overlay else {
             return false;
         };
-        if chosen < dialog.rows.len() || search.results.is_empty() {
+        let Some(search) = &self.windows.search else {
+            return false;
+        };
+
+        let is_save_selected = selected_row < dialog.rows.len();
+        if is_save_selected || search.results.is_empty() {
             return true;
         }
 
-        let (name, files) = (dialog.filter.value().trim(), self.files.get_mut());
-        chosen == 0
-            && (files.lecture(name).is_some()
-                || files.lesson_text(name).is_some()
-                || files.peek(name).is_ok())
+        // A typed name wins over the first result, but not over one that the user has moved to.
+        if selected_row > 0 {
+            return false;
+        }
+        let name = dialog.filter.value().trim();
+        let files = self.files.get_mut();
+        files.lecture(name).is_some() || files.lesson_text(name).is_some() || files.peek(name).is_ok()
     }
 
-    fn follow_link(&mut self) {
+    /// Follows the link of the selected result. A link to a command only types it into the palette.
+    fn open_selected_result(&mut self) {
         let Some(search) = self.search() else {
             return;
         };
+        let Some(result) = search.results.get(search.chosen) else {
+            return;
+        };
 
-        match search
-            .results
-            .get(search.chosen)
-            .and_then(|result| result.link.clone())
-        {
+        match result.link.clone() {
             Some(SearchResultAction::Opens(line)) => {
                 self.view.overlay = None;
                 self.look_up(line);
             }
-            Some(SearchResultAction::Types(beginning)) => {
+            Some(SearchResultAction::Types(prefix)) => {
                 self.windows.behind_palette = None;
-                self.view.overlay = Some(Overlay::Palette(palette::begun_with(&beginning, &self.scope())));
+                self.view.overlay = Some(Overlay::Palette(palette::begun_with(&prefix, &self.scope())));
             }
             None => {}
         }
     }
 }
 
-/// True if a text begins with a folder, or ends as the name of a file does.
-fn is_path(text: &str) -> bool {
+/// True if a text begins with a folder or ends with a file extension, e.g. `runs/vote` or
+/// `vote.md`.
+fn looks_like_path(text: &str) -> bool {
     let first_word = text.split(' ').next().unwrap_or_default();
-    let ending = Path::new(text).extension().unwrap_or_default().to_string_lossy();
-    first_word.contains(['/', '\\']) || !ending.is_empty() && ending.chars().all(char::is_alphabetic)
+    let has_folder = first_word.contains(['/', '\\']);
+
+    // A section number such as `5.4.2` has no extension.
+    let extension = Path::new(text).extension().unwrap_or_default().to_string_lossy();
+    let has_extension = !extension.is_empty() && extension.chars().all(char::is_alphabetic);
+
+    has_folder || has_extension
 }
 
-fn of_save(row: &OpenRow) -> SearchResult {
+/// Returns a search result that opens the save in this row of the open dialog.
+fn save_to_search_result(row: &OpenRow) -> SearchResult {
     let (source, text) = match row.about() {
-        Some(about) => ("scene", about.shows),
+        Some(included_scene) => ("scene", included_scene.shows),
         None => (row.shown_origin(), row.title.as_str()),
     };
     SearchResult {

@@ -1,4 +1,4 @@
-//! How the time of the cluster passes: speed, pauses, and what ends a search for the next line.
+//! Advances the cluster's time: ticks, speed, pauses, and stepping to the next line of the Story.
 
 use std::time::Duration;
 
@@ -23,10 +23,10 @@ const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to t
 pub(super) const FRAME: Duration = Duration::from_millis(33);
 /// Time between two frames if everything moves so slowly that more frames would look the same.
 const SLOW_FRAME: Duration = Duration::from_millis(100);
-/// Time between two frames if no message is in flight.
-const CALM_FRAME: Duration = Duration::from_millis(250);
+/// Time between two frames if the user has chosen reduced motion.
+const REDUCED_MOTION_FRAME: Duration = Duration::from_millis(250);
 /// The least virtual time between two frames that makes a visible difference.
-const VISIBLE: Duration = Duration::from_micros(100);
+const MIN_VISIBLE_STEP: Duration = Duration::from_micros(100);
 /// The most wall time that one tick can add. After the computer wakes from sleep, the cluster
 /// continues where it was.
 const TICK_MAX: Duration = Duration::from_millis(100);
@@ -40,37 +40,46 @@ impl<W: Playable> App<W> {
             && self.session.is_alive()
     }
 
-    /// Returns how long the screen stays the same without input. `None` means for ever.
+    /// Returns how long a host may wait for input before it must call [`tick`](Self::tick) and draw
+    /// again. `None` means forever.
     pub fn rests_for(&self) -> Option<Duration> {
-        // A real cluster runs on while the screen shows its past.
-        let is_live = self.session.is_live().then_some(SLOW_FRAME);
-        let frame = is_live.or_else(|| self.runs().then(|| self.frame_time()));
-        let toast = self.view.toast.is_some().then_some(self.toast_state.time_left);
-        let recovery = self.recovery.is_some().then_some(Duration::ZERO);
-        let saving = self.background_save.as_ref().map(|_| POLL);
-        [
-            frame,
-            toast,
-            recovery,
-            saving,
+        let next_frame = if self.session.is_live() {
+            // A real cluster keeps running while the screen shows its past.
+            Some(SLOW_FRAME)
+        } else if self.runs() {
+            Some(self.frame_interval())
+        } else {
+            None
+        };
+        let toast_expiry = self.view.toast.is_some().then_some(self.toast_state.time_left);
+        let next_recovery_step = self.recovery.is_some().then_some(Duration::ZERO);
+        let next_save_poll = self.background_save.is_some().then_some(POLL);
+
+        let deadlines = [
+            next_frame,
+            toast_expiry,
+            next_recovery_step,
+            next_save_poll,
             self.activity.rests_for(),
             self.autosave.saver.rests_for(),
-        ]
-        .into_iter()
-        .flatten()
-        .min()
+        ];
+        deadlines.into_iter().flatten().min()
     }
 
-    pub(super) fn speed_now(&self) -> Speed {
+    pub(super) fn current_speed(&self) -> Speed {
         self.view.speed_now(self.session.snapshot())
     }
 
-    pub(super) fn frame_time(&self) -> Duration {
+    /// Returns the wall time between two frames while time runs. A low speed needs fewer frames.
+    fn frame_interval(&self) -> Duration {
         if self.view.motion == Motion::Reduced {
-            return CALM_FRAME;
+            return REDUCED_MOTION_FRAME;
         }
-        match speed::rate(self.speed_now(), self.session.snapshot()) {
-            Some(rate) if self.view.pace == Pace::Running => rate.wall_for(VISIBLE).clamp(FRAME, SLOW_FRAME),
+
+        match speed::rate(self.current_speed(), self.session.snapshot()) {
+            Some(rate) if self.view.pace == Pace::Running => {
+                rate.wall_for(MIN_VISIBLE_STEP).clamp(FRAME, SLOW_FRAME)
+            }
             Some(_) | None => FRAME,
         }
     }
@@ -81,153 +90,191 @@ impl<W: Playable> App<W> {
         self.session.limit_work(limit, clock);
     }
 
-    /// Advances the wall clock.
-    pub fn tick(&mut self, wall: Duration) {
-        self.pending_keys.pass_time(wall);
-        self.pass_time(wall);
-        self.advance_activity(Some(wall));
+    /// Advances the application by `elapsed` wall time, and the cluster with it unless it is
+    /// paused.
+    pub fn tick(&mut self, elapsed: Duration) {
+        self.pending_keys.advance_digit_timeout(elapsed);
+        self.advance_toast_timeout(elapsed);
+
+        // These continue while time is paused.
+        self.recover_for_a_frame();
+        self.session.receive();
+        self.show_session_error();
+
+        if self.runs() {
+            self.run_cluster_for_frame(elapsed.min(TICK_MAX));
+        }
+        self.advance_activity(Some(elapsed));
     }
 
-    fn pass_time(&mut self, wall: Duration) {
-        self.toast_state.time_left = self.toast_state.time_left.saturating_sub(wall);
+    /// Counts down the toast's time, and removes the toast when it runs out.
+    fn advance_toast_timeout(&mut self, elapsed: Duration) {
+        self.toast_state.time_left = self.toast_state.time_left.saturating_sub(elapsed);
         if self.toast_state.time_left.is_zero() {
             self.view.toast = None;
         }
-        self.recover_for_a_frame();
-        self.session.receive();
-        self.show_complaint();
-        if !self.runs() {
-            return;
-        }
-        let wall = wall.min(TICK_MAX);
-        let speed = self.speed_now();
-        let notes = &self.view.notes;
-        let until = notes.steps.get(notes.current).and_then(|step| step.until.clone());
-        let is_pacing_slide = self.is_playing_note() && self.view.speed == Speed::Auto;
+    }
+
+    /// Runs the cluster for `elapsed` wall time at the current speed, and shows what has happened.
+    fn run_cluster_for_frame(&mut self, elapsed: Duration) {
+        let speed = self.current_speed();
+        let current_note = self.view.notes.steps.get(self.view.notes.current);
+        let note_goal = current_note.and_then(|note| note.until.clone());
+        let lecture_sets_speed =
+            self.is_playing_note() && self.view.speed == Speed::Auto && self.activity.lecture().is_some();
+
         let ticked = match self.view.pace {
-            Pace::Running if is_pacing_slide && self.activity.lecture().is_some() => {
-                self.play_slide_frame(wall)
-            }
+            Pace::Running if lecture_sets_speed => self.play_slide_frame(elapsed),
             Pace::Running => self.let_time_run(|session| {
-                session.tick_for_note(until.as_ref(), |session| session.tick(wall, speed))
+                session.tick_for_note(note_goal.as_ref(), |session| session.tick(elapsed, speed))
             }),
-            Pace::ToNextLine => self.let_time_run(|session| session.tick_to_line(wall, speed)),
+            Pace::ToNextLine => self.let_time_run(|session| session.tick_to_line(elapsed, speed)),
             Pace::Paused => return,
         };
+
         self.refresh_view();
         self.after(ticked);
         self.tell_of_branch();
-        self.show_complaint();
+        self.show_session_error();
+
         if self.view.pace != Pace::Paused && self.is_at_end_of_recording() {
             self.pause();
             self.tell(END_OF_RECORDING);
         }
-        self.read_disk();
+        self.refresh_disk_records();
     }
 
-    /// Lets time run while the notes follow each event. Reports a scheduled command that is impossible.
-    pub(super) fn let_time_run<T>(&mut self, run: impl FnOnce(&mut Session<W>) -> T) -> T {
-        // A lecture or a level expects refusals: with a rule, a step of its counterexample can be impossible.
+    /// Calls `run_session`, which advances the cluster's time, while the notes follow each event.
+    /// Shows an error if the cluster refuses a scheduled command meanwhile.
+    pub(super) fn let_time_run<T>(&mut self, run_session: impl FnOnce(&mut Session<W>) -> T) -> T {
+        // Lectures and levels have no guide, and expect refusals: while a rule is on, a step of its
+        // counterexample can be impossible.
         let Some(guide) = self.activity.guide() else {
-            return run(&mut self.session);
+            return run_session(&mut self.session);
         };
 
-        // An earlier refusal comes from a jump in time, perhaps on another branch.
+        // Discard any earlier refusal. It comes from a jump in time, perhaps on another branch.
         self.session.take_refusal();
-        let done = self.session.guided(guide, run);
+
+        let result = self.session.guided(guide, run_session);
         if let Some(refusal) = self.session.take_refusal() {
             self.complain(refusal);
         }
-        done
+        result
     }
 
-    /// Shows the latest problem outside of the run, such as one with the servers' files.
-    pub(super) fn show_complaint(&mut self) {
-        if let Some(complaint) = self.session.drain_complaints().pop() {
-            self.complain(complaint);
+    /// Shows the session's latest problem outside of the run, such as one with the servers' files.
+    /// Discards earlier ones.
+    pub(super) fn show_session_error(&mut self) {
+        let latest_error = self.session.drain_complaints().pop();
+        if let Some(error) = latest_error {
+            self.complain(error);
             self.cx().prolong();
         }
     }
 
+    /// Reacts to the result of a tick. The activity, such as a lecture, may handle it first.
     pub(super) fn after(&mut self, ticked: Ticked) {
         let (activity, mut cx) = self.parts();
-        let is_handled = activity.handles(&mut cx, ticked);
+        let is_handled_by_activity = activity.handles(&mut cx, ticked);
+        if !is_handled_by_activity {
+            self.pause_if_tick_stopped(ticked);
+        }
+
+        // The activity follows the cluster in either case.
+        let (activity, mut cx) = self.parts();
+        activity.has_run(&mut cx, ticked);
+    }
+
+    /// Pauses if the tick has reached something that stops time, and tells the user why.
+    fn pause_if_tick_stopped(&mut self, ticked: Ticked) {
         match ticked {
-            _ if is_handled => {}
-            Ticked::Line if self.is_newest_shown() => self.pause(),
+            // A step continues past lines that the filter hides.
+            Ticked::Line if self.is_newest_line_visible() => self.pause(),
             Ticked::RunsOn | Ticked::Line | Ticked::Goal => {}
             Ticked::End => {
                 self.pause();
-                self.tell_of_end();
+                self.announce_end_of_task();
             }
             Ticked::NoLine => {
                 self.pause();
-                match self.view.servers {
-                    _ if self.is_at_end_of_recording() => self.tell(END_OF_RECORDING),
-                    Servers::Recorded => self.tell("Nothing happened for 2 s"),
-                    Servers::Simulated | Servers::Live => self.tell_keys(
-                        format!(
-                            "Only heartbeats for 2 s. {} sends a value",
-                            self.toast_state.way_to("propose")
-                        ),
-                        "Only heartbeats for 2 s. Write a value",
-                    ),
-                }
+                self.announce_idle_cluster();
             }
             Ticked::Violation => {
-                let goes_on = self.session.resume_after_secondary_violation();
-                if !goes_on || self.view.pace != Pace::Running {
+                let has_resumed = self.session.resume_after_secondary_violation();
+                let keeps_running = has_resumed && self.view.pace == Pace::Running;
+                if !keeps_running {
                     self.pause();
                 }
                 self.view.violation = self.session.violation();
             }
         }
-        let (activity, mut cx) = self.parts();
-        activity.has_run(&mut cx, ticked);
+    }
+
+    /// Tells the user that a step has found no next line within its time limit.
+    fn announce_idle_cluster(&mut self) {
+        if self.is_at_end_of_recording() {
+            return self.tell(END_OF_RECORDING);
+        }
+
+        match self.view.servers {
+            Servers::Recorded => self.tell("Nothing happened for 2 s"),
+            Servers::Simulated | Servers::Live => {
+                let propose_key = self.toast_state.way_to("propose");
+                self.tell_keys(
+                    format!("Only heartbeats for 2 s. {propose_key} sends a value"),
+                    "Only heartbeats for 2 s. Write a value",
+                );
+            }
+        }
     }
 
     /// Returns true if the filter shows the newest line of the story, or another line of the same
     /// time.
-    pub(super) fn is_newest_shown(&self) -> bool {
+    fn is_newest_line_visible(&self) -> bool {
         let story = self.session.story();
-        let shown = story.shown_next(story.len(), Step::Back);
-        shown.is_some_and(|line| Some(story[line].at) == story.last().map(|newest| newest.at))
+        let Some(last_visible_line) = story.shown_next(story.len(), Step::Back) else {
+            return false;
+        };
+        story
+            .last()
+            .is_some_and(|newest| newest.at == story[last_visible_line].at)
     }
 
-    pub(super) fn tell_of_end(&mut self) {
-        let back = self.toast_state.way_to("previous-row");
+    pub(super) fn announce_end_of_task(&mut self) {
+        let back_key = self.toast_state.way_to("previous-row");
         self.tell(format!(
-            "The time of this task is over. {back} goes back, and :grade checks your goals"
+            "The time of this task is over. {back_key} goes back, and :grade checks your goals"
         ));
     }
 
-    fn tell_of_manual_mode(&mut self) {
-        let list = self.toast_state.way_to("messages");
-        let end = self.toast_state.way_to("manual");
+    fn announce_manual_mode(&mut self) {
+        let list_key = self.toast_state.way_to("messages");
+        let toggle_key = self.toast_state.way_to("manual");
         self.tell(format!(
-            "Manual mode: time stands still. {list} lists the next events, {end} ends it"
+            "Manual mode: time stands still. {list_key} lists the next events, {toggle_key} ends it"
         ));
     }
 
-    /// Lets time run at once, as a line of a lesson does. `leader` is the latest one, which may be down by
-    /// now.
-    pub(super) fn wait(&mut self, wait: &WaitCommand, leader: Option<NodeId>) {
+    /// Executes a line such as `wait 100ms` or `until a new leader` without animation, then pauses.
+    /// `last_leader` is the latest leader, which may be down by now.
+    pub(super) fn run_wait_command(&mut self, wait: &WaitCommand, last_leader: Option<NodeId>) {
         if self.session.is_manual() {
-            return self.tell_of_manual_mode();
+            return self.announce_manual_mode();
         }
 
         self.activity.interrupt();
-        let before = self.session.extent();
+        let position_before = self.session.extent();
 
-        let outcome = self.let_time_run(|session| session.wait(wait, leader));
+        let outcome = self.let_time_run(|session| session.wait(wait, last_leader));
         self.pause();
         self.view.violation = self.session.violation();
 
+        let waits_for_condition = matches!(wait, WaitCommand::Until(_));
+        let has_moved = self.session.extent() != position_before;
         match outcome {
-            WaitOutcome::Met if self.session.is_over() => self.tell_of_end(),
-            WaitOutcome::Met if matches!(wait, WaitCommand::Until(_)) && self.session.extent() == before => {
-                self.tell("This is true already");
-            }
+            WaitOutcome::Met if self.session.is_over() => self.announce_end_of_task(),
+            WaitOutcome::Met if waits_for_condition && !has_moved => self.tell("This is true already"),
             WaitOutcome::Met | WaitOutcome::Violation => self.tell_of_branch(),
             WaitOutcome::Stopped => {
                 let now = self.session.snapshot().now;
@@ -239,71 +286,83 @@ impl<W: Playable> App<W> {
         }
     }
 
-    pub(super) fn toggle_run(&mut self) {
-        match self.view.pace {
-            // The cluster behind such a slide belongs to an earlier one.
-            Pace::Paused if self.shown_slide().is_some_and(ShownSlide::is_only_text) => self.tell_keys(
-                format!(
-                    "This slide has only text. {} goes on",
-                    self.toast_state.way_to("notes on")
-                ),
-                "This slide has only text. “Next” goes on",
-            ),
-            Pace::Paused => self.go(Pace::Running),
-            Pace::Running | Pace::ToNextLine => self.pause(),
+    /// Pauses or resumes time.
+    pub(super) fn toggle_pause(&mut self) {
+        if self.view.pace != Pace::Paused {
+            return self.pause();
         }
+
+        // The cluster behind a text-only slide belongs to an earlier slide, so it must not run.
+        if self.shown_slide().is_some_and(ShownSlide::is_only_text) {
+            let next_key = self.toast_state.way_to("notes on");
+            return self.tell_keys(
+                format!("This slide has only text. {next_key} goes on"),
+                "This slide has only text. “Next” goes on",
+            );
+        }
+        self.resume_time(Pace::Running);
     }
 
     pub(super) fn pause(&mut self) {
         self.cx().pause();
     }
 
-    /// Resumes time. After a violation too, so that the user can see the consequences.
-    pub(super) fn go(&mut self, pace: Pace) {
+    /// Resumes time, or tells the user why it can't run. Also resumes after a violation, so that
+    /// the user can see the consequences.
+    pub(super) fn resume_time(&mut self, pace: Pace) {
         self.session.go_on();
         self.view.violation = None;
+
         if self.session.is_alive() {
             self.view.pace = pace;
         } else if self.session.is_manual() {
-            self.tell_of_manual_mode();
+            self.announce_manual_mode();
         } else if self.session.is_over() {
-            self.tell_of_end();
+            self.announce_end_of_task();
         } else if self.is_at_end_of_recording() {
             self.tell(END_OF_RECORDING);
         } else {
+            let restart_key = self.toast_state.way_to("restart");
             self.tell_keys(
-                format!(
-                    "Nothing can happen: every server is down or frozen. {} restarts one",
-                    self.toast_state.way_to("restart")
-                ),
+                format!("Nothing can happen: every server is down or frozen. {restart_key} restarts one"),
                 "Nothing can happen: every server is down or frozen. Restart one.",
             );
         }
     }
 
-    /// Returns true if nothing is left to play although servers run. In a simulation, their timers
-    /// never end.
+    /// Returns true if no event is left although a server is up. That happens only in a recording,
+    /// because a simulated server always has a timer.
     pub(super) fn is_at_end_of_recording(&self) -> bool {
-        let can_stand_still = self.session.is_alive() || self.session.is_manual();
-        let mut nodes = self.session.snapshot().nodes.iter();
-        !can_stand_still && self.session.violation().is_none() && nodes.any(NodeView::is_up)
+        let can_continue = self.session.is_alive() || self.session.is_manual();
+        if can_continue || self.session.violation().is_some() {
+            return false;
+        }
+        self.session.snapshot().nodes.iter().any(NodeView::is_up)
     }
 
-    /// If a search for the next line is running already, finishes it at once.
-    pub(super) fn next_line(&mut self) {
+    /// Jumps to the next line of the Story if it has happened already. Otherwise lets time run
+    /// until there is one.
+    pub(super) fn go_to_next_line(&mut self) {
+        // If the previous step is still running, finish it at once.
         if self.view.pace == Pace::ToNextLine && self.session.is_searching() {
             let ticked = self.let_time_run(Session::finish_line);
             self.after(ticked);
         }
-        if !self.next_known_line() {
-            self.go(Pace::ToNextLine);
+
+        match self.find_next_recorded_line() {
+            Some(line) => {
+                let has_arrived = self.session.go_to_line(line);
+                self.finish_jump(has_arrived);
+            }
+            None => self.resume_time(Pace::ToNextLine),
         }
     }
 
-    /// Changes the speed. If it is at its limit, shows `at_limit`.
-    pub(super) fn change_speed(&mut self, speed: Speed, at_limit: &str) {
+    /// Sets the next slower or faster speed. At the end of the scale, `speed` is the current speed,
+    /// and `limit_message` is shown.
+    pub(super) fn change_speed(&mut self, speed: Speed, limit_message: &str) {
         if speed == self.view.speed {
-            self.tell(at_limit);
+            self.tell(limit_message);
         }
         self.set_speed(speed);
     }

@@ -12,240 +12,306 @@ use crate::state::servers::Servers;
 use crate::state::view::{Overlay, Pace, PaneInput};
 
 /// The message for a moment that is no longer stored.
-const LOST: &str = "This moment is too long ago. It is no longer stored";
+const MOMENT_NOT_STORED: &str = "This moment is too long ago. It is no longer stored";
 
 /// Goes to a line of the story, and explains it.
 pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
-    app.visit(line);
+    app.go_to_line_and_explain(line);
 }
 
 /// The place to which `↑` or `↓` leads.
 enum StoryCursorTarget {
+    /// A row of the Story, by index.
     Row(usize),
+    /// One event of an unfolded row, by its line in the story.
     Event(usize),
     /// The beginning or the end of the run.
     Edge,
 }
 
-/// Returns `None` if the key steps by one event.
-fn goal_of(input: &PaneInput<'_>, step: Step) -> Option<StoryCursorTarget> {
-    let (story, journey) = (input.story, input.journey);
-    let rows = story.rows().all();
-    let passed = journey.passed(story.len());
-    let row_or_edge = |row: Option<usize>| {
-        row.filter(|row| *row < rows.len())
-            .map_or(StoryCursorTarget::Edge, StoryCursorTarget::Row)
-    };
-
-    let open = journey.cursor.filter(|_| story.chosen_row().is_none());
-    let current = story.chosen_row().or_else(|| Some(story.row_at(open?)));
-    let events = open.and(current).map_or(&[][..], |row| &rows[row].lines);
-    match step {
-        Step::Back => {
-            journey.here(story.len())?;
-            if let Some(line) = events.iter().rfind(|line| Some(**line) < open) {
-                return Some(StoryCursorTarget::Event(*line));
-            }
-            let next = current.unwrap_or_else(|| story.history().begun(passed));
-            Some(row_or_edge(next.checked_sub(1)))
-        }
-        Step::Forward => {
-            if let Some(line) = events.iter().find(|line| Some(**line) > open) {
-                return Some(StoryCursorTarget::Event(*line));
-            }
-            let first_undecided = || (0..rows.len()).find(|row| subject::stop_of(story, *row) >= passed);
-            let next = current.map(|row| row + 1).or_else(first_undecided);
-            match row_or_edge(next) {
-                StoryCursorTarget::Edge if journey.past.is_none() => None,
-                // The user steps through what happens, and stays at the present.
-                StoryCursorTarget::Row(_) if journey.past.is_none() && story.chosen_row().is_none() => None,
-                target => Some(target),
-            }
-        }
+/// Returns where `↑` or `↓` moves the cursor in the Story, or `None` if the key must step by a
+/// single event instead.
+fn find_story_cursor_target(input: &PaneInput<'_>, step: Step) -> Option<StoryCursorTarget> {
+    let story = input.story;
+    let journey = input.journey;
+    let is_at_beginning = journey.here(story.len()).is_none();
+    if step == Step::Back && is_at_beginning {
+        return None;
     }
+
+    // If the cursor is on an event, it visits the other events of that row before it leaves the
+    // row.
+    let mut current_row = story.chosen_row();
+    if current_row.is_none()
+        && let Some(cursor_line) = journey.cursor
+    {
+        let row = story.row_at(cursor_line);
+        let mut lines = story.rows().all()[row].lines.iter().copied();
+        let adjacent_line = match step {
+            Step::Back => lines.rfind(|line| *line < cursor_line),
+            Step::Forward => lines.find(|line| *line > cursor_line),
+        };
+        if let Some(line) = adjacent_line {
+            return Some(StoryCursorTarget::Event(line));
+        }
+        current_row = Some(row);
+    }
+
+    // At the present, `↓` steps through new events, unless it can move on from a selected row.
+    let target_row = find_adjacent_row(input, current_row, step);
+    let moves_between_rows = story.chosen_row().is_some() && target_row.is_some();
+    let is_at_present = journey.past.is_none();
+    if step == Step::Forward && is_at_present && !moves_between_rows {
+        return None;
+    }
+    Some(target_row.map_or(StoryCursorTarget::Edge, StoryCursorTarget::Row))
+}
+
+/// Returns the row of the Story before or after `current_row`, or `None` at either end.
+///
+/// Without a current row, the shown moment decides: back leads to the last row that has begun, and
+/// forward to the first row that is not decided yet.
+fn find_adjacent_row(input: &PaneInput<'_>, current_row: Option<usize>, step: Step) -> Option<usize> {
+    let story = input.story;
+    let row_count = story.rows().all().len();
+    let passed_lines = input.journey.passed(story.len());
+
+    let row = match (step, current_row) {
+        (Step::Back, Some(row)) => row.checked_sub(1)?,
+        (Step::Back, None) => story.history().begun(passed_lines).checked_sub(1)?,
+        (Step::Forward, Some(row)) => row + 1,
+        (Step::Forward, None) => (0..row_count).find(|row| subject::stop_of(story, *row) >= passed_lines)?,
+    };
+    (row < row_count).then_some(row)
 }
 
 impl<W: Playable> App<W> {
-    /// Updates the view after a jump in time, and pauses.
-    pub(super) fn arrive(&mut self, has_arrived: bool) -> bool {
+    /// Pauses and updates the view after a jump in time. `has_arrived` is the session's result of
+    /// the jump. If the jump failed or the user stopped it, shows that and returns false.
+    pub(super) fn finish_jump(&mut self, has_arrived: bool) -> bool {
         self.view.pace = Pace::Paused;
         self.view.story_scroll = None;
         self.view.violation = self.session.violation();
-        if self.session.take_stopped() {
+
+        let was_stopped = self.session.take_stopped();
+        if was_stopped {
             let now = self.session.snapshot().now;
             self.tell(format!("Stopped at {now} s"));
             return false;
         }
-        let complaint = self.session.drain_complaints().pop();
-        if let Some(complaint) = complaint.or((!has_arrived).then(|| LOST.to_owned())) {
-            self.complain(complaint);
+
+        let latest_error = self.session.drain_complaints().pop();
+        if let Some(error) = latest_error {
+            self.complain(error);
+        } else if !has_arrived {
+            self.complain(MOMENT_NOT_STORED);
         }
         has_arrived
     }
 
-    pub(super) fn previous_line(&mut self) {
-        let Some(here) = self.session.here() else {
+    /// Goes back to the previous line that the filter shows, or else to the beginning of the run.
+    pub(super) fn go_to_previous_line(&mut self) {
+        let Some(current_line) = self.session.here() else {
             return self.tell("This is the beginning");
         };
-        let arrived = match self.session.story().shown_next(here, Step::Back) {
-            None => self.session.go_home(),
+
+        let has_arrived = match self.session.story().shown_next(current_line, Step::Back) {
             Some(line) => self.session.go_to_line(line),
+            None => self.session.go_home(),
         };
-        self.arrive(arrived);
+        self.finish_jump(has_arrived);
     }
 
-    /// Goes to the previous or the next row of the Story. A row that is open is stepped through first.
-    pub(super) fn move_by_row(&mut self, step: Step) {
+    /// Goes to the previous or the next row of the Story. In an unfolded row, steps through its
+    /// events first.
+    pub(super) fn go_to_adjacent_row(&mut self, step: Step) {
         if self.mode() == Mode::Why {
-            return self.explain_neighbour(step);
+            return self.explain_adjacent_outcome(step);
         }
 
-        let target = Some(self.scene())
-            .filter(PaneInput::steps_by_rows)
-            .and_then(|input| goal_of(&input, step));
+        let scene = self.scene();
+        let target = if scene.steps_by_rows() {
+            find_story_cursor_target(&scene, step)
+        } else {
+            None
+        };
+        let Some(target) = target else {
+            // The next row is not known before it has happened, so time runs to the next event.
+            let single_step = match step {
+                Step::Back => Action::PreviousLine,
+                Step::Forward => Action::NextLine,
+            };
+            return self.dispatch_if_supported(single_step);
+        };
+
         let has_arrived = match (target, step) {
-            (Some(StoryCursorTarget::Row(row)), _) => {
+            (StoryCursorTarget::Row(row), _) => {
                 let line = subject::stop_of(self.session.story(), row);
                 self.session.go_to_row(row, line)
             }
-            (Some(StoryCursorTarget::Event(line)), _) => self.session.go_to_line(line),
-            (Some(StoryCursorTarget::Edge), Step::Back) => self.session.go_home(),
-            (Some(StoryCursorTarget::Edge), Step::Forward) => self.session.go_to_end(),
-            (None, Step::Back) => return self.dispatch_if_supported(Action::PreviousLine),
-            // The next row is not known before it has happened, so time runs to the next event.
-            (None, Step::Forward) => return self.dispatch_if_supported(Action::NextLine),
+            (StoryCursorTarget::Event(line), _) => self.session.go_to_line(line),
+            (StoryCursorTarget::Edge, Step::Back) => self.session.go_home(),
+            (StoryCursorTarget::Edge, Step::Forward) => self.session.go_to_end(),
         };
+
+        // This jump is no `Action`, so `count_action` has not counted it.
         self.openings.actions += 1;
-        self.arrive(has_arrived);
+        self.finish_jump(has_arrived);
     }
 
-    /// Goes to the next line if it is known already. Returns false if it is not.
-    pub(super) fn next_known_line(&mut self) -> bool {
-        if self.session.journey().past.is_none() && self.session.journey().cursor.is_none() {
-            return false;
+    /// Returns the next line that the filter shows, or `None` if it has not happened yet.
+    pub(super) fn find_next_recorded_line(&self) -> Option<usize> {
+        let journey = self.session.journey();
+        let is_at_present = journey.past.is_none() && journey.cursor.is_none();
+        if is_at_present {
+            return None;
         }
-        let next = self.session.here().map_or(0, |line| line + 1);
-        let Some(next) = self.session.story().shown_next(next, Step::Forward) else {
-            return false;
-        };
-        let arrived = self.session.go_to_line(next);
-        self.arrive(arrived);
-        true
+
+        let next_line = self.session.here().map_or(0, |line| line + 1);
+        self.session.story().shown_next(next_line, Step::Forward)
     }
 
-    pub(super) fn go_to_mark(&mut self, step: Step) {
-        let here = self.session.here();
-        let story = self.session.story();
-        let is_marked = |line: &usize| story[*line].mark.is_some() && story.is_shown(*line);
-        let goal = match step {
-            Step::Back => (0..here.unwrap_or(0)).rev().find(is_marked),
-            Step::Forward => (here.map_or(0, |line| line + 1)..story.len()).find(is_marked),
-        };
-        let arrived = match (goal, step) {
-            (Some(line), Step::Back | Step::Forward) => self.session.go_to_line(line),
-            (None, Step::Back) if here.is_none() => return self.tell("This is the beginning"),
+    /// Goes to the previous or the next mark on the timeline. If there is none, goes to the
+    /// beginning or the end of the run.
+    pub(super) fn go_to_adjacent_mark(&mut self, step: Step) {
+        let is_at_beginning = self.session.here().is_none();
+        let is_in_past = self.session.journey().past.is_some();
+
+        let has_arrived = match (self.find_adjacent_marked_line(step), step) {
+            (Some(line), _) => self.session.go_to_line(line),
+            (None, Step::Back) if is_at_beginning => return self.tell("This is the beginning"),
             (None, Step::Back) => self.session.go_home(),
-            (None, Step::Forward) if self.session.journey().past.is_some() => self.session.go_to_end(),
+            (None, Step::Forward) if is_in_past => self.session.go_to_end(),
             (None, Step::Forward) => {
+                let run_key = self.toast_state.way_to("run");
                 return self.tell_keys(
-                    format!(
-                        "This is the last mark. {} continues",
-                        self.toast_state.way_to("run")
-                    ),
+                    format!("This is the last mark. {run_key} continues"),
                     "This is the last mark. ▶ continues",
                 );
             }
         };
-        self.arrive(arrived);
+        self.finish_jump(has_arrived);
     }
 
-    pub(super) fn go_home(&mut self) {
-        let arrived = self.session.go_home();
-        self.arrive(arrived);
+    /// Returns the nearest line in this direction that has a mark and that the filter shows.
+    fn find_adjacent_marked_line(&self, step: Step) -> Option<usize> {
+        let story = self.session.story();
+        let current_line = self.session.here();
+        let has_visible_mark = |line: &usize| story[*line].mark.is_some() && story.is_shown(*line);
+
+        match step {
+            Step::Back => (0..current_line?).rfind(has_visible_mark),
+            Step::Forward => {
+                let next_line = current_line.map_or(0, |line| line + 1);
+                (next_line..story.len()).find(has_visible_mark)
+            }
+        }
     }
 
+    pub(super) fn go_to_beginning(&mut self) {
+        let has_arrived = self.session.go_home();
+        self.finish_jump(has_arrived);
+    }
+
+    /// Goes to the end of the known run. For a real cluster, the screen then follows it again.
     pub(super) fn go_to_end(&mut self) {
-        let arrived = self.session.go_to_end();
-        self.arrive(arrived);
+        let has_arrived = self.session.go_to_end();
+        self.finish_jump(has_arrived);
+
         if self.session.is_live() {
             self.view.pace = Pace::Running;
         }
     }
 
-    pub(super) fn go_to_time(&mut self, at: VirtualTime) {
+    /// Goes to a time. If the run ends earlier, goes to its end and tells the user.
+    pub(super) fn go_to_time(&mut self, time: VirtualTime) {
         if self.view.overlay.as_ref().is_some_and(Overlay::explains) {
             self.view.overlay = None;
         }
-        let arrived = self.session.go_to_time(at);
-        self.arrive(arrived);
+
+        let has_arrived = self.session.go_to_time(time);
+        self.finish_jump(has_arrived);
+
+        if has_arrived && self.session.snapshot().now < time {
+            self.announce_end_of_run();
+        }
+    }
+
+    /// Shows e.g. `The run ends at 2.500 s`, and how to continue unless the run is a recording.
+    fn announce_end_of_run(&mut self) {
         let now = self.session.snapshot().now;
-        if arrived && now < at {
-            let end = format!("The run ends at {now} s");
-            match self.view.servers {
-                Servers::Recorded => self.tell(end),
-                Servers::Simulated | Servers::Live => {
-                    self.tell_keys(
-                        format!("{end}. {} continues", self.toast_state.way_to("run")),
-                        format!("{end}. ▶ continues"),
-                    );
-                }
-            }
-        }
-    }
+        let notice = format!("The run ends at {now} s");
 
-    fn visit(&mut self, line: usize) {
-        // The steps of an open chain lead to their moments, and the chain stays.
-        self.view
-            .overlay
-            .take_if(|overlay| !matches!(overlay, Overlay::Why(_)));
-        self.view.toast = None;
-        let has_arrived = self.session.go_to_line(line);
-        if self.arrive(has_arrived) {
-            self.update(Action::WhyLine(line));
-        }
-    }
-
-    pub(super) fn undo(&mut self) {
-        match self.session.undo() {
-            Undone::Nothing => self.tell("There is nothing to undo"),
-            Undone::Lost => {
-                self.arrive(false);
-            }
-            Undone::Back(what) => {
-                self.arrive(true);
-                let now = self.session.snapshot().now;
-                let back = format!("back to {now} s, before: {what}");
+        match self.view.servers {
+            Servers::Recorded => self.tell(notice),
+            Servers::Simulated | Servers::Live => {
+                let run_key = self.toast_state.way_to("run");
                 self.tell_keys(
-                    format!("{back} · {} returns", self.toast_state.way_to("redo")),
-                    back,
+                    format!("{notice}. {run_key} continues"),
+                    format!("{notice}. ▶ continues"),
                 );
             }
         }
     }
 
-    pub(super) fn redo(&mut self) {
-        match self.session.redo() {
-            None => self.tell("There is nothing to redo"),
-            Some(arrived) => {
-                if self.arrive(arrived) {
-                    self.tell(format!("back at {} s", self.session.snapshot().now));
-                }
+    fn go_to_line_and_explain(&mut self, line: usize) {
+        // An open chain of causes stays open, because the line may be one of its steps.
+        if !matches!(self.view.overlay, Some(Overlay::Why(_))) {
+            self.view.overlay = None;
+        }
+        self.view.toast = None;
+
+        let has_arrived = self.session.go_to_line(line);
+        let has_succeeded = self.finish_jump(has_arrived);
+        if has_succeeded {
+            self.update(Action::WhyLine(line));
+        }
+    }
+
+    /// Goes back to the moment before the user's last command.
+    pub(super) fn undo_command(&mut self) {
+        match self.session.undo() {
+            Undone::Nothing => self.tell("There is nothing to undo"),
+            Undone::Lost => {
+                self.finish_jump(false);
+            }
+            Undone::Back(undone_command) => {
+                self.finish_jump(true);
+
+                let now = self.session.snapshot().now;
+                let notice = format!("back to {now} s, before: {undone_command}");
+                let redo_key = self.toast_state.way_to("redo");
+                self.tell_keys(format!("{notice} · {redo_key} returns"), notice);
             }
         }
     }
 
-    pub(super) fn show_branch(&mut self, name: &str) {
-        match self.session.switch(name) {
-            None => self.complain(format!("There is no branch `{name}`. :branches lists them")),
-            Some(arrived) => {
-                if self.arrive(arrived) {
-                    self.tell(format!("Branch {name}, at its end"));
-                }
-            }
+    /// Returns to the moment that the last undo has left.
+    pub(super) fn redo_command(&mut self) {
+        let Some(has_arrived) = self.session.redo() else {
+            return self.tell("There is nothing to redo");
+        };
+
+        let has_succeeded = self.finish_jump(has_arrived);
+        if has_succeeded {
+            self.tell(format!("back at {} s", self.session.snapshot().now));
         }
     }
 
-    pub(super) fn compare(&mut self, name: &str, at: VirtualTime) {
+    /// Goes to the end of the branch with this name.
+    pub(super) fn switch_to_branch(&mut self, name: &str) {
+        let Some(has_arrived) = self.session.switch(name) else {
+            return self.complain(format!("There is no branch `{name}`. :branches lists them"));
+        };
+
+        let has_succeeded = self.finish_jump(has_arrived);
+        if has_succeeded {
+            self.tell(format!("Branch {name}, at its end"));
+        }
+    }
+
+    /// Shows the branch with this name next to the current one, both at `time`.
+    pub(super) fn compare_with_branch(&mut self, name: &str, time: VirtualTime) {
         if self.session.journey().branches.is_empty() {
             return self
                 .complain("There is only one branch. Go back and do something else to begin another one");
@@ -253,75 +319,87 @@ impl<W: Playable> App<W> {
         if self.session.journey().branch.to_string() == name {
             return self.complain(format!("{name} is the current branch. Name another one"));
         }
-        match self.session.compare(name, at) {
-            Some(comparison) => {
-                self.view.pace = Pace::Paused;
-                self.view.overlay = Some(Overlay::Compare(Box::new(comparison)));
-            }
-            None if self.session.take_stopped() => {
-                self.tell("The comparison was stopped. :compare starts it again");
-            }
-            None if !self.session.has_branch(name) => {
-                self.complain(format!("There is no branch `{name}`. :branches lists them"));
-            }
-            None => self.complain(format!("Branch `{name}` is no longer stored at {at} s")),
+
+        if let Some(comparison) = self.session.compare(name, time) {
+            self.view.pace = Pace::Paused;
+            self.view.overlay = Some(Overlay::Compare(Box::new(comparison)));
+            return;
+        }
+
+        // Tell the user why there is no comparison.
+        let was_stopped = self.session.take_stopped();
+        if was_stopped {
+            self.tell("The comparison was stopped. :compare starts it again");
+        } else if self.session.has_branch(name) {
+            self.complain(format!("Branch `{name}` is no longer stored at {time} s"));
+        } else {
+            self.complain(format!("There is no branch `{name}`. :branches lists them"));
         }
     }
 
     /// Moves the comparison to the next or the previous line of either branch.
-    pub(super) fn compare_at(&mut self, step: Step) {
+    pub(super) fn step_comparison(&mut self, step: Step) {
         let Some(Overlay::Compare(comparison)) = &self.view.overlay else {
             return;
         };
-        let other = comparison.sides[1].branch.to_string();
-        let goal = match step {
+        let [_, other_side] = &comparison.sides;
+        let other_branch = other_side.branch.to_string();
+
+        let target_time = match step {
             Step::Back => comparison.previous_line(),
             Step::Forward => comparison.next_line(),
         };
-        match (goal, step) {
-            (Some(at), Step::Back | Step::Forward) => self.compare(&other, at),
+        match (target_time, step) {
+            (Some(time), _) => self.compare_with_branch(&other_branch, time),
             (None, Step::Back) => self.tell("The branches are equal before this"),
             (None, Step::Forward) => self.tell("Both branches end here. Esc closes the comparison"),
         }
     }
 
-    /// Switches to the other branch of the comparison, at the same time.
-    pub(super) fn show_compared(&mut self) {
-        if let Some(Overlay::Compare(comparison)) = self.view.overlay.take() {
-            let (branch, at) = (comparison.sides[1].branch, comparison.at());
-            let arrived = self.session.switch_at(branch, at);
-            if self.arrive(arrived) {
-                let now = self.session.snapshot().now;
-                self.tell(format!("Branch {branch}, at {now} s"));
-            }
+    /// Closes the comparison, and switches to its other branch at the compared time.
+    pub(super) fn switch_to_compared_branch(&mut self) {
+        let Some(Overlay::Compare(comparison)) = self.view.overlay.take() else {
+            return;
+        };
+        let [_, other_side] = &comparison.sides;
+        let branch = other_side.branch;
+
+        let has_arrived = self.session.switch_at(branch, comparison.at());
+        let has_succeeded = self.finish_jump(has_arrived);
+        if has_succeeded {
+            let now = self.session.snapshot().now;
+            self.tell(format!("Branch {branch}, at {now} s"));
         }
     }
 
-    pub(super) fn bookmark(&mut self, name: &str) {
+    /// Bookmarks the current moment under this name.
+    pub(super) fn add_bookmark(&mut self, name: &str) {
         let now = self.session.snapshot().now;
         self.session.bookmark(name);
         self.tell(format!("Bookmark {name} is at {now} s. :go {name} returns to it"));
     }
 
     pub(super) fn go_to_bookmark(&mut self, name: &str) {
-        match self.session.go_to_bookmark(name) {
-            None => self.complain(format!(
+        let Some(has_arrived) = self.session.go_to_bookmark(name) else {
+            return self.complain(format!(
                 "`{name}` is neither a time in seconds nor a bookmark. :bookmark NAME creates one"
-            )),
-            Some(arrived) => {
-                self.arrive(arrived);
-            }
-        }
+            ));
+        };
+        self.finish_jump(has_arrived);
     }
 
     /// Tells the user if the last command has started a branch.
     pub(super) fn tell_of_branch(&mut self) {
-        if let Some(left) = self.session.take_left() {
-            let branch = self.session.journey().branch;
-            self.tell_keys(
-                format!("New branch {branch}. :branch {left} returns, :compare {left} shows both"),
-                "You changed the past, so a new run begins. “Compare runs” under “More” shows both.",
-            );
-        }
+        let Some(old_branch) = self.session.take_left() else {
+            return;
+        };
+
+        let new_branch = self.session.journey().branch;
+        self.tell_keys(
+            format!(
+                "New branch {new_branch}. :branch {old_branch} returns, :compare {old_branch} shows both"
+            ),
+            "You changed the past, so a new run begins. “Compare runs” under “More” shows both.",
+        );
     }
 }

@@ -8,10 +8,10 @@
 //!    a typed line, calls it directly.
 //! 3. `dispatch_action` calls the handler of the action.
 //!
-//! A typed line is parsed into a [`PaletteIntent`], because `Action` is released and can't grow. The prompt
-//! passes that to `dispatch_intent`. The palette must return an action instead. For `:crash 2` that is
-//! `Action::Do`. A line without an action, such as `:crash 2,3`, becomes `Action::Words`, which
-//! `run_typed_line` parses again for `dispatch_intent`.
+//! A typed line is parsed into a [`PaletteIntent`], because `Action` is released and can't grow.
+//! The prompt passes that to `dispatch_intent`. The palette must return an action instead. For
+//! `:crash 2` that is `Action::Do`. A line without an action, such as `:crash 2,3`, becomes
+//! `Action::Words`, which `run_typed_line` parses again for `dispatch_intent`.
 
 use raft_play_files::__private::language::remedies;
 
@@ -40,13 +40,15 @@ impl<W: Playable> App<W> {
         );
         if keeps_toast {
             self.dispatch_if_supported(action);
-            self.read_disk();
+            self.refresh_disk_records();
             return;
         }
 
         let toast = self.view.toast.take();
         let is_escape = action == Action::Back;
         if is_escape {
+            // `Esc` dismisses a warning about unsaved work, so the next attempt to leave warns
+            // again.
             self.autosave.asked = None;
         }
 
@@ -58,27 +60,30 @@ impl<W: Playable> App<W> {
         }
 
         self.refresh_after_action();
-        self.read_disk();
+        self.refresh_disk_records();
     }
 
-    /// Updates all that depends on the cluster, after an action of the user.
+    /// Updates everything that depends on the cluster, after an action of the user.
     pub(super) fn refresh_after_action(&mut self) {
         self.refresh_view();
         self.advance_activity(None);
-        self.show_complaint();
+        self.show_session_error();
     }
 
     /// Reads the disk of the selected server if the inspector shows it.
-    pub(super) fn read_disk(&mut self) {
-        let is_seen = self.view.tab == Tab::Disk && self.has_inspector();
-        let node = is_seen
-            .then(|| self.view.selected(self.session.snapshot()))
-            .flatten();
-        self.session.read_disk(node);
+    pub(super) fn refresh_disk_records(&mut self) {
+        let is_disk_visible = self.view.tab == Tab::Disk && self.has_inspector();
+        let server = if is_disk_visible {
+            self.view.selected(self.session.snapshot())
+        } else {
+            None
+        };
+        self.session.read_disk(server);
     }
 
-    /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most actions
-    /// also need the past of an opened save, and are dropped while that is still being recovered.
+    /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most
+    /// actions also need the past of an opened save, and are dropped while that is still being
+    /// recovered.
     pub(super) fn dispatch_if_supported(&mut self, action: Action) {
         if self.machine_vtable().is_custom_machine() && needs_key_value(&action) {
             return self.complain(ONLY_KEY_VALUE);
@@ -87,12 +92,10 @@ impl<W: Playable> App<W> {
             return self.complain(self.view.servers.refusal());
         }
 
-        let was_counted = self.count_action(&action);
-        if was_counted {
-            // The user has gone on, and may have forgotten the warning.
-            self.autosave
-                .asked
-                .take_if(|asked| *asked == LeaveReason::Quitting);
+        // If the user keeps working after a warning on quitting, they may have forgotten it.
+        let is_deliberate_action = self.count_action(&action);
+        if is_deliberate_action && self.autosave.asked == Some(LeaveReason::Quitting) {
+            self.autosave.asked = None;
         }
 
         let is_ready = self.recover_before(&action);
@@ -112,80 +115,80 @@ impl<W: Playable> App<W> {
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
     fn dispatch_action(&mut self, action: Action) {
         match action {
-            Action::ToggleRun => self.toggle_run(),
-            Action::Run => self.go(Pace::Running),
+            Action::ToggleRun => self.toggle_pause(),
+            Action::Run => self.resume_time(Pace::Running),
             Action::Pause => self.pause(),
-            Action::NextLine => self.next_line(),
-            Action::PreviousLine => self.previous_line(),
-            Action::ToMark(step) => self.go_to_mark(step),
-            Action::Home => self.go_home(),
+            Action::NextLine => self.go_to_next_line(),
+            Action::PreviousLine => self.go_to_previous_line(),
+            Action::ToMark(step) => self.go_to_adjacent_mark(step),
+            Action::Home => self.go_to_beginning(),
             Action::End => self.go_to_end(),
-            Action::GoTo(at) => self.go_to_time(at),
+            Action::GoTo(time) => self.go_to_time(time),
             Action::GoToBookmark(name) => self.go_to_bookmark(&name),
-            Action::Bookmark(name) => self.bookmark(&name),
+            Action::Bookmark(name) => self.add_bookmark(&name),
             Action::Undo if self.can_return() => self.return_to_left(),
             Action::Undo if self.can_undo_answer() => self.undo_answer(),
-            Action::Undo => self.undo(),
+            Action::Undo => self.undo_command(),
             Action::Redo if self.can_redo_edit() => self.redo_edit(),
-            Action::Redo => self.redo(),
-            Action::Branch(name) => self.show_branch(&name),
-            Action::Compare(name) => self.compare(&name, self.session.snapshot().now),
+            Action::Redo => self.redo_command(),
+            Action::Branch(name) => self.switch_to_branch(&name),
+            Action::Compare(name) => self.compare_with_branch(&name, self.session.snapshot().now),
             Action::Slower => {
-                let slower = speed::slower(self.speed_now(), self.session.snapshot());
+                let slower = speed::slower(self.current_speed(), self.session.snapshot());
                 self.change_speed(slower, "This is the slowest speed.");
             }
             Action::Faster => {
-                let faster = speed::faster(self.speed_now(), self.session.snapshot());
+                let faster = speed::faster(self.current_speed(), self.session.snapshot());
                 self.change_speed(faster, "This is the fastest speed.");
             }
             Action::SetSpeed(speed) => self.set_speed(speed),
             Action::Pick(id) => self.pick(id),
-            Action::PickNeighbour(step) => self.pick_neighbour(step),
-            Action::PickLeader => self.pick_leader(),
-            Action::FollowLeader => self.select_leader(),
+            Action::PickNeighbour(step) => self.select_adjacent_server(step),
+            Action::PickLeader => self.select_next_leader(),
+            Action::FollowLeader => self.follow_leader(),
             Action::Back => self.back(),
             Action::OnSelected(verb) => self.apply_server_verb(verb),
             Action::Do(command) => {
                 self.give_command(command);
             }
-            Action::ProposeNext => self.propose_next(),
+            Action::ProposeNext => self.propose_next_value(),
             Action::ToggleWorkload => self.toggle_workload(),
             Action::Propose { to, command } => {
                 self.propose(to, &command);
             }
             Action::Words(line) => self.with_typed_verb(&line, |app| app.run_typed_line(&line)),
-            Action::Ask(question) => self.ask(question),
-            Action::Why => self.why(),
-            Action::WhyLine(line) => self.why_line(line),
-            Action::WhyOf(thing) => self.why_of(thing, None),
-            Action::WhyChosen => self.why_chosen(),
+            Action::Ask(question) => self.open_overlay(question),
+            Action::Why => self.explain_current_moment(),
+            Action::WhyLine(line) => self.explain_story_line(line),
+            Action::WhyOf(subject) => self.explain_subject(subject, None),
+            Action::WhyChosen => self.explain_selection(),
             Action::Help if self.mode() == Mode::Course => self.open_help(Some(String::new())),
             Action::Help => self.open_help(None),
             Action::TurnNotes(step) => self.turn_notes(step),
             Action::Lecture(name) => self.try_open(Opening::Lecture(name, (1, 1))),
             Action::Learn(action) => self.learn(action),
-            Action::Logs(state) => self.type_logs(state),
+            Action::Logs(state) => self.open_typed_logs(state),
             Action::EditLogs(edit) => self.edit_logs(edit),
             Action::Possible(question) => self.ask_possible(question),
-            Action::PossibleHere(outcome) => self.ask_here(outcome),
-            Action::ShowNotes(shown) => self.view.notes.hidden = !shown,
-            Action::Scroll(step) => self.scroll(step),
+            Action::PossibleHere(outcome) => self.answer_question_at_cursor(outcome),
+            Action::ShowNotes(is_visible) => self.view.notes.hidden = !is_visible,
+            Action::Scroll(step) => self.scroll_disk_or_logs(step),
             Action::CycleZoom => self.cycle_zoom(),
             Action::TogglePresenter => self.view.presents = !self.view.presents,
             Action::ToggleFields => self.view.shows_fields = !self.view.shows_fields,
             Action::Zoom(pane) => self.view.zoom = pane,
             Action::Filter(text) => self.session.show_only(Filter::new(&text)),
-            Action::OnMessage(verb) => self.on_message(verb),
-            Action::ListOnly(id) => self.list_only(id),
-            Action::FoldMessages => self.fold_messages(),
-            Action::ToggleManual => self.toggle_manual(),
+            Action::OnMessage(verb) => self.apply_message_verb(verb),
+            Action::ListOnly(id) => self.toggle_message_server_filter(id),
+            Action::FoldMessages => self.toggle_routine_messages(),
+            Action::ToggleManual => self.toggle_manual_mode(),
             Action::NextTab if !self.has_inspector() => self.show_tab(self.view.tab),
             Action::NextTab => self.show_tab(self.view.tab.next(self.view.servers)),
             Action::ShowTab(tab) => self.show_tab(tab),
-            Action::MoveLink(way) => self.move_link(way),
+            Action::MoveLink(direction) => self.move_link_selection(direction),
             Action::MoveSlider(step) => self.move_slider(step),
-            Action::MoveFinger(reach) => self.move_finger(reach),
-            Action::OnLink(verb) => self.on_link(verb),
+            Action::MoveFinger(reach) => self.move_log_cursor(reach),
+            Action::OnLink(verb) => self.change_selected_link(verb),
             Action::SetTheme(theme) => self.view.theme = theme,
             Action::SetMotion(motion) => self.view.motion = motion,
             Action::Save(name) => self.save(&name, Overwrite::No),
@@ -203,17 +206,17 @@ impl<W: Playable> App<W> {
             Action::Export(name) => self.export(&name),
             Action::Confirm => self.handle_overlay_input(OverlayInput::Confirm),
             Action::Choose(step) => self.handle_overlay_input(OverlayInput::Choose(step)),
-            Action::Complete => self.complete(),
+            Action::Complete => self.complete_palette_line(),
             Action::Edit(request) => self.handle_overlay_input(OverlayInput::Type(LineEdit::Key(request))),
             Action::Paste(text) => self.handle_overlay_input(OverlayInput::Type(LineEdit::Text(&text))),
-            Action::MoveIntoGroup(id) => self.move_into_group(id),
-            Action::NewGroup => self.new_group(),
-            Action::LinkTo(id) => self.link_to(id),
+            Action::MoveIntoGroup(id) => self.move_server_into_partition_group(id),
+            Action::NewGroup => self.add_partition_group(),
+            Action::LinkTo(id) => self.confirm_link_prompt(id),
             Action::Press(place) => self.press(place),
-            Action::Drag(place) => self.drag(place),
+            Action::Drag(place) => self.handle_mouse_drag(place),
             Action::Release(place) => self.release(place),
-            Action::Wheel(place, step) => self.wheel(place, step),
-            Action::Unbound(key) => self.explain_unbound(&key),
+            Action::Wheel(place, step) => self.handle_mouse_wheel(place, step),
+            Action::Unbound(key) => self.explain_unbound_key(&key),
             Action::Resize(size) => self.size = size,
             Action::Leave(_) | Action::Suspend if self.view.host == Host::Page => {
                 self.complain("Close the page to leave.");
@@ -228,51 +231,66 @@ impl<W: Playable> App<W> {
     fn run_typed_line(&mut self, line: &str) {
         match crate::input::palette::intent(line, &self.scope()) {
             Ok(intent) => self.dispatch_intent(intent),
-            Err(sentence) => self.complain(sentence),
+            Err(error) => self.complain(error),
         }
     }
 
     /// Calls the handler of a typed line, unless the kind of cluster rules it out.
     pub(super) fn dispatch_intent(&mut self, intent: PaletteIntent) {
+        let needs_simulated_cluster = matches!(
+            intent,
+            PaletteIntent::Open(_)
+                | PaletteIntent::Figure2(_)
+                | PaletteIntent::Possible(_)
+                | PaletteIntent::Wait(_)
+                | PaletteIntent::Seed(_)
+                | PaletteIntent::Note(_)
+        );
+        if needs_simulated_cluster && self.view.servers != Servers::Simulated {
+            return self.complain(self.view.servers.refusal());
+        }
+
+        // These are about the whole run, so the past of an opened save must be recovered first.
+        if matches!(
+            intent,
+            PaletteIntent::Wait(_) | PaletteIntent::Note(_) | PaletteIntent::Row(_)
+        ) {
+            let is_past_recovered = self.recover_past();
+            if !is_past_recovered {
+                return;
+            }
+        }
+
         match intent {
             PaletteIntent::Action(action) => self.dispatch_if_supported(action),
-            PaletteIntent::Help(search) => self.open_help(Some(search)),
+            PaletteIntent::Help(question) => self.open_help(Some(question)),
             PaletteIntent::Each(commands) => self.give_commands(commands),
-            PaletteIntent::EndFaults => {
-                let commands = remedies(self.session.snapshot(), self.session.own_disks());
-                match left_by_healing(self.session.snapshot()) {
-                    Some(left) => self.tell(left),
-                    None if commands.is_empty() => self.tell("No fault is on"),
-                    None => {}
-                }
-                self.give_commands(commands);
-            }
-            PaletteIntent::Open(_)
-            | PaletteIntent::Figure2(_)
-            | PaletteIntent::Possible(_)
-            | PaletteIntent::Wait(_)
-            | PaletteIntent::Seed(_)
-            | PaletteIntent::Note(_)
-                if self.view.servers != Servers::Simulated =>
-            {
-                self.complain(self.view.servers.refusal());
-            }
+            PaletteIntent::EndFaults => self.end_all_faults(),
             PaletteIntent::Open(opening) => self.try_open(opening),
             PaletteIntent::Figure2(is_plain) => self.begin_again(is_plain),
-            // These are about the whole run, so its past must be there.
-            PaletteIntent::Wait(_) | PaletteIntent::Note(_) | PaletteIntent::Row(_)
-                if !self.recover_past() => {}
-            PaletteIntent::Wait(wait) => self.wait(&wait, self.view.last_leader),
+            PaletteIntent::Wait(wait) => self.run_wait_command(&wait, self.view.last_leader),
             PaletteIntent::Slide(address) => self.go_to_slide(address),
-            PaletteIntent::Row(step) => self.move_by_row(step),
+            PaletteIntent::Row(step) => self.go_to_adjacent_row(step),
             PaletteIntent::Seed(seed) => self.reseed(seed),
             PaletteIntent::Note(text) => self.note(text.as_deref()),
-            PaletteIntent::Possible(text) => self.ask_in_words(&text),
+            PaletteIntent::Possible(text) => self.answer_typed_question(&text),
             PaletteIntent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
         }
     }
 
-    fn explain_unbound(&mut self, key: &str) {
+    /// Executes `heal all`, and tells the user about a fault that it does not end.
+    fn end_all_faults(&mut self) {
+        let commands = remedies(self.session.snapshot(), self.session.own_disks());
+        if let Some(notice) = left_by_healing(self.session.snapshot()) {
+            self.tell(notice);
+        } else if commands.is_empty() {
+            self.tell("No fault is on");
+        }
+        self.give_commands(commands);
+    }
+
+    /// Tells the user that a key has no function, and which key helps.
+    fn explain_unbound_key(&mut self, key: &str) {
         if self.mode() == Mode::Course {
             self.tell(format!("{key} has no function here. ? gives a hint."));
         } else if self.view.overlay.is_some() {

@@ -14,10 +14,12 @@ use crate::state::view::Overlay;
 /// The content of the windows that answer "Why?".
 #[derive(Default)]
 pub(super) struct WhyWindowState {
-    /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
+    /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen
+    /// step.
     explanation: Option<RowExplanation>,
-    /// The session's position when the user last chose a step. The explanation ends if that changes.
-    asked_at: Option<(BranchId, Moment, Moment)>,
+    /// The session's position when the user last chose a step. The explanation ends if that
+    /// changes.
+    position_when_asked: Option<(BranchId, Moment, Moment)>,
     /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
     arrival: Option<MessageArrivalPreview>,
 }
@@ -25,10 +27,13 @@ pub(super) struct WhyWindowState {
 impl WhyWindowState {
     /// Returns the chain of causes, if this overlay shows one of its steps.
     pub(super) fn explanation_in(&self, overlay: Option<&Overlay>) -> Option<&RowExplanation> {
-        let (Some(Overlay::Why(line)), Some(explanation)) = (overlay, &self.explanation) else {
+        let Some(Overlay::Why(line)) = overlay else {
             return None;
         };
-        explanation.place_of(*line).is_some().then_some(explanation)
+        let explanation = self.explanation.as_ref()?;
+
+        let contains_line = explanation.place_of(*line).is_some();
+        contains_line.then_some(explanation)
     }
 
     /// Forgets the steps of a message, before an overlay explains something else.
@@ -46,7 +51,8 @@ impl WhyWindowState {
 }
 
 impl<W: Playable> App<W> {
-    fn passed(&self) -> usize {
+    /// Returns the number of story lines that have happened up to the shown moment.
+    fn passed_line_count(&self) -> usize {
         self.session.journey().passed(self.session.story().len())
     }
 
@@ -55,155 +61,199 @@ impl<W: Playable> App<W> {
         self.windows.why.explanation_in(self.view.overlay.as_ref())
     }
 
-    /// Explains the row with the cursor, or the last one that was not routine, or the event at which time
-    /// stands.
-    pub(super) fn why(&mut self) {
+    /// Explains the row with the cursor, or the last row that was not routine, or else the event at
+    /// the shown moment.
+    pub(super) fn explain_current_moment(&mut self) {
         if let Some(row) = self.scene().subject() {
-            return self.why_row(row);
+            return self.explain_story_row(row);
         }
+        let Some(line) = self.find_line_to_explain() else {
+            return self.tell("Nothing has happened yet");
+        };
 
-        // While time runs, the user can't choose a line. So the last important one is meant.
-        let mut here = self.session.here();
-        if let Some(newest) = here.filter(|_| self.runs()) {
-            let story = &self.session.story()[..=newest];
-            let last = story.iter().rposition(|line| line.weight >= Weight::Act);
-            here = last.filter(|last| story[*last].weight == Weight::Turn).or(here);
-        }
-        match here.and_then(|here| self.session.story().shown_next(here + 1, Step::Back)) {
-            Some(line) => self.why_event(line),
-            None if here.is_some() => self.tell_keys(
+        // If the filter hides that line, use the last visible one before it.
+        match self.session.story().shown_next(line + 1, Step::Back) {
+            Some(visible_line) => self.explain_single_event(visible_line),
+            None => self.tell_keys(
                 "The filter shows no events yet. :filter off shows all",
                 "The filter shows no events yet.",
             ),
-            None => self.tell("Nothing has happened yet"),
         }
     }
 
-    pub(super) fn why_row(&mut self, row: usize) {
+    /// Returns the story line that "Why?" refers to, or `None` before the first line.
+    fn find_line_to_explain(&self) -> Option<usize> {
+        let current_line = self.session.here()?;
+        if !self.runs() {
+            return Some(current_line);
+        }
+
+        // While time runs, the user can't choose a line. Assume the last important event, such as
+        // an election, unless the user has given a command since.
+        let lines = &self.session.story()[..=current_line];
+        let last_command_or_important = lines.iter().rposition(|line| line.weight >= Weight::Act);
+        match last_command_or_important {
+            Some(index) if lines[index].weight == Weight::Turn => Some(index),
+            Some(_) | None => Some(current_line),
+        }
+    }
+
+    /// Opens the chain of causes for a row of the Story, with its last step selected.
+    pub(super) fn explain_story_row(&mut self, row: usize) {
+        // The chain must describe the current moment, not the preview of an earlier step.
         self.session.end_glimpse();
-        let explanation =
-            RowExplanation::of(self.session.story(), row, self.passed(), &self.scene().outlook());
-        self.show_step(explanation.last_line());
+        let explanation = RowExplanation::of(
+            self.session.story(),
+            row,
+            self.passed_line_count(),
+            &self.scene().outlook(),
+        );
+
+        self.show_explanation_step(explanation.last_line());
         self.windows.why.explanation = Some(explanation);
     }
 
-    /// Explains a line, and lets the picture show its moment.
-    pub(super) fn show_step(&mut self, line: usize) {
+    /// Shows the explanation of a story line, and previews its moment in the picture.
+    pub(super) fn show_explanation_step(&mut self, line: usize) {
         self.view.overlay = Some(Overlay::Why(line));
-        self.windows.why.asked_at = Some(self.session.extent());
+        self.windows.why.position_when_asked = Some(self.session.extent());
 
-        // A prompt has no picture.
-        let is_shown = self.toast_state.is_at_prompt || self.session.begin_glimpse(line, request::SHOWN);
-        if !is_shown {
-            self.complain("This moment is no longer stored, so the picture stays as it is");
+        // The prompt has no picture.
+        if !self.toast_state.is_at_prompt {
+            let is_moment_stored = self.session.begin_glimpse(line, request::SHOWN);
+            if !is_moment_stored {
+                self.complain("This moment is no longer stored, so the picture stays as it is");
+            }
         }
         self.refresh_view();
     }
 
-    /// Closes the explanation if the run has moved on. Once it is closed, the picture returns to the present.
+    /// Closes the explanation if the run has moved on. Once it is closed, for whatever reason, ends
+    /// the preview of its moment.
     pub(super) fn follow_explanation(&mut self) {
-        let has_moved = self.windows.why.asked_at != Some(self.session.extent());
-        match self.view.overlay {
-            Some(Overlay::Why(_)) if !has_moved => return,
-            Some(Overlay::Why(_)) => self.view.overlay = None,
-            Some(_) | None => {}
+        if matches!(self.view.overlay, Some(Overlay::Why(_))) {
+            let has_moved = self.windows.why.position_when_asked != Some(self.session.extent());
+            if !has_moved {
+                return;
+            }
+            self.view.overlay = None;
         }
         self.session.end_glimpse();
     }
 
-    fn why_event(&mut self, line: usize) {
+    /// Explains a story line alone, without a chain of causes.
+    fn explain_single_event(&mut self, line: usize) {
         self.windows.why.explanation = None;
-        self.show_step(line);
+        self.show_explanation_step(line);
     }
 
-    /// Explains a line of the Story. If the open chain of causes contains it, that step is selected. Otherwise
-    /// this opens the chain of a row that the line decides, or explains the line alone.
-    pub(super) fn why_line(&mut self, line: usize) {
+    /// Explains a line of the Story. If the open chain of causes contains it, that step is
+    /// selected. Otherwise this opens the chain of a row that the line decides, or explains the
+    /// line alone.
+    pub(super) fn explain_story_line(&mut self, line: usize) {
         if line >= self.session.story().len() {
             return;
         }
-
         self.session.end_glimpse();
-        let story = self.session.story();
 
-        let has_it = |own: &RowExplanation| own.place_of(line).is_some();
-        if !self.shown_explanation().is_some_and(has_it) {
-            let rows = subject::rows_of(story, line).into_iter();
-            let rows = rows.filter(|_| story.filter().is_none());
-            let passed = self.passed().max(line + 1);
-            let now = story.outlook(self.session.snapshot());
-            self.windows.why.explanation = rows
-                .map(|row| RowExplanation::of(story, row, passed, &now))
-                .find(has_it);
+        let is_in_open_chain = self
+            .shown_explanation()
+            .is_some_and(|chain| chain.place_of(line).is_some());
+        if !is_in_open_chain {
+            self.windows.why.explanation = self.find_chain_with_line(line);
         }
-        self.show_step(line);
+        self.show_explanation_step(line);
     }
 
-    /// Opens the explanation of a thing. `asked_in` is the view to return to.
-    pub(super) fn why_of(&mut self, thing: Explainable, asked_in: Option<AskedIn>) {
+    /// Returns a chain of causes that has `line` as a step, from a row that the line begins or
+    /// decides.
+    fn find_chain_with_line(&self, line: usize) -> Option<RowExplanation> {
+        // A filtered Story lists single lines instead of rows.
         let story = self.session.story();
-        match explanation::explain(
-            thing,
-            self.session.snapshot(),
-            story.names(),
-            &story[..self.passed()],
-        ) {
+        if story.filter().is_some() {
+            return None;
+        }
+
+        // The line can be later than the shown moment, but the chain must include it.
+        let passed_lines = self.passed_line_count().max(line + 1);
+        let outlook = story.outlook(self.session.snapshot());
+        subject::rows_of(story, line)
+            .into_iter()
+            .map(|row| RowExplanation::of(story, row, passed_lines, &outlook))
+            .find(|chain| chain.place_of(line).is_some())
+    }
+
+    /// Explains something in the picture, such as a server, an entry or a message. `asked_in` is
+    /// the view to return to.
+    pub(super) fn explain_subject(&mut self, subject: Explainable, asked_in: Option<AskedIn>) {
+        let cluster = self.session.snapshot();
+        let story = self.session.story();
+        let passed_lines = &story[..self.passed_line_count()];
+
+        match explanation::explain(subject, cluster, story.names(), passed_lines) {
             Ok(because) => {
-                self.windows.why.arrival = MessageArrivalPreview::of(thing, self.session.snapshot());
+                self.windows.why.arrival = MessageArrivalPreview::of(subject, cluster);
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }
-            Err(sentence) => self.complain(sentence),
+            Err(error) => self.complain(error),
         }
     }
 
-    /// Chooses the next or the previous step of a chain. For a single event, explains the next or the
-    /// previous one that the filter shows.
-    pub(super) fn explain_next(&mut self, step: Step) {
+    /// Selects the next or the previous step of the open chain of causes. For a single event,
+    /// explains the next or the previous event that the filter shows.
+    pub(super) fn explain_adjacent_step(&mut self, step: Step) {
         let Some(line) = self.view.explained() else {
             return;
         };
-        if let Some(explanation) = self.shown_explanation() {
-            let mut place = explanation.place_of(line).unwrap_or(0);
-            prompt::choose(&mut place, explanation.steps.len(), step);
-            self.show_step(explanation.steps[place].line);
-            return;
+
+        if let Some(chain) = self.shown_explanation() {
+            let mut step_index = chain.place_of(line).unwrap_or(0);
+            prompt::choose(&mut step_index, chain.steps.len(), step);
+            return self.show_explanation_step(chain.steps[step_index].line);
         }
 
-        let place = match step {
+        // A forward search includes its start, and a backward search excludes it.
+        let search_start = match step {
             Step::Back => line,
             Step::Forward => line + 1,
         };
-        if let Some(line) = self.session.story().shown_next(place, step) {
-            self.why_event(line);
+        if let Some(adjacent_line) = self.session.story().shown_next(search_start, step) {
+            self.explain_single_event(adjacent_line);
         }
     }
 
     /// Explains the previous or the next outcome that a user would ask about.
-    pub(super) fn explain_neighbour(&mut self, step: Step) {
+    pub(super) fn explain_adjacent_outcome(&mut self, step: Step) {
         let story = self.session.story();
-        let of_line = || story.history().row_of_line(self.view.explained()?);
-        let Some(row) = self.shown_explanation().map(|own| own.row).or_else(of_line) else {
+        let current_row = match self.shown_explanation() {
+            Some(chain) => Some(chain.row),
+            None => self
+                .view
+                .explained()
+                .and_then(|line| story.history().row_of_line(line)),
+        };
+        let Some(current_row) = current_row else {
             return;
         };
-        let neighbour = subject::neighbours(story, row, step, self.passed()).next();
-        match (neighbour, step) {
-            (Some(row), _) => self.why_row(row),
+
+        let adjacent_row = subject::neighbours(story, current_row, step, self.passed_line_count()).next();
+        match (adjacent_row, step) {
+            (Some(row), _) => self.explain_story_row(row),
             (None, Step::Back) => self.tell("Nothing earlier needs an explanation"),
             (None, Step::Forward) => self.tell("Nothing later needs an explanation"),
         }
     }
 
-    /// Closes the explanation, and goes to the moment of the chosen step.
-    pub(super) fn go_to_explained(&mut self) {
+    /// Closes the explanation, and goes to the moment of the selected step, if it has steps.
+    pub(super) fn go_to_explained_step(&mut self) {
         let Some(Overlay::Why(line)) = self.view.overlay else {
-            self.leave_overlay();
-            return;
+            return self.close_overlay();
         };
 
         self.view.overlay = None;
         if self.session.journey().cursor != Some(line) {
             let has_arrived = self.session.go_to_line(line);
-            self.arrive(has_arrived);
+            self.finish_jump(has_arrived);
         }
     }
 }

@@ -1,7 +1,8 @@
-//! The state of the windows that [`Overlay`] has no room for, because that type is released and can't grow.
+//! The state of the windows that [`Overlay`] has no room for, because that type is released and
+//! can't grow.
 //!
-//! `view.overlay` alone says which window is open. The state of a closed window is stale. So it is reset
-//! when the window opens, or read through a method that looks at the overlay first.
+//! `view.overlay` alone says which window is open. The state of a closed window is stale. So it is
+//! reset when the window opens, or read through a method that looks at the overlay first.
 
 use std::collections::BTreeMap;
 
@@ -24,22 +25,24 @@ pub(super) struct WindowStates {
     pub(super) search: Option<SearchSession>,
     /// The window that the palette has replaced. `:export` shows it again.
     pub(super) behind_palette: Option<Overlay>,
-    /// The lines that were entered in each prompt. They outlast its window.
+    /// The lines that were entered in each prompt. They are kept when the prompt closes.
     pub(super) input_histories: BTreeMap<Mode, History>,
 }
 
 impl WindowStates {
     /// Returns the search, if the window of this mode shows one.
-    pub(super) fn search_in(&self, mode: Mode) -> Option<&SearchSession> {
+    pub(super) fn search_for_mode(&self, mode: Mode) -> Option<&SearchSession> {
         match mode {
             Mode::Help | Mode::Open => self.search.as_ref(),
             _ => None,
         }
     }
 
-    /// Prepares the window of `mode`, which an `Action::Ask` has just opened in place of `previous`.
+    /// Prepares the window of `mode`, which an `Action::Ask` has just opened in place of
+    /// `previous`.
     pub(super) fn prepare_prompt(&mut self, mode: Mode, previous: Option<Overlay>) {
-        // A window with a line to type in is no picture to export.
+        // `:export` restores the window behind the palette, but a text prompt isn't worth
+        // exporting.
         self.behind_palette = previous.filter(|overlay| overlay.input().is_none());
 
         if let Some(history) = self.input_histories.get_mut(&mode) {
