@@ -145,10 +145,12 @@ pub enum Format {
     Json,
 }
 
-/// Prints a warning. It is lost if standard error is closed.
-fn warn(sentence: &str) {
-    let _ = writeln!(io::stderr(), "raft-play: warning: {sentence}");
+/// Prints a warning to standard error, and ignores write errors.
+fn warn(message: &str) {
+    let _ = writeln!(io::stderr(), "raft-play: warning: {message}");
 }
+
+// A build without the feature `tui` has no module `screen`. These stubs replace its functions.
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
@@ -183,26 +185,26 @@ mod tests {
     use super::command_line::Subcommand;
     use super::*;
 
-    fn error(line: &str) -> String {
+    fn parse_error_message(line: &str) -> String {
         CommandLine::try_parse_from(line.split(' '))
             .unwrap_err()
             .to_string()
     }
 
     #[test]
-    fn the_definition_holds_together() {
+    fn clap_definition_is_consistent() {
         CommandLine::command().debug_assert();
     }
 
     #[test]
-    fn the_help_lists_all_tasks() {
+    fn grade_help_lists_all_shipped_tasks() {
         for name in raft_play_files::homework::shipped_names() {
             assert!(grade::EXAMPLES.contains(name), "{name}");
         }
     }
 
     #[test]
-    fn the_screen_is_the_default_and_runs_are_a_word_away() {
+    fn parses_screen_options_and_run_subcommand() {
         let cli = CommandLine::try_parse_from(["raft-play"]).unwrap();
         assert!(cli.subcommand.is_none() && cli.screen.nodes.is_none());
         let cli = CommandLine::try_parse_from("raft-play --nodes 3 --seed 42 --paused".split(' ')).unwrap();
@@ -223,18 +225,20 @@ mod tests {
     }
 
     #[test]
-    fn what_can_not_be_is_refused_with_a_reason() {
+    fn rejects_invalid_arguments_with_a_reason() {
         for nodes in ["0", "26", "1000", "-1", "five"] {
-            let error = error(&format!("raft-play --nodes={nodes}"));
+            let error = parse_error_message(&format!("raft-play --nodes={nodes}"));
             assert!(error.contains("a cluster has 1 to 25 servers"), "{error}");
         }
-        assert!(error("raft-play run --break gravity").contains("up-to-date-check"));
-        assert!(error("raft-play fuzz --seeds 5").contains("1..1000"));
-        assert!(error("raft-play fuzz --seeds 5..5").contains("1..1000"));
-        assert!(error("raft-play fuzz --break gravity").contains("up-to-date-check"));
-        assert!(error("raft-play fuzz --threads 0").contains("--threads"));
-        assert!(error("raft-play fuzz --seed 1 --seeds 1..2").contains("cannot be used with"));
-        assert!(error("raft-play run --for 10").contains("500ms, 10s, 2m"));
-        assert!(error("raft-play run --expect violation:Gravity").contains("LeaderCompleteness"));
+        assert!(parse_error_message("raft-play run --break gravity").contains("up-to-date-check"));
+        assert!(parse_error_message("raft-play fuzz --seeds 5").contains("1..1000"));
+        assert!(parse_error_message("raft-play fuzz --seeds 5..5").contains("1..1000"));
+        assert!(parse_error_message("raft-play fuzz --break gravity").contains("up-to-date-check"));
+        assert!(parse_error_message("raft-play fuzz --threads 0").contains("--threads"));
+        assert!(parse_error_message("raft-play fuzz --seed 1 --seeds 1..2").contains("cannot be used with"));
+        assert!(parse_error_message("raft-play run --for 10").contains("500ms, 10s, 2m"));
+        assert!(
+            parse_error_message("raft-play run --expect violation:Gravity").contains("LeaderCompleteness")
+        );
     }
 }

@@ -89,8 +89,9 @@ pub struct Case {
     /// Maximum number of trials, for cases that take long.
     pub trials_max: Option<u32>,
     start: Template,
-    /// The settings that its own `start` takes from another one, if they change it.
+    /// The settings that the case's `start` inherits from an earlier one, if they change it.
     inherited: Vec<String>,
+    /// Commands at the beginning of each trial.
     commands: Vec<StoredCommand>,
 }
 
@@ -117,13 +118,13 @@ pub enum Measure {
     /// later than `within` before the end are not counted.
     Answered {
         /// Time limit of a request.
-        #[serde(deserialize_with = "file::duration")]
+        #[serde(deserialize_with = "file::deserialize_duration")]
         within: Duration,
     },
 }
 
 impl Measure {
-    /// Returns the condition that it watches.
+    /// Returns the condition that the measurement depends on, if any.
     pub(crate) const fn condition(&self) -> Option<&Condition> {
         match self {
             Self::Time { until } | Self::Terms { until: Some(until) } => Some(until),
@@ -159,18 +160,19 @@ impl Case {
         }
     }
 
-    /// Returns the names of its servers, and its first index.
+    /// Returns the server names and the first log index of the case's starting state.
     pub(crate) fn labels(&self) -> StartStateLabels {
         StartStateLabels::of(&self.start)
     }
 }
 
 impl Experiment {
-    /// Returns a remark if a case inherits settings, because 0.1.5 gave it the defaults.
+    /// Returns a warning if a case inherits settings from an earlier `start`. Release 0.1.5 gave
+    /// such a case the default settings, so its results can differ.
     pub(crate) fn remark_on_settings(&self) -> Option<String> {
-        let mut heirs = self.cases.iter().filter(|case| !case.inherited.is_empty());
-        let first = heirs.next()?;
-        let others = match heirs.count() {
+        let mut inheriting_cases = self.cases.iter().filter(|case| !case.inherited.is_empty());
+        let first_case = inheriting_cases.next()?;
+        let other_cases_note = match inheriting_cases.count() {
             0 => String::new(),
             1 => " One more case inherits settings.".to_owned(),
             count => format!(" {count} more cases inherit settings."),
@@ -178,22 +180,23 @@ impl Experiment {
 
         Some(format!(
             "The case {} inherits `{}` from an earlier `start`, so its results can differ from those of \
-             raft-play 0.1.5.{others} To be explicit, write the settings into each value's `start`",
-            first.name(),
-            first.inherited.join("`, `")
+             raft-play 0.1.5.{other_cases_note} To be explicit, write the settings into each value's `start`",
+            first_case.name(),
+            first_case.inherited.join("`, `")
         ))
     }
 
-    /// Changes the rules of all trials.
-    pub(crate) fn with_rules(self, is_figure_2: bool, broken: &[AnyRule]) -> Self {
+    /// Sets whether all trials follow plain Figure 2, and which rules they break.
+    pub(crate) fn with_rules(self, is_figure_2: bool, broken_rules: &[AnyRule]) -> Self {
         Self {
             is_figure_2,
-            broken: broken.to_vec(),
+            broken: broken_rules.to_vec(),
             ..self
         }
     }
 
-    /// Returns a trial: the starting state, and all commands with their times.
+    /// Builds the trial of a case with this seed: the starting state, and all commands with their
+    /// times.
     ///
     /// # Errors
     ///
@@ -202,62 +205,77 @@ impl Experiment {
     pub fn trial(&self, case: &Case, seed: u64) -> Result<Save, SaveError> {
         let mut save = case.start.with_seed(seed)?;
         let rules = &mut save.image.settings.rules;
-        *rules = self
-            .broken
-            .iter()
-            .fold(*rules, |rules, rule| rule.removed_from(rules));
+        for broken_rule in &self.broken {
+            *rules = broken_rule.removed_from(*rules);
+        }
         if self.is_figure_2 {
             *rules = with_plain_figure_2(*rules, true);
         }
 
-        let start = save.image.now;
-        let at = |at, stored| TimedStoredCommand { at, after: 0, stored };
-        let first = case.commands.iter().map(|command| at(start, command.clone()));
-        let planned = self.commands.iter().zip(0..);
-        let planned = planned.map(|(planned, place): (_, u64)| {
-            at(
-                time_in(planned.at, (seed, place)).max(start),
-                planned.command.clone(),
-            )
-        });
-        let mut then: Vec<TimedStoredCommand> = first.chain(planned).collect();
-        // The sort is stable, so commands of the same moment keep their order.
-        then.sort_by_key(|timed| timed.at);
-        let then = match then.iter().map(TimedStoredCommand::released).collect() {
-            Some(then) => then,
-            None => self.resolved(&save, &then, case)?,
+        // A rehearsal is needed only if the meaning of a command depends on the cluster's state.
+        let schedule = self.schedule_commands(case, seed, save.image.now);
+        let fixed_commands: Option<Vec<_>> = schedule.iter().map(TimedStoredCommand::released).collect();
+        let commands = match fixed_commands {
+            Some(commands) => commands,
+            None => self.resolve_commands(&save, &schedule, case)?,
         };
-        save.then.extend(then);
-        save.then.sort_by_key(|timed| (timed.at, timed.after));
+        save.then.extend(commands);
+        save.then.sort_by_key(|command| (command.at, command.after));
+
         save.title = Some(format!("{} {}/{seed}", self.title, case.name()));
         save.notes = self.notes.iter().map(Into::into).collect();
         Ok(save)
     }
 
-    /// Returns what typed commands mean in a trial. A word such as `leader` differs from trial to trial.
-    fn resolved(
+    /// Returns the commands of a trial in order of time. Those of the case come at `start_time`,
+    /// and those of the experiment at their fixed or random times.
+    fn schedule_commands(&self, case: &Case, seed: u64, start_time: VirtualTime) -> Vec<TimedStoredCommand> {
+        let mut schedule = Vec::new();
+        for command in &case.commands {
+            schedule.push(TimedStoredCommand {
+                at: start_time,
+                after: 0,
+                stored: command.clone(),
+            });
+        }
+        for (command_index, scheduled) in (0..).zip(&self.commands) {
+            schedule.push(TimedStoredCommand {
+                at: pick_random_time(scheduled.at, seed, command_index).max(start_time),
+                after: 0,
+                stored: scheduled.command.clone(),
+            });
+        }
+
+        // The sort is stable, so commands with the same time keep their order.
+        schedule.sort_by_key(|command| command.at);
+        schedule
+    }
+
+    /// Rehearses a trial to turn typed commands into concrete ones. A word such as `leader` means a
+    /// different server from trial to trial.
+    fn resolve_commands(
         &self,
         start: &Save,
-        orders: &[TimedStoredCommand],
+        schedule: &[TimedStoredCommand],
         case: &Case,
     ) -> Result<Vec<TimedCommand>, SaveError> {
-        let problem = |problem: String| SaveError::Scene {
+        let to_save_error = |problem: String| SaveError::Scene {
             name: self.name.clone(),
             place: String::new(),
             problem,
         };
-        let rehearsal = Rehearsal::of(start).map_err(|error| problem(error.to_string()))?;
+
+        let rehearsal = Rehearsal::of(start).map_err(|error| to_save_error(error.to_string()))?;
         rehearsal
             .named(case.labels().names().clone())
-            .resolve(orders)
-            .map_err(|error| problem(error.to_string()))
+            .resolve(schedule)
+            .map_err(|error| to_save_error(error.to_string()))
     }
 }
 
-/// Returns a random time between two moments. It depends only on the seed and on the position of the
-/// command.
-fn time_in(TimeRange { from, to }: TimeRange, (seed, place): (u64, u64)) -> VirtualTime {
-    let nanos = to.nanos().saturating_sub(from.nanos());
-    let drawn = number_below(nanos.saturating_add(1), &format!("{seed} {place}"));
-    VirtualTime::from_nanos(from.nanos() + drawn)
+/// Picks a time in `range`, including both ends. It depends only on `seed` and `command_index`.
+fn pick_random_time(range: TimeRange, seed: u64, command_index: u64) -> VirtualTime {
+    let length_nanos = range.to.nanos().saturating_sub(range.from.nanos());
+    let offset_nanos = number_below(length_nanos.saturating_add(1), &format!("{seed} {command_index}"));
+    VirtualTime::from_nanos(range.from.nanos() + offset_nanos)
 }

@@ -1,5 +1,5 @@
-//! Forms that earlier releases have promised. They only convert and forward, and the program does not use
-//! them. Each is exported under its old path.
+//! Compatibility layer for the API of earlier releases. These items only convert and forward, and
+//! the program itself does not use them. Each is exported under its old path.
 
 #[cfg(feature = "cli")]
 pub(crate) mod cli;

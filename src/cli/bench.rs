@@ -1,4 +1,4 @@
-//! Benchmarks.
+//! `raft-play bench`: runs benchmarks, and prints their results as JSON.
 
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -117,19 +117,20 @@ pub enum WireKind {
 
 impl BenchArgs {
     /// Returns the folder for the servers' files.
-    fn under(&self) -> PathBuf {
+    fn data_folder(&self) -> PathBuf {
         self.dir.clone().unwrap_or_else(std::env::temp_dir)
     }
 
-    fn snapshot_work(&self) -> SnapshotWork {
+    fn to_snapshot_work(&self) -> SnapshotWork {
         SnapshotWork {
+            // `--state` is in MiB.
             state_bytes: self.state << 20,
             every: self.every,
-            under: self.under(),
+            under: self.data_folder(),
         }
     }
 
-    fn workload(&self) -> Workload {
+    fn to_workload(&self) -> Workload {
         Workload {
             nodes: self.nodes,
             payload: usize::try_from(self.payload).unwrap_or(usize::MAX),
@@ -138,7 +139,7 @@ impl BenchArgs {
             duration: Duration::from_secs(self.seconds),
             storage: match self.storage {
                 StorageKind::Mem => Storage::Memory,
-                StorageKind::File => Storage::Files(self.under()),
+                StorageKind::File => Storage::Files(self.data_folder()),
             },
             client: match self.client {
                 ClientKind::Single => Client::Single,
@@ -152,38 +153,40 @@ impl BenchArgs {
     }
 }
 
-/// Runs the benchmarks. Prints one line of JSON for each result.
+/// Runs one benchmark, or a whole series with `--table`. Prints one line of JSON for each result.
 pub(super) fn bench(args: &BenchArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let work = args.workload();
+    let workload = args.to_workload();
     if !args.table {
-        measure(args, &work, out)?;
+        measure_and_print(args, &workload, out)?;
         return Ok(ExitCode::SUCCESS);
     }
+
     for nodes in [1, 3, 5] {
         for payload in [16, 256] {
             for inflight in [1, 64, 1024] {
-                let cell = Workload {
+                let combination = Workload {
                     nodes,
                     payload,
                     inflight,
-                    ..work.clone()
+                    ..workload.clone()
                 };
-                measure(args, &cell, out)?;
+                measure_and_print(args, &combination, out)?;
             }
         }
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn measure(args: &BenchArgs, work: &Workload, out: &mut impl Write) -> Result<(), CliError> {
-    let line = match args.mode {
-        Mode::Threads => serde_json::to_string(&bench::threads(work)?),
-        Mode::Latency => serde_json::to_string(&bench::latency(work)?),
-        Mode::Inline => serde_json::to_string(&bench::inline(work)?),
-        Mode::Idle => serde_json::to_string(&bench::idle(work.nodes, work.duration)?),
-        Mode::Snapshots => serde_json::to_string(&bench::snapshots(&args.snapshot_work())?),
-        Mode::Sim => serde_json::to_string(&bench::simulated(work.nodes, work.duration)?),
+/// Runs the benchmark that `--mode` selects, and prints its result as one line of JSON.
+fn measure_and_print(args: &BenchArgs, workload: &Workload, out: &mut impl Write) -> Result<(), CliError> {
+    let json = match args.mode {
+        Mode::Threads => serde_json::to_string(&bench::threads(workload)?),
+        Mode::Latency => serde_json::to_string(&bench::latency(workload)?),
+        Mode::Inline => serde_json::to_string(&bench::inline(workload)?),
+        Mode::Idle => serde_json::to_string(&bench::idle(workload.nodes, workload.duration)?),
+        Mode::Snapshots => serde_json::to_string(&bench::snapshots(&args.to_snapshot_work())?),
+        Mode::Sim => serde_json::to_string(&bench::simulated(workload.nodes, workload.duration)?),
     };
-    writeln!(out, "{}", line.map_err(io::Error::from)?)?;
+    writeln!(out, "{}", json.map_err(io::Error::from)?)?;
     Ok(())
 }

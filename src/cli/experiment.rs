@@ -20,7 +20,7 @@ use super::progress::ProgressLine;
 use super::start::RuleArgs;
 use super::{Format, values};
 use crate::error::CliError;
-use crate::experiment::scale::short;
+use crate::experiment::scale::format_short_number;
 use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError, plot, svg};
 
 pub(crate) const EXAMPLES: &str = "\
@@ -79,69 +79,73 @@ pub struct ExperimentArgs {
     pub open: Option<String>,
 }
 
-/// Runs an experiment, and prints its results.
+/// Runs an experiment and prints its results. Without a name, lists the included experiments.
 pub(super) fn run(
     args: &ExperimentArgs,
     rules: &RuleArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     let Some(name) = &args.experiment else {
-        return list(out);
+        return list_included_experiments(out);
     };
     let experiment = experiment::named(name)?.with_rules(rules.is_figure_2, &rules.broken);
-    if let Some(remark) = experiment.remark_on_settings() {
-        super::warn(&remark);
+    if let Some(warning) = experiment.remark_on_settings() {
+        super::warn(&warning);
     }
 
-    let results = results(args, &experiment)?;
+    let results = run_trials_with_progress(args, &experiment)?;
+
     if let Some(path) = &args.svg {
-        save::write_text(path, &svg::svg(&experiment, &results), Overwrite::Replace)?;
+        save::write_text(path, &svg::render_svg(&experiment, &results), Overwrite::Replace)?;
     }
     if let Some(path) = &args.csv {
-        save::write_text(path, &table_of_trials(&experiment, &results)?, Overwrite::Replace)?;
+        save::write_text(
+            path,
+            &format_trials_as_csv(&experiment, &results)?,
+            Overwrite::Replace,
+        )?;
     }
     match args.format {
-        Format::Text => tell(&format!("{name}{}", rules.options()), &experiment, &results, out)?,
-        Format::Json => {
-            let cases = experiment.cases.iter().zip(&results.cases);
-            let rows = cases
-                .map(|(case, result)| ExperimentRow::of(&experiment, case, result))
-                .collect();
-            serde_json::to_writer(&mut *out, &ExperimentReport { rows }).map_err(io::Error::from)?;
-            writeln!(out)?;
+        Format::Text => {
+            let name_with_options = format!("{name}{}", rules.options());
+            write_text_report(&name_with_options, &experiment, &results, out)?;
         }
+        Format::Json => write_json_report(&experiment, &results, out)?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the trial that the user wants to see, as a save with scheduled commands.
-pub(super) fn trial(experiment: &str, trial: &str, rules: &RuleArgs) -> Result<SavedRun, CliError> {
-    let experiment = experiment::named(experiment)?.with_rules(rules.is_figure_2, &rules.broken);
-    let found = trial.rsplit_once('/').and_then(|(case, seed)| {
-        let case = experiment.cases.iter().find(|known| known.name() == case)?;
-        Some((case, seed.parse().ok()?))
-    });
-    let Some((case, seed)) = found else {
-        let cases: Vec<String> = experiment.cases.iter().map(Case::name).collect();
+/// Returns the trial that `--open` names, e.g. `150-155/17`, as a save with scheduled commands.
+pub(super) fn trial(experiment_name: &str, trial_name: &str, rules: &RuleArgs) -> Result<SavedRun, CliError> {
+    let experiment = experiment::named(experiment_name)?.with_rules(rules.is_figure_2, &rules.broken);
+    let Some((case, seed)) = parse_trial_name(&experiment, trial_name) else {
+        let case_names: Vec<String> = experiment.cases.iter().map(Case::name).collect();
         return Err(CliError::Usage(format!(
             "`{}` is not a trial. Write a case and a seed, as in {}/17. The cases are {}",
-            save::scalar::brief(trial),
-            cases.first().map_or("", String::as_str),
-            cases.join(" ")
+            save::scalar::brief(trial_name),
+            case_names.first().map_or("", String::as_str),
+            case_names.join(" ")
         )));
     };
-    Ok(labelled(
-        experiment.trial(case, seed)?.into(),
-        case.labels().for_run(),
-    ))
+
+    let save = experiment.trial(case, seed)?;
+    Ok(labelled(save.into(), case.labels().for_run()))
 }
 
-fn list(out: &mut impl Write) -> Result<ExitCode, CliError> {
+/// Parses e.g. `150-155/17` into a case of the experiment and a seed.
+fn parse_trial_name<'a>(experiment: &'a Experiment, trial_name: &str) -> Option<(&'a Case, u64)> {
+    let (case_name, seed) = trial_name.rsplit_once('/')?;
+    let case = experiment.cases.iter().find(|case| case.name() == case_name)?;
+    Some((case, seed.parse().ok()?))
+}
+
+fn list_included_experiments(out: &mut impl Write) -> Result<ExitCode, CliError> {
     let names: Vec<&str> = experiment::shipped().collect();
     let width = names.iter().map(|name| name.len()).max().unwrap_or_default();
     for name in names {
         writeln!(out, "{name:<width$}  {}", experiment::named(name)?.title)?;
     }
+
     writeln!(
         out,
         "\nraft-play experiment NAME runs one. --help explains how to write your own."
@@ -149,24 +153,27 @@ fn list(out: &mut impl Write) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs all trials, and shows the progress.
+/// Runs all trials while a progress line counts them. Ctrl-C interrupts the run.
 #[expect(
     clippy::disallowed_types,
     reason = "all threads show their progress in one line"
 )]
-fn results(args: &ExperimentArgs, experiment: &Experiment) -> Result<Results, CliError> {
+fn run_trials_with_progress(args: &ExperimentArgs, experiment: &Experiment) -> Result<Results, CliError> {
     let interrupted = Arc::new(AtomicBool::new(false));
     interrupt_on_signals(&interrupted)?;
+
     let threads = args.threads.or_else(|| thread::available_parallelism().ok());
     let options = Options {
         trials: args.trials.unwrap_or(experiment.trials),
         first_seed: args.seed,
         threads: threads.unwrap_or(NonZeroUsize::MIN),
     };
-    let line = std::sync::Mutex::new(ProgressLine::new(true));
-    let results = experiment.run(options, &|finished, all| {
-        let mut line = line.lock().unwrap_or_else(PoisonError::into_inner);
-        line.show(|| format!("{finished} of {all} trials"));
+
+    let progress = std::sync::Mutex::new(ProgressLine::new(true));
+    let results = experiment.run(options, &|finished, total| {
+        let mut progress = progress.lock().unwrap_or_else(PoisonError::into_inner);
+        progress.show(|| format!("{finished} of {total} trials"));
+        // Returning false stops the experiment.
         !interrupted.load(Ordering::Relaxed)
     });
     results.map_err(|error| match error {
@@ -175,56 +182,92 @@ fn results(args: &ExperimentArgs, experiment: &Experiment) -> Result<Results, Cl
     })
 }
 
-/// Prints the plot and the summary of each case.
-fn tell(name: &str, experiment: &Experiment, results: &Results, out: &mut impl Write) -> io::Result<()> {
+/// Prints the plot, a table with a row for each case, and a command that opens a worst trial.
+fn write_text_report(
+    name_with_options: &str,
+    experiment: &Experiment,
+    results: &Results,
+    out: &mut impl Write,
+) -> io::Result<()> {
     let is_coloured =
         io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty());
     let columns = super::run::terminal_columns().map_or(80, usize::from);
     let unit = experiment.measure.unit();
     writeln!(out, "{}\n", experiment.title)?;
-    writeln!(out, "{}", plot::plot(results, unit, columns, is_coloured))?;
-    let head = experiment.axes.iter().map(String::as_str);
-    let head = head
-        .chain(["median", "mean", "worst", "worst trial"])
-        .map(str::to_owned);
-    let rows = experiment.cases.iter().zip(&results.cases).map(|(case, result)| {
-        // Trials that reached their time limit have an unknown value, which is higher.
-        let at_least =
-            |is_limit: bool, value: f64| format!("{}{}", if is_limit { "> " } else { "" }, short(value));
-        let (worst, incomplete) = (result.worst(), result.incomplete());
-        let is_median_unknown = incomplete * 2 >= result.samples().len();
-        let numbers = [
-            at_least(is_median_unknown, result.median()),
-            at_least(incomplete > 0, result.mean()),
-            at_least(!worst.is_complete, worst.value),
-            format!("{}/{}", case.name(), worst.seed),
-        ];
-        case.values.iter().cloned().chain(numbers).collect()
-    });
-    let rows: Vec<Vec<String>> = [head.collect()].into_iter().chain(rows).collect();
-    let width = |column: usize| {
-        rows.iter()
-            .map(|row| row[column].chars().count())
-            .max()
-            .unwrap_or_default()
+    writeln!(out, "{}", plot::render_plot(results, unit, columns, is_coloured))?;
+
+    let mut header = experiment.axes.clone();
+    header.extend(["median", "mean", "worst", "worst trial"].map(str::to_owned));
+    let mut rows = vec![header];
+    for (case, result) in experiment.cases.iter().zip(&results.cases) {
+        rows.push(format_summary_row(case, result));
+    }
+    write_summary_table(&rows, is_coloured, out)?;
+
+    // The last cell of the table names the worst trial of the last case.
+    let worst_trial = rows.last().and_then(|row| row.last()).map_or("", String::as_str);
+    writeln!(
+        out,
+        "\nraft-play experiment {name_with_options} --open {worst_trial} shows this trial on the screen."
+    )
+}
+
+/// Returns the table cells of a case: its values, the median, the mean, the worst result and the
+/// name of the worst trial, e.g. `150-155`, `287`, `> 512`, `> 10000`, `150-155/17`.
+fn format_summary_row(case: &Case, result: &CaseResult) -> Vec<String> {
+    // The true value of a trial that reached its time limit is higher than the measured one, so a
+    // statistic that depends on such a trial is only a lower bound.
+    let format_statistic = |value: f64, is_lower_bound: bool| {
+        let prefix = if is_lower_bound { "> " } else { "" };
+        format!("{prefix}{}", format_short_number(value))
     };
-    let widths: Vec<usize> = (0..rows[0].len()).map(width).collect();
-    for (place, row) in rows.iter().enumerate() {
-        let (letter, style) = match place.checked_sub(1) {
-            Some(case) => (plot::letter(case), plot::style(case, is_coloured)),
-            None => (' ', plot::style(0, false)),
-        };
-        write!(out, "{style}{letter}{style:#}")?;
+    let worst = result.worst();
+    let incomplete_trials = result.incomplete();
+    let is_median_unknown = incomplete_trials * 2 >= result.samples().len();
+
+    let mut row = case.values.clone();
+    row.extend([
+        format_statistic(result.median(), is_median_unknown),
+        format_statistic(result.mean(), incomplete_trials > 0),
+        format_statistic(worst.value, !worst.is_complete),
+        format!("{}/{}", case.name(), worst.seed),
+    ]);
+    row
+}
+
+/// Prints right-aligned columns. `rows[0]` is the header, and each other row starts with the letter
+/// of its curve in the plot.
+fn write_summary_table(rows: &[Vec<String>], is_coloured: bool, out: &mut impl Write) -> io::Result<()> {
+    let column_width = |column: usize| {
+        let cell_widths = rows.iter().map(|row| row[column].chars().count());
+        cell_widths.max().unwrap_or_default()
+    };
+    let widths: Vec<usize> = (0..rows[0].len()).map(column_width).collect();
+
+    for (row_index, row) in rows.iter().enumerate() {
+        if row_index == 0 {
+            write!(out, " ")?;
+        } else {
+            let case_index = row_index - 1;
+            let style = plot::curve_style(case_index, is_coloured);
+            write!(out, "{style}{}{style:#}", plot::curve_letter(case_index))?;
+        }
+
         for (cell, width) in row.iter().zip(&widths) {
             write!(out, "  {cell:>width$}")?;
         }
         writeln!(out)?;
     }
-    let worst = rows.last().and_then(|row| row.last()).map_or("", String::as_str);
-    writeln!(
-        out,
-        "\nraft-play experiment {name} --open {worst} shows this trial on the screen."
-    )
+    Ok(())
+}
+
+fn write_json_report(experiment: &Experiment, results: &Results, out: &mut impl Write) -> io::Result<()> {
+    let cases = experiment.cases.iter().zip(&results.cases);
+    let rows = cases
+        .map(|(case, result)| ExperimentRow::summarize_case(experiment, case, result))
+        .collect();
+    serde_json::to_writer(&mut *out, &ExperimentReport { rows })?;
+    writeln!(out)
 }
 
 /// The JSON output.
@@ -233,7 +276,7 @@ struct ExperimentReport {
     rows: Vec<ExperimentRow>,
 }
 
-/// The fields of a JSON object, in this order.
+/// The summary of one case: the fields of a JSON object, in output order.
 struct ExperimentRow(Vec<(String, Value)>);
 
 impl Serialize for ExperimentRow {
@@ -243,47 +286,54 @@ impl Serialize for ExperimentRow {
 }
 
 impl ExperimentRow {
-    fn of(experiment: &Experiment, case: &Case, result: &CaseResult) -> Self {
+    fn summarize_case(experiment: &Experiment, case: &Case, result: &CaseResult) -> Self {
+        let mut fields = Vec::new();
+        for (axis, value) in experiment.axes.iter().zip(&case.values) {
+            fields.push((axis.clone(), json!(value)));
+        }
+
+        // The name of a statistic ends with its unit, e.g. `median_ms`.
         let unit = experiment.measure.unit();
-        let values = experiment.axes.iter().zip(&case.values);
-        let values = values.map(|(axis, value)| (axis.clone(), json!(value)));
         let worst = result.worst();
-        let summary = [
+        let statistics = [
             ("median", result.median()),
             ("mean", result.mean()),
             ("worst", worst.value),
         ];
-        let summary = summary.map(|(name, value)| (format!("{name}_{unit}"), json!(rounded(value))));
-        let counts = [
-            ("worst_seed", json!(worst.seed)),
-            ("trials", json!(result.samples().len())),
-            ("reached_limit", json!(result.incomplete())),
-        ];
-        let counts = counts.map(|(name, value)| (name.to_owned(), value));
-        Self(values.chain(summary).chain(counts).collect())
+        for (name, value) in statistics {
+            fields.push((format!("{name}_{unit}"), json!(round_to_three_decimals(value))));
+        }
+
+        fields.push(("worst_seed".to_owned(), json!(worst.seed)));
+        fields.push(("trials".to_owned(), json!(result.samples().len())));
+        fields.push(("reached_limit".to_owned(), json!(result.incomplete())));
+        Self(fields)
     }
 }
 
-/// Returns a table with a line for each trial. The share of the trials up to this line is the height
-/// of the curve.
-fn table_of_trials(experiment: &Experiment, results: &Results) -> Result<String, CliError> {
+/// Returns a CSV table with a row for each trial. The column `cumulative_percent` is the share of
+/// the case's trials up to this row, which is the height of the curve.
+fn format_trials_as_csv(experiment: &Experiment, results: &Results) -> Result<String, CliError> {
     let mut table = csv::Writer::from_writer(Vec::new());
     let unit = experiment.measure.unit();
-    let head = experiment.axes.iter().map(String::as_str);
-    let written = table.write_record(head.chain(["seed", unit, "cumulative_percent", "reached_limit"]));
-    written.map_err(io::Error::from)?;
+    let axis_names = experiment.axes.iter().map(String::as_str);
+    let header = axis_names.chain(["seed", unit, "cumulative_percent", "reached_limit"]);
+    table.write_record(header).map_err(io::Error::from)?;
+
     for (case, result) in experiment.cases.iter().zip(&results.cases) {
-        for (place, sample) in result.samples().iter().enumerate() {
-            let own = [
+        for (index, sample) in result.samples().iter().enumerate() {
+            let cumulative_percent = percent_of_trials(index + 1, result);
+            let trial_cells = [
                 sample.seed.to_string(),
-                rounded(sample.value).to_string(),
-                rounded(percent(place + 1, result)).to_string(),
+                round_to_three_decimals(sample.value).to_string(),
+                round_to_three_decimals(cumulative_percent).to_string(),
                 (!sample.is_complete).to_string(),
             ];
-            let record = case.values.iter().chain(&own);
+            let record = case.values.iter().chain(&trial_cells);
             table.write_record(record).map_err(io::Error::from)?;
         }
     }
+
     let bytes = table
         .into_inner()
         .map_err(|error| io::Error::other(error.to_string()))?;
@@ -291,11 +341,10 @@ fn table_of_trials(experiment: &Experiment, results: &Results) -> Result<String,
 }
 
 #[expect(clippy::cast_precision_loss, reason = "there are fewer than 2^32 trials")]
-fn percent(part: usize, result: &CaseResult) -> f64 {
-    part as f64 / result.samples().len() as f64 * 100.0
+fn percent_of_trials(trial_count: usize, result: &CaseResult) -> f64 {
+    trial_count as f64 / result.samples().len() as f64 * 100.0
 }
 
-/// Rounds to three decimals.
-fn rounded(value: f64) -> f64 {
+fn round_to_three_decimals(value: f64) -> f64 {
     (value * 1e3).round() / 1e3
 }

@@ -67,67 +67,90 @@ struct GoFieldNameHints {
     map: Vec<String>,
 }
 
+/// Compiles the student's lab, and then runs `golab test`, `golab show` or `golab build`.
 pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let interrupted = Arc::new(AtomicBool::new(false));
     interrupt_on_signals(&interrupted)?;
-    let (GoLabCommand::Test(test::TestArgs { folder, .. })
-    | GoLabCommand::Show(show::ShowArgs { folder, .. })
-    | GoLabCommand::Build(BuildArgs { folder, .. })) = command;
-    let lab = timed("building", || CompiledGoLab::build(folder, &interrupted));
+
+    let folder = match command {
+        GoLabCommand::Test(args) => &args.folder,
+        GoLabCommand::Show(args) => &args.folder,
+        GoLabCommand::Build(args) => &args.folder,
+    };
+    let build_result = timed("building", || CompiledGoLab::build(folder, &interrupted));
+    // Check this first, so that an interrupted build is not reported as a failed one.
     if interrupted.load(Ordering::Relaxed) {
         return Err(CliError::Interrupted);
     }
-    let lab = lab?;
+    let lab = build_result?;
+
     match command {
-        GoLabCommand::Test(args) => test::test(&lab, args, &interrupted, out),
-        GoLabCommand::Show(args) => show::show(lab, args, out),
-        GoLabCommand::Build(args) => build(&lab, args, out),
+        GoLabCommand::Test(args) => test::run_and_report_tests(&lab, args, &interrupted, out),
+        GoLabCommand::Show(args) => show::show_test_run(lab, args, out),
+        GoLabCommand::Build(args) => build_server_program(&lab, args, out),
     }
 }
 
-/// Returns the tests that match a pattern. There is at least one.
-fn tests(lab: &CompiledGoLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
-    let tests = lab.list(pattern)?;
-    if tests.is_empty() {
-        let all = lab.list(".")?;
-        let start: String = pattern
-            .to_lowercase()
-            .trim_start_matches("test")
-            .chars()
-            .take(5)
-            .collect();
-        let like: Vec<_> = all
-            .iter()
-            .filter(|test| test.to_lowercase().contains(&start))
-            .cloned()
-            .collect();
-        let all = if like.is_empty() { all } else { like }.join(", ");
-        return Err(CliError::Usage(format!(
-            "no test matches `{pattern}`. Try one of: {all}"
-        )));
+/// Returns the names of the tests that match a `go test -run` pattern. If none does, the error
+/// suggests tests with similar names.
+fn find_matching_tests(lab: &CompiledGoLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
+    let matching_tests = lab.list(pattern)?;
+    if !matching_tests.is_empty() {
+        return Ok(matching_tests);
     }
-    Ok(tests)
+
+    // A name is similar if it contains the pattern's first five characters after `Test`.
+    let all_tests = lab.list(".")?;
+    let prefix: String = pattern
+        .to_lowercase()
+        .trim_start_matches("test")
+        .chars()
+        .take(5)
+        .collect();
+    let similar_tests: Vec<_> = all_tests
+        .iter()
+        .filter(|test| test.to_lowercase().contains(&prefix))
+        .cloned()
+        .collect();
+
+    let suggestions = if similar_tests.is_empty() {
+        all_tests
+    } else {
+        similar_tests
+    };
+    Err(CliError::Usage(format!(
+        "no test matches `{pattern}`. Try one of: {}",
+        suggestions.join(", ")
+    )))
 }
 
-fn show_command(folder: &Path, test: &str, seed: u64, hints: &GoFieldNameHints) -> String {
+/// Returns e.g. `raft-play golab show lab --run TestFigure83C --seed 17`.
+fn format_show_command(folder: &Path, test: &str, seed: u64, hints: &GoFieldNameHints) -> String {
     let folder = SHELL.quote(&folder.display().to_string());
-    let maps: Vec<_> = hints
+    let map_options: Vec<_> = hints
         .map
         .iter()
-        .map(|map| format!(" --map {}", SHELL.quote(map)))
+        .map(|hint| format!(" --map {}", SHELL.quote(hint)))
         .collect();
     format!(
         "raft-play golab show {folder} --run {test} --seed {seed}{}",
-        maps.concat()
+        map_options.concat()
     )
 }
 
-fn build(lab: &CompiledGoLab<'_>, args: &BuildArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+/// Writes the student's server as a standalone program. Then prints which fields were recognized,
+/// and how to use the program.
+fn build_server_program(
+    lab: &CompiledGoLab<'_>,
+    args: &BuildArgs,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     let probe = lab.probe(&args.hints.map, args.no_persistence)?;
     if args.vet {
         lab.vet()?;
     }
     lab.write_program(&probe, &args.out)?;
+
     writeln!(out, "Understood, as MEANING=FIELD. --map corrects it:")?;
     for (name, fields) in &probe.fields {
         writeln!(out, "  {name}: {}", fields.join(" "))?;
@@ -135,12 +158,14 @@ fn build(lab: &CompiledGoLab<'_>, args: &BuildArgs, out: &mut impl Write) -> Res
     for remark in probe.remarks.iter().chain(&probe.warnings) {
         writeln!(out, "{remark}.")?;
     }
+
+    // The value of `--program` is itself a command line, so it needs a second level of quotes.
     let program = SHELL.quote(&Path::new(".").join(&args.out).display().to_string());
-    let named = SHELL.quote(&program);
+    let program_as_option = SHELL.quote(&program);
     writeln!(
         out,
-        "\nOn the screen:      raft-play --nodes 3 --program {named}\n\
-         With random faults: raft-play fuzz --program {named}\n\
+        "\nOn the screen:      raft-play --nodes 3 --program {program_as_option}\n\
+         With random faults: raft-play fuzz --program {program_as_option}\n\
          Stage by stage:     raft-play lab all -- {program}"
     )?;
     Ok(ExitCode::SUCCESS)

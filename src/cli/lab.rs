@@ -1,10 +1,11 @@
-//! `raft-play lab`: tests a program of the user, stage by stage.
+//! `raft-play lab`: tests the user's Raft program, stage by stage.
 
 mod reported_mistakes;
 mod starters;
 
 use std::fs;
 use std::io::{self, Write};
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ use raft_play_labs::__private::lab::{SEEDS, random};
 use raft_play_labs::__private::programs::{check_starts, last_words};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
 use raft_play_system::shell::{SHELL, with_python};
-use raft_simulator::playground::{ProgramSource, StepRule};
+use raft_simulator::playground::{ProgramSource, StepRule, WrongStep};
 use serde_json::json;
 
 use self::reported_mistakes::{FailureNovelty, ReportedMistakes};
@@ -37,7 +38,7 @@ use crate::error::CliError;
 #[derive(Clone, Debug, clap::Args)]
 pub struct LabArgs {
     /// Number of the stage, or `all`. Without it, the stages are listed
-    #[arg(value_name = "STAGE", value_parser = stage)]
+    #[arg(value_name = "STAGE", value_parser = parse_stage)]
     pub stage: Option<usize>,
     /// Write a starter for your program to the current folder
     #[arg(long, value_name = "LANGUAGE", value_enum, conflicts_with = "stage")]
@@ -82,19 +83,71 @@ Exit codes:
   1  Your program fails.
   2  The arguments are invalid, or your program can't be started.";
 
-/// Maximum first seed.
+/// Maximum value of `--seed`. It leaves room for the seeds that follow the first.
 pub(super) const SEED_MAX: u64 = u64::MAX - 1_000;
 
-/// The stage that means all stages.
-const ALL: usize = usize::MAX;
+/// The value of [`LabArgs::stage`] that stands for `all`.
+const ALL_STAGES: usize = usize::MAX;
 
-/// Reads the number of a stage, or `all`.
-pub(super) fn stage(text: &str) -> Result<usize, String> {
+/// Parses a stage number such as `3`, or `all`. The range of the number is checked later.
+pub(super) fn parse_stage(text: &str) -> Result<usize, String> {
     if text == "all" {
-        return Ok(ALL);
+        return Ok(ALL_STAGES);
     }
     text.parse()
         .map_err(|_| format!("the stages are 1 to {}, and all", STAGES.len()))
+}
+
+impl LabArgs {
+    fn selects_all_stages(&self) -> bool {
+        self.stage == Some(ALL_STAGES)
+    }
+
+    /// Returns the numbers of the stages to test. Fails unless the user has named both a valid
+    /// stage and a program.
+    fn stages_to_test(&self) -> Result<RangeInclusive<usize>, CliError> {
+        let Some(stage) = self.stage else {
+            let program = SHELL.join(&self.program);
+            return Err(CliError::Usage(format!(
+                "name a stage, or all: raft-play lab all -- {program}"
+            )));
+        };
+
+        let all_stages = 1..=STAGES.len();
+        let (numbers, stage_argument) = if stage == ALL_STAGES {
+            (all_stages, "all".to_owned())
+        } else if all_stages.contains(&stage) {
+            (stage..=stage, stage.to_string())
+        } else {
+            return Err(CliError::Usage(format!("the stages are 1 to {}", STAGES.len())));
+        };
+
+        if self.program.is_empty() {
+            return Err(CliError::Usage(with_python(&format!(
+                "say how to start your program, for example: raft-play lab {stage_argument} -- python3 raft.py"
+            ))));
+        }
+        Ok(numbers)
+    }
+
+    /// Returns the format in `output`, or else the one in `format`.
+    fn result_format(&self) -> GradeFormat {
+        match (self.output, self.format) {
+            (Some(output), _) => output,
+            (None, Format::Json) => GradeFormat::Json,
+            (None, Format::Text) => GradeFormat::Text,
+        }
+    }
+}
+
+/// One test of a stage.
+struct LabTest<'a> {
+    stage_number: usize,
+    stage: &'a LabStage,
+    /// `None` for the runs with random faults.
+    situation: Option<&'a LabTestSituation>,
+    /// The name of the test, which says what a correct program does.
+    name: &'a str,
 }
 
 /// A test that the program failed.
@@ -107,22 +160,21 @@ struct LabTestFailure {
     printed: Vec<String>,
     /// The first steps that broke a rule of Figure 2.
     wrong_steps: Vec<String>,
-    /// The rule that decides here.
+    /// The rule that the program should have followed.
     rule: String,
     seed: u64,
-    /// The file with the commands.
-    commands: PathBuf,
+    /// The script that reproduces the failure.
+    script_path: PathBuf,
 }
 
 impl LabTestFailure {
-    fn lines(&self) -> Vec<String> {
-        let printed = self.printed.iter().map(|line| format!("| {line}"));
-        [self.sentence.clone()]
-            .into_iter()
-            .chain(printed)
-            .chain(self.wrong_steps.clone())
-            .chain([self.rule.clone()])
-            .collect()
+    /// Returns the mistake, the program's last output, the wrong steps and the rule, in this order.
+    fn explanation_lines(&self) -> Vec<String> {
+        let mut lines = vec![self.sentence.clone()];
+        lines.extend(self.printed.iter().map(|line| format!("| {line}")));
+        lines.extend_from_slice(&self.wrong_steps);
+        lines.push(self.rule.clone());
+        lines
     }
 }
 
@@ -131,94 +183,59 @@ struct LabStageResult {
     number: usize,
     revision: u8,
     sheet: MarkSheet,
-    /// The first failure.
-    failure: Option<LabTestFailure>,
+    first_failure: Option<LabTestFailure>,
 }
 
-/// Lists the stages, or tests a program in one or all of them.
+/// Writes a starter, lists the stages, or tests a program in one stage or in all of them.
 pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     if let Some(language) = args.starter {
-        starters::write(language, out)?;
+        starters::write_starter(language, out)?;
         return Ok(ExitCode::SUCCESS);
     }
-    let program = SHELL.join(&args.program);
-    let numbers = match args.stage {
-        None if args.program.is_empty() => return Ok(list(out).map(|()| ExitCode::SUCCESS)?),
-        None => {
-            return Err(CliError::Usage(format!(
-                "name a stage, or all: raft-play lab all -- {program}"
-            )));
-        }
-        Some(ALL) => 1..=STAGES.len(),
-        Some(number) if (1..=STAGES.len()).contains(&number) => number..=number,
-        Some(_) => return Err(CliError::Usage(format!("the stages are 1 to {}", STAGES.len()))),
-    };
-    if args.program.is_empty() {
-        let stage = args
-            .stage
-            .filter(|stage| *stage != ALL)
-            .map_or("all".to_owned(), |stage| stage.to_string());
-        return Err(CliError::Usage(with_python(&format!(
-            "say how to start your program, for example: raft-play lab {stage} -- python3 raft.py"
-        ))));
+    if args.stage.is_none() && args.program.is_empty() {
+        list_stages(out)?;
+        return Ok(ExitCode::SUCCESS);
     }
-    let format = args.output.unwrap_or(if args.format == Format::Json {
-        GradeFormat::Json
-    } else {
-        GradeFormat::Text
-    });
-    let mut tester = ProgramTester {
-        args,
-        revision: added.revision.unwrap_or(REVISION),
-        interrupted: Arc::default(),
-        reported: ReportedMistakes::default(),
-        // A student needs one mistake at a time, but points need all tests.
-        goes_on: args.stage == Some(ALL) || ![GradeFormat::Text, GradeFormat::Json].contains(&format),
-        out: if format == GradeFormat::Text {
-            Box::new(&mut *out)
-        } else {
-            Box::new(io::sink())
-        },
-    };
+    test_program(args, added.revision.unwrap_or(REVISION), out)
+}
+
+/// Tests the user's program in the selected stages, and reports the results.
+fn test_program(args: &LabArgs, revision: u8, out: &mut impl Write) -> Result<ExitCode, CliError> {
+    let stage_numbers = args.stages_to_test()?;
+    let format = args.result_format();
+    let mut tester = ProgramTester::new(args, revision, out);
     interrupt_on_signals(&tester.interrupted)?;
-    let stages = numbers
+
+    let results: Result<Vec<_>, _> = stage_numbers
         .clone()
-        .map(|number| tester.stage(number, &STAGES[number - 1]))
-        .collect::<Result<Vec<_>, _>>();
-    let stages = match stages {
-        Ok(stages) => stages,
-        // An autograder needs a score, also for a program that can't start.
+        .map(|number| tester.run_stage(number))
+        .collect();
+    let results = match results {
+        Ok(results) => results,
+        // An autograder needs a score, even for a program that can't start.
         Err(CliError::Usage(reason)) => {
-            let sheets = numbers.map(|number| tester.sheet(number, &reason)).collect();
+            let sheets = stage_numbers
+                .map(|number| tester.build_failed_mark_sheet(number, &reason))
+                .collect();
             drop(tester);
-            report_marks(sheets, format, out)?;
+            write_marks(sheets, format, out)?;
             return Err(CliError::Usage(reason));
         }
         Err(error) => return Err(error),
     };
-    let has_passed = stages.iter().all(|stage| stage.failure.is_none());
-    if args.stage == Some(ALL) {
-        writeln!(
-            tester.out,
-            "points: {}",
-            PointTotals::of(stages.iter().flat_map(|stage| &stage.sheet.marks))
-        )?;
+
+    let has_passed = results.iter().all(|result| result.first_failure.is_none());
+    if args.selects_all_stages() {
+        let marks = results.iter().flat_map(|result| &result.sheet.marks);
+        writeln!(tester.out, "points: {}", PointTotals::of(marks))?;
     }
-    if has_passed && *numbers.end() < STAGES.len() {
-        writeln!(
-            tester.out,
-            "The next stage: raft-play lab {} -- {program}",
-            numbers.end() + 1
-        )?;
-    } else if has_passed {
-        let program = SHELL.quote(&program);
-        writeln!(
-            tester.out,
-            "Now test everything, with random faults: raft-play fuzz --nodes 5 --program {program}"
-        )?;
+    if has_passed {
+        tester.suggest_next_command(*stage_numbers.end())?;
     }
+
+    // The tester borrows `out`.
     drop(tester);
-    report(stages, format, out)?;
+    write_machine_readable_results(results, format, out)?;
     Ok(if has_passed {
         ExitCode::SUCCESS
     } else {
@@ -226,54 +243,65 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
     })
 }
 
-/// Writes the results for other programs.
-fn report(stages: Vec<LabStageResult>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
+/// Writes the results in `format`. Writes nothing for text, which is printed while the tests run.
+fn write_machine_readable_results(
+    results: Vec<LabStageResult>,
+    format: GradeFormat,
+    out: &mut impl Write,
+) -> io::Result<()> {
     if format == GradeFormat::Json {
-        return stages
-            .iter()
-            .try_for_each(|stage| writeln!(out, "{}", json_of(stage)));
+        for result in &results {
+            writeln!(out, "{}", stage_result_to_json(result))?;
+        }
+        return Ok(());
     }
-    let sheets = stages.into_iter().map(|stage| stage.sheet).collect();
-    report_marks(sheets, format, out)
+
+    let sheets = results.into_iter().map(|result| result.sheet).collect();
+    write_marks(sheets, format, out)
 }
 
-/// Writes the results for a grader.
-fn report_marks(sheets: Vec<MarkSheet>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
+/// Writes the marks in one of the formats for graders. Writes nothing for text and JSON.
+fn write_marks(sheets: Vec<MarkSheet>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
     match format {
         GradeFormat::Text | GradeFormat::Json => Ok(()),
         GradeFormat::Gradescope => marks::write_gradescope(&sheets, None, out),
         GradeFormat::Junit => marks::write_junit(&sheets, out),
         GradeFormat::Csv | GradeFormat::Excel => {
-            let mut rows = vec![
-                ["stage", "test", "points", "points_possible", "mistake"]
-                    .map(str::to_owned)
-                    .to_vec(),
-            ];
-            for MarkSheet { name, marks } in sheets {
-                rows.extend(marks.iter().map(|mark| {
-                    vec![
-                        name.clone(),
-                        mark.name.clone(),
-                        mark.cell(),
-                        mark.points.to_string(),
-                        mark.output.clone(),
-                    ]
-                }));
-            }
-            marks::write_table(rows, format == GradeFormat::Excel, out)
+            marks::write_table(marks_to_table_rows(sheets), format == GradeFormat::Excel, out)
         }
     }
 }
 
-fn json_of(stage: &LabStageResult) -> serde_json::Value {
-    let failure = stage.failure.as_ref();
-    let marks = &stage.sheet.marks;
-    let tests = marks.iter().map(
-        |mark| json!({"test": mark.name, "passed": mark.outcome == MarkOutcome::Passed, "output": mark.output}),
-    );
+/// Returns a header, followed by one row for each test.
+fn marks_to_table_rows(sheets: Vec<MarkSheet>) -> Vec<Vec<String>> {
+    let header = ["stage", "test", "points", "points_possible", "mistake"];
+    let mut rows = vec![header.map(str::to_owned).to_vec()];
+    for sheet in sheets {
+        for mark in &sheet.marks {
+            rows.push(vec![
+                sheet.name.clone(),
+                mark.name.clone(),
+                mark.cell(),
+                mark.points.to_string(),
+                mark.output.clone(),
+            ]);
+        }
+    }
+    rows
+}
+
+fn stage_result_to_json(result: &LabStageResult) -> serde_json::Value {
+    let marks = &result.sheet.marks;
+    let has_passed = |mark: &ItemMark| mark.outcome == MarkOutcome::Passed;
+    let tests: Vec<_> = marks
+        .iter()
+        .map(|mark| json!({"test": mark.name, "passed": has_passed(mark), "output": mark.output}))
+        .collect();
+
+    let failure = result.first_failure.as_ref();
     json!({
-        "stage": stage.number,
-        "revision": stage.revision,
+        "stage": result.number,
+        "revision": result.revision,
         "passed": failure.is_none(),
         "failed": failure.map(|failure| &failure.expected),
         "mistake": failure.map(|failure| &failure.sentence),
@@ -281,218 +309,339 @@ fn json_of(stage: &LabStageResult) -> serde_json::Value {
         "wrong_steps": failure.map(|failure| &failure.wrong_steps),
         "rule": failure.map(|failure| &failure.rule),
         "seed": failure.map(|failure| failure.seed),
-        "commands": failure.map(|failure| &failure.commands),
-        "points": marks.iter().filter(|mark| mark.outcome == MarkOutcome::Passed).count(),
+        "commands": failure.map(|failure| &failure.script_path),
+        "points": marks.iter().filter(|mark| has_passed(mark)).count(),
         "points_possible": marks.len(),
-        "tests": tests.collect::<Vec<_>>(),
+        "tests": tests,
     })
 }
 
-/// Tests a program, and tells the user how it goes.
+/// Tests a program, and prints the result of each test as soon as it is known.
 struct ProgramTester<'a> {
     args: &'a LabArgs,
     revision: u8,
     interrupted: Arc<AtomicBool>,
-    /// True if a stage continues after a mistake.
-    goes_on: bool,
+    /// True if the remaining tests of a stage still run after a failure.
+    continues_after_failure: bool,
     reported: ReportedMistakes,
+    /// Receives the text output. It is a sink if the user has chosen another format.
     out: Box<dyn Write + 'a>,
 }
 
-impl ProgramTester<'_> {
-    /// Returns the tests of a stage. `None` means the random runs.
-    fn tests<'s>(&self, stage: &'s LabStage) -> impl Iterator<Item = Option<&'s LabTestSituation>> + use<'s> {
-        let revision = self.revision;
-        let situations = stage.situations.iter();
-        situations
-            .filter(move |situation| situation.since <= revision)
-            .map(Some)
-            .chain((stage.random_runs > 0).then_some(None))
-    }
-
-    /// Returns the marks of a stage if no test is run, for this reason.
-    fn sheet(&self, number: usize, reason: &str) -> MarkSheet {
-        let stage = &STAGES[number - 1];
-        let random = || {
-            format!(
-                "No rule is broken in {} runs with random faults",
-                stage.random_runs
-            )
-        };
-        let marks = self.tests(stage).map(|situation| ItemMark {
-            name: situation.map_or_else(random, |situation| situation.expected.to_owned()),
-            points: PointScore::whole(1),
-            outcome: MarkOutcome::Failed,
-            output: reason.to_owned(),
-        });
-        MarkSheet {
-            name: format!("Stage {number}: {}", stage.title),
-            marks: marks.collect(),
+impl<'a> ProgramTester<'a> {
+    fn new(args: &'a LabArgs, revision: u8, out: &'a mut impl Write) -> Self {
+        let format = args.result_format();
+        let is_for_grader = !matches!(format, GradeFormat::Text | GradeFormat::Json);
+        Self {
+            args,
+            revision,
+            interrupted: Arc::default(),
+            reported: ReportedMistakes::default(),
+            // A student needs one mistake at a time, but a score needs all tests.
+            continues_after_failure: args.selects_all_stages() || is_for_grader,
+            out: if format == GradeFormat::Text {
+                Box::new(out)
+            } else {
+                Box::new(io::sink())
+            },
         }
     }
 
-    fn stage(&mut self, number: usize, stage: &LabStage) -> Result<LabStageResult, CliError> {
-        let mut sheet = self.sheet(number, "Not run, because of an earlier mistake");
+    /// Returns the tests that a stage has in this revision. `None` stands for the random runs.
+    fn list_tests<'s>(&self, stage: &'s LabStage) -> Vec<Option<&'s LabTestSituation>> {
+        let mut tests: Vec<_> = stage
+            .situations
+            .iter()
+            .filter(|situation| situation.since <= self.revision)
+            .map(Some)
+            .collect();
+        if stage.random_runs > 0 {
+            tests.push(None);
+        }
+        tests
+    }
+
+    /// Returns a mark sheet on which every test of a stage has failed for the same reason.
+    fn build_failed_mark_sheet(&self, stage_number: usize, reason: &str) -> MarkSheet {
+        let stage = &STAGES[stage_number - 1];
+        let mut marks = Vec::new();
+        for situation in self.list_tests(stage) {
+            let name = match situation {
+                Some(situation) => situation.expected.to_owned(),
+                None => format!(
+                    "No rule is broken in {} runs with random faults",
+                    stage.random_runs
+                ),
+            };
+            marks.push(ItemMark {
+                name,
+                points: PointScore::whole(1),
+                outcome: MarkOutcome::Failed,
+                output: reason.to_owned(),
+            });
+        }
+
+        MarkSheet {
+            name: format!("Stage {stage_number}: {}", stage.title),
+            marks,
+        }
+    }
+
+    /// Runs the tests of a stage in order. Stages are numbered from 1.
+    fn run_stage(&mut self, stage_number: usize) -> Result<LabStageResult, CliError> {
+        let stage = &STAGES[stage_number - 1];
+        // Each test that runs replaces its mark.
+        let mut sheet = self.build_failed_mark_sheet(stage_number, "Not run, because of an earlier mistake");
         writeln!(
             self.out,
             "{}\n{}\n\nTesting with {SEEDS} seeds. This can take a minute.",
             sheet.name, stage.task
         )?;
 
-        let (mut first, mut is_over) = (None, false);
-        for ((situation, mark), place) in self.tests(stage).zip(&mut sheet.marks).zip(1..) {
-            if is_over && self.goes_on {
-                writeln!(self.out, "skip  {}", mark.name)?;
-            } else if !is_over {
-                let words = self.args.program.clone();
-                let server = situation.and_then(|situation| situation.server).map(NodeId::new);
-                let programs = Programs::new(
-                    vec![NamedProgram { server, words }],
-                    TimeTravel::Impossible,
-                    Arc::clone(&self.interrupted),
-                );
-                if let Some(mistake) = self.mistake((number, stage), situation, &programs, &mark.name)? {
-                    // A program that hangs would use up its time limit in each test.
-                    is_over = !self.goes_on || mistake.is_protocol && last_words(&programs).is_empty();
-                    let file = first.as_ref().map_or(format!("stage-{number}.ron"), |_| {
-                        format!("stage-{number}-{place}.ron")
-                    });
-                    let rule = situation.map_or(random::RULE, |situation| situation.rule);
-                    let failure = self.explain((number, &file), (&mark.name, rule), mistake, &programs)?;
-                    mark.output = failure.lines().join("\n");
-                    first.get_or_insert(failure);
-                } else {
-                    (mark.outcome, mark.output) = (MarkOutcome::Passed, String::new());
+        let mut first_failure = None;
+        let mut skips_remaining_tests = false;
+        for (index, situation) in self.list_tests(stage).into_iter().enumerate() {
+            let mark = &mut sheet.marks[index];
+            if skips_remaining_tests {
+                if self.continues_after_failure {
+                    writeln!(self.out, "skip  {}", mark.name)?;
                 }
+                continue;
             }
+
+            let test = LabTest {
+                stage_number,
+                stage,
+                situation,
+                name: &mark.name,
+            };
+            let programs = self.prepare_programs(situation);
+            let Some(failed_run) = self.run_test(&test, &programs)? else {
+                mark.outcome = MarkOutcome::Passed;
+                mark.output = String::new();
+                continue;
+            };
+
+            // A program that hangs would use up its time limit in each remaining test.
+            let seems_to_hang = failed_run.is_protocol && last_words(&programs).is_empty();
+            skips_remaining_tests = !self.continues_after_failure || seems_to_hang;
+
+            let script_name = if first_failure.is_none() {
+                format!("stage-{stage_number}.ron")
+            } else {
+                format!("stage-{stage_number}-{}.ron", index + 1)
+            };
+            let failure = self.report_failure(&test, failed_run, &script_name, &programs)?;
+            mark.output = failure.explanation_lines().join("\n");
+            first_failure.get_or_insert(failure);
         }
+
         writeln!(self.out)?;
         Ok(LabStageResult {
-            number,
+            number: stage_number,
             revision: self.revision,
             sheet,
-            failure: first,
+            first_failure,
         })
     }
 
-    /// Runs a situation with all seeds, or the random runs. Says so if the program passes.
-    fn mistake(
-        &mut self,
-        (number, stage): (usize, &LabStage),
-        situation: Option<&LabTestSituation>,
-        programs: &Programs,
-        name: &str,
-    ) -> Result<Option<FailedRun>, CliError> {
-        let (first, mut wrong_steps) = (self.args.seed, Vec::new());
-        if situation.is_none() {
+    /// Assigns the user's program to the server that the situation names, or else to all servers.
+    fn prepare_programs(&self, situation: Option<&LabTestSituation>) -> Programs {
+        let program = NamedProgram {
+            server: situation.and_then(|situation| situation.server).map(NodeId::new),
+            words: self.args.program.clone(),
+        };
+        Programs::new(
+            vec![program],
+            TimeTravel::Impossible,
+            Arc::clone(&self.interrupted),
+        )
+    }
+
+    /// Runs a test with all its seeds, and returns the first run that fails. If none does, prints
+    /// that the test has passed.
+    fn run_test(&mut self, test: &LabTest<'_>, programs: &Programs) -> Result<Option<FailedRun>, CliError> {
+        let random_runs = test.stage.random_runs;
+        if test.situation.is_none() {
             writeln!(
                 self.out,
-                "Testing with {} random runs. This can take some minutes.",
-                stage.random_runs
+                "Testing with {random_runs} random runs. This can take some minutes."
             )?;
         }
         self.out.flush()?;
-        let mistake = match situation {
-            Some(situation) => (first..first + SEEDS).find_map(|seed| {
-                situation
-                    .mistake(programs, (number, seed), &mut wrong_steps)
-                    .transpose()
-            }),
-            None => random::mistake(programs, first, stage.random_runs, &self.interrupted).map(Ok),
+
+        let first_seed = self.args.seed;
+        let mut wrong_steps = Vec::new();
+        let outcome = match test.situation {
+            Some(situation) => {
+                // Stop at the first seed with which the program fails or can't start.
+                let mut outcomes = (first_seed..first_seed + SEEDS)
+                    .map(|seed| situation.mistake(programs, (test.stage_number, seed), &mut wrong_steps));
+                outcomes
+                    .find(|outcome| !matches!(outcome, Ok(None)))
+                    .unwrap_or(Ok(None))
+            }
+            None => Ok(random::mistake(
+                programs,
+                first_seed,
+                random_runs,
+                &self.interrupted,
+            )),
         };
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }
-        if mistake.is_none() {
-            writeln!(self.out, "pass  {name}")?;
-            if situation.is_some_and(|situation| !situation.is_staged(programs)) {
-                writeln!(
-                    self.out,
-                    "      but only the rules were checked: this test sets timers, and your program has its own"
-                )?;
-            }
-            wrong_steps.retain(|step| applies(number, step.rule));
-            if let Some(step) = wrong_steps
-                .iter()
-                .find(|step| self.reported.add_warning(step.rule))
-            {
-                writeln!(self.out, "      but a later stage can fail: {step}")?;
-            }
-        }
-        mistake.transpose().map_err(|error| match error {
+
+        let failed_run = outcome.map_err(|error| match error {
             LabStartError::Programs(reason) => CliError::Usage(reason),
             LabStartError::World(error) => error.into(),
-        })
+        })?;
+        if failed_run.is_none() {
+            self.report_pass(test, programs, &wrong_steps)?;
+        }
+        Ok(failed_run)
     }
 
-    /// Explains a mistake: what a correct program does, what happened, which steps led to it, and which
-    /// rule says so. Writes the file that shows it.
-    fn explain(
+    /// Prints that a test has passed, with any caveats. `wrong_steps` break rules of later stages.
+    fn report_pass(
         &mut self,
-        (stage, file): (usize, &str),
-        (expected, rule): (&str, &str),
-        mut mistake: FailedRun,
+        test: &LabTest<'_>,
+        programs: &Programs,
+        wrong_steps: &[WrongStep],
+    ) -> io::Result<()> {
+        writeln!(self.out, "pass  {}", test.name)?;
+        if test
+            .situation
+            .is_some_and(|situation| !situation.is_staged(programs))
+        {
+            writeln!(
+                self.out,
+                "      but only the rules were checked: this test sets timers, and your program has its own"
+            )?;
+        }
+
+        // Warn about the first rule that has not been reported yet.
+        for step in wrong_steps {
+            if !is_rule_relevant_in_stage(step.rule, test.stage_number) {
+                continue;
+            }
+            let is_new = self.reported.record_warning(step.rule);
+            if is_new {
+                writeln!(self.out, "      but a later stage can fail: {step}")?;
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Saves a script that reproduces a failed run, and explains the failure: what a correct
+    /// program does, what happened, which steps led to it, and which rule applies.
+    fn report_failure(
+        &mut self,
+        test: &LabTest<'_>,
+        mut run: FailedRun,
+        script_name: &str,
         programs: &Programs,
     ) -> Result<LabTestFailure, CliError> {
         check_starts(programs)?;
-        mistake.wrong_steps.retain(|step| applies(stage, step.rule));
-        mistake.wrong_steps.truncate(EXPLAINED_MAX);
+        run.wrong_steps
+            .retain(|step| is_rule_relevant_in_stage(step.rule, test.stage_number));
+        run.wrong_steps.truncate(EXPLAINED_MAX);
 
-        let printed = last_words(programs).iter().filter(|_| mistake.is_protocol);
+        // The program's output is shown only if it crashed, hung or broke the protocol.
+        let last_output = if run.is_protocol {
+            last_words(programs)
+        } else {
+            &[]
+        };
+        let default_rule = test.situation.map_or(random::RULE, |situation| situation.rule);
         let failure = LabTestFailure {
-            expected: expected.to_owned(),
-            printed: printed
+            expected: test.name.to_owned(),
+            printed: last_output
+                .iter()
                 .map(|line| neutralised(&line.replace('\t', "    ")))
                 .collect(),
-            wrong_steps: explanation(&mistake.wrong_steps, &mistake.sentence).collect(),
-            rule: mistake.rule.unwrap_or_else(|| rule.to_owned()),
-            sentence: mistake.sentence,
-            seed: mistake.seed,
-            commands: self.args.out.join(file),
+            wrong_steps: explanation(&run.wrong_steps, &run.sentence).collect(),
+            rule: run.rule.unwrap_or_else(|| default_rule.to_owned()),
+            sentence: run.sentence,
+            seed: run.seed,
+            script_path: self.args.out.join(script_name),
         };
 
         fs::create_dir_all(&self.args.out)?;
-        let text = mistake.script.text_up_to(&failure.sentence, SCRIPT_BYTES_MAX);
-        let text = text.map_err(|error| SaveError::Unsavable(error.to_string()))?;
-        save::write_text(&failure.commands, &text, Overwrite::Replace)?;
+        let script = run
+            .script
+            .text_up_to(&failure.sentence, SCRIPT_BYTES_MAX)
+            .map_err(|error| SaveError::Unsavable(error.to_string()))?;
+        save::write_text(&failure.script_path, &script, Overwrite::Replace)?;
 
-        let novelty = if mistake.is_protocol {
-            self.reported.add_protocol(&failure.sentence, stage)
+        let novelty = if run.is_protocol {
+            self.reported
+                .record_protocol_failure(&failure.sentence, test.stage_number)
         } else {
-            self.reported.add_steps(&mistake.wrong_steps, stage)
+            self.reported
+                .record_wrong_steps(&run.wrong_steps, test.stage_number)
         };
+        self.print_failure(&failure, novelty, run.nodes, programs)?;
+        Ok(failure)
+    }
+
+    /// Prints the part of a failure that is new, and the command that shows it on the screen.
+    fn print_failure(
+        &mut self,
+        failure: &LabTestFailure,
+        novelty: FailureNovelty,
+        nodes: u64,
+        programs: &Programs,
+    ) -> io::Result<()> {
+        let expected = &failure.expected;
         let lines = match novelty {
-            FailureNovelty::All => failure.lines(),
-            FailureNovelty::Step(step) => vec![
+            FailureNovelty::New => failure.explanation_lines(),
+            FailureNovelty::NewStep(step) => vec![
                 format!("Also wrong, at {} s: {step}", step.at),
                 format!("{}: {}.", step.rule.section(), step.rule.sentence()),
             ],
-            FailureNovelty::Nothing(earlier) => {
-                writeln!(
-                    self.out,
-                    "FAIL  {expected} (repeats a mistake of stage {earlier})"
-                )?;
-                return Ok(failure);
+            FailureNovelty::RepeatsStage(stage) => {
+                return writeln!(self.out, "FAIL  {expected} (repeats a mistake of stage {stage})");
             }
         };
         writeln!(self.out, "FAIL  {expected}\n      {}", lines.join("\n      "))?;
 
-        let (nodes, seed, commands) = (mistake.nodes, failure.seed, failure.commands.display());
         writeln!(
             self.out,
-            "      To see it: raft-play --nodes {nodes} --seed {seed} --commands {commands}{}",
+            "      To see it: raft-play --nodes {nodes} --seed {} --commands {}{}",
+            failure.seed,
+            failure.script_path.display(),
             programs.options()
-        )?;
-        Ok(failure)
+        )
+    }
+
+    /// Prints the command for the next stage, or the one for the fuzzer after the last stage.
+    fn suggest_next_command(&mut self, passed_stage: usize) -> io::Result<()> {
+        let program = SHELL.join(&self.args.program);
+        if passed_stage < STAGES.len() {
+            writeln!(
+                self.out,
+                "The next stage: raft-play lab {} -- {program}",
+                passed_stage + 1
+            )
+        } else {
+            writeln!(
+                self.out,
+                "Now test everything, with random faults: raft-play fuzz --nodes 5 --program {}",
+                SHELL.quote(&program)
+            )
+        }
     }
 }
 
-/// True if a broken rule is worth telling in a stage. Early programs have no timers yet.
-fn applies(stage: usize, rule: StepRule) -> bool {
-    !matches!(rule, StepRule::RunElectionTimer | StepRule::RunHeartbeatTimer) || stage_of(rule) <= stage
+/// True if a broken rule is worth reporting in a stage. Programs in early stages have no timers.
+fn is_rule_relevant_in_stage(rule: StepRule, stage_number: usize) -> bool {
+    let is_timer_rule = matches!(rule, StepRule::RunElectionTimer | StepRule::RunHeartbeatTimer);
+    !is_timer_rule || stage_of(rule) <= stage_number
 }
 
-fn list(out: &mut impl Write) -> io::Result<()> {
+fn list_stages(out: &mut impl Write) -> io::Result<()> {
     for (number, stage) in (1..).zip(STAGES) {
         writeln!(out, "{number}  {}\n   {}", stage.title, stage.task)?;
     }

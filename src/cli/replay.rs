@@ -1,7 +1,7 @@
 //! `raft-play replay`: shows the log of another implementation of Raft.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
@@ -17,6 +17,7 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
     Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
+    World,
 };
 use regex::{Captures, Regex};
 use serde::Serialize;
@@ -69,7 +70,7 @@ Exit codes:
   2  A file can't be read.
   3  The logs do not say enough to decide.";
 
-/// The guarantees that a log can show, if it is complete.
+/// The guarantees that can be checked in a complete log.
 const CHECKS: [Property; 12] = [
     Property::ElectionSafety,
     Property::LeaderAppendOnly,
@@ -85,292 +86,350 @@ const CHECKS: [Property; 12] = [
     Property::IndexOrder,
 ];
 
-/// Minimum number of events with a known term, for a verdict on the text log of a library.
-const TERMS_MIN: usize = 3;
+/// A library's text log gets a verdict only if at least this many events have a known term.
+const EVENTS_WITH_TERM_MIN: usize = 3;
 
-/// Shows a log on the screen, or prints its events.
+/// The exit code if the logs do not say enough for a verdict.
+const EXIT_CODE_UNKNOWN: u8 = 3;
+
+/// Reads log files, and shows them on the screen or prints their events.
 pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mapping = args.mapping.as_deref().map(Mapping::read).transpose()?;
     let paths = [std::slice::from_ref(&args.file), &args.more].concat();
-    let again = format!("raft-play replay {}", shell_word(&args.file));
-    present(read_all(&paths, mapping.as_ref())?, (args, &again), &[], out)
+    let logs = read_all(&paths, mapping.as_ref())?;
+
+    let command = format!("raft-play replay {}", shell_word(&args.file));
+    replay_parsed_logs(logs, args, &command, &[], out)
 }
 
-/// Shows what was read. `again` is the command, and `notes` come first on the screen.
-pub(super) fn present(
+/// Shows parsed logs on the screen, or prints them if `args` has a format.
+///
+/// The screen shows `notes` before its other remarks. If it can't open, the error suggests
+/// running `command` with `--format text`.
+pub(super) fn replay_parsed_logs(
     mut logs: ParsedLogs,
-    (args, again): (&ReplayArgs, &str),
+    args: &ReplayArgs,
+    command: &str,
     notes: &[String],
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let count = logs.runs.len();
-    let runs = (1..)
-        .zip(std::mem::take(&mut logs.runs))
-        .filter(|(number, _)| args.run.is_none_or(|run| run == *number));
-    let runs: Vec<_> = runs
-        .map(|(number, run)| ReplayReport::of((number, count), run, &logs))
-        .collect::<Result<_, _>>()?;
-    if runs.is_empty() {
+    let runs = std::mem::take(&mut logs.runs);
+    let run_count = runs.len();
+    let mut reports = Vec::new();
+    for (run_number, run) in (1..).zip(runs) {
+        if args.run.is_none_or(|selected| selected == run_number) {
+            reports.push(ReplayReport::analyze_run(run, run_number, run_count, &logs)?);
+        }
+    }
+    if reports.is_empty() {
         return Err(CliError::Usage(format!(
             "--run: the log has {}, from 1",
-            counted(count, "run")
+            counted(run_count, "run")
         )));
     }
+
     let Some(format) = args.format else {
-        return show((again, logs.seed), &runs, notes);
+        return show_on_screen(&reports, logs.seed, command, notes);
     };
-    let mut is_sound = true;
-    for run in &runs {
-        is_sound &= print(args, run, format, out)?;
+    let mut has_violation = false;
+    for report in &reports {
+        has_violation |= replay_and_print_run(args, report, format, out)?;
     }
-    Ok(match is_sound {
-        false => ExitCode::FAILURE,
-        true if runs.iter().any(|run| run.uncertainty().is_some()) => ExitCode::from(3),
-        true => ExitCode::SUCCESS,
-    })
+
+    if has_violation {
+        Ok(ExitCode::FAILURE)
+    } else if reports
+        .iter()
+        .any(|report| report.reason_for_no_verdict().is_some())
+    {
+        Ok(ExitCode::from(EXIT_CODE_UNKNOWN))
+    } else {
+        Ok(ExitCode::SUCCESS)
+    }
 }
 
-/// A run, and what could not be read or checked.
+/// One run of a log, with everything that could not be parsed or checked.
 #[derive(Serialize)]
 struct ReplayReport<'a> {
     #[serde(skip)]
     recording: Arc<Recording>,
     #[serde(skip)]
     servers: ReplayedCluster,
+    /// True if the replay continues after a violation.
     #[serde(skip)]
     goes_on: bool,
-    /// From 1.
+    /// Number of this run, from 1.
     run: usize,
+    /// Number of runs in the log.
     runs: usize,
     title: Option<String>,
-    /// The names of the servers 1, 2 and so on in the log, if they have others.
+    /// The names that the log uses for S1, S2 and so on. Empty if they are 1, 2 and so on.
     names: Vec<String>,
     events: usize,
+    /// The numbers of the lines without an event, by file name.
     skipped_lines: BTreeMap<&'a str, &'a [usize]>,
     unknown_fields: &'a BTreeSet<String>,
-    /// Parts of the state that are unknown at some event.
+    /// Parts of the state that are unknown in at least one event.
     unknown_state: Vec<&'static str>,
+    /// Checks that were off for all events.
     disabled_checks: Vec<Property>,
     /// Checks that were off for some events.
     partial_checks: Vec<Property>,
     compared_with_figure_2: bool,
-    /// The run ends before it.
+    /// A violation that may come from misreading the log. The run ends before it.
     suspicion: Option<DoubtfulViolation>,
-    /// Why the files leave open which events belong to the run, if that affects the verdict.
+    /// Why it is unclear which events belong to the run, if that affects the verdict.
     #[serde(skip)]
     dispute: Option<RunBoundaryAmbiguity>,
-    /// True if the text log of a library says too little for "no violation" to mean something.
+    /// True if a library's text log says too little for "no violation" to mean anything.
     #[serde(skip)]
     is_thin: bool,
 }
 
 impl<'a> ReplayReport<'a> {
-    fn of((run, runs): (usize, usize), mut read: LoggedRun, logs: &'a ParsedLogs) -> Result<Self, CliError> {
-        let events = read.recording.steps.len();
-        let with_term = read.recording.steps.iter().filter(|step| !step.unknown.term);
-        let is_thin = read.is_text && with_term.count() < TERMS_MIN;
-        let suspicion = end_at_suspicion(&mut read)?;
-        // A run that goes on past a stray title lacks no event, so it can't hide a violation.
-        let dispute = read.dispute.take().filter(|dispute| match dispute {
+    /// Prepares a run for replay, and works out what can be checked in it.
+    fn analyze_run(
+        mut run: LoggedRun,
+        run_number: usize,
+        run_count: usize,
+        logs: &'a ParsedLogs,
+    ) -> Result<Self, CliError> {
+        // Count the events before the run is truncated.
+        let events = run.recording.steps.len();
+        let events_with_term = run.recording.steps.iter().filter(|step| !step.unknown.term);
+        let is_thin = run.is_text && events_with_term.count() < EVENTS_WITH_TERM_MIN;
+
+        let suspicion = truncate_at_doubtful_violation(&mut run)?;
+        // A run that continues past a stray title lacks no event, so it can't hide a violation.
+        let dispute = run.dispute.filter(|dispute| match dispute {
             RunBoundaryAmbiguity::Boundaries { .. } => true,
             RunBoundaryAmbiguity::StrayTitle { .. } => suspicion.is_some(),
         });
 
-        let LoggedRun {
-            title,
-            recording,
-            names,
-            prints,
-            goes_on,
-            is_compared,
-            fails_at,
-            ..
-        } = read;
-        let recording = Arc::new(recording);
-        // Without all messages, it is unknown what a server had to save before it restarted.
-        let firsts: BTreeMap<_, _> = recording
-            .steps
+        let recording = Arc::new(run.recording);
+        let coverage = CheckCoverage::measure(&recording, run.is_compared);
+        let unknown_parts = recording.steps.iter().map(|step| step.unknown);
+        let unknown_state = unknown_parts.fold(Unknown::default(), Unknown::or).names();
+        let skipped_lines = logs
+            .skipped
             .iter()
-            .rev()
-            .map(|step| (step.node, step.line))
+            .filter(|(_, lines)| !lines.is_empty())
+            .map(|(file, lines)| (file.as_str(), lines.as_slice()))
             .collect();
-        let is_excused = |check, step: &RecordedStep| {
-            let is_restart = matches!(step.cause, Cause::Start) && firsts[&step.node] != step.line;
-            is_restart
-                && !recording.is_complete
-                && matches!(check, Property::TermMonotonic | Property::VoteUnique)
-        };
-        // The source's comparison with Figure 2 includes the saves.
-        let is_of_saves =
-            |check| matches!(check, Property::DurableBeforeSent | Property::AcknowledgedDurable);
-        let checked = CHECKS.map(|check| {
-            (
-                check,
-                recording
-                    .steps
-                    .iter()
-                    .filter(|step| recording.checks(check, step) && !is_excused(check, step))
-                    .count(),
-            )
-        });
-        let checks = |counts: std::ops::Range<usize>| {
-            checked
-                .iter()
-                .filter(|(check, count)| counts.contains(count) && !(is_compared && is_of_saves(*check)))
-                .map(|(check, _)| *check)
-                .collect()
-        };
-        let skipped = logs.skipped.iter().filter(|(_, lines)| !lines.is_empty());
+
         Ok(Self {
-            run,
-            runs,
-            title,
-            names,
+            run: run_number,
+            runs: run_count,
+            title: run.title,
+            names: run.names,
             events,
-            skipped_lines: skipped.map(|(file, lines)| (&**file, &**lines)).collect(),
+            skipped_lines,
             unknown_fields: &logs.unknown_fields,
-            unknown_state: recording
-                .steps
-                .iter()
-                .map(|step| step.unknown)
-                .fold(Unknown::default(), Unknown::or)
-                .names(),
-            disabled_checks: checks(0..1),
-            partial_checks: checks(1..recording.steps.len()),
-            compared_with_figure_2: recording.is_complete || is_compared,
+            unknown_state,
+            disabled_checks: coverage.disabled,
+            partial_checks: coverage.partial,
+            compared_with_figure_2: recording.is_complete || run.is_compared,
             servers: ReplayedCluster {
-                fails_at,
-                ..ReplayedCluster::new(&recording, prints)
+                fails_at: run.fails_at,
+                ..ReplayedCluster::new(&recording, run.prints)
             },
             recording,
-            goes_on,
+            goes_on: run.goes_on,
             suspicion,
             dispute,
             is_thin,
         })
     }
 
-    /// Says why a run without a violation still has no verdict.
-    fn uncertainty(&self) -> Option<String> {
+    /// Returns why the run has no verdict even if it shows no violation, e.g. `no check could run`.
+    fn reason_for_no_verdict(&self) -> Option<String> {
         if let Some(dispute) = &self.dispute {
             Some(dispute.to_string())
         } else if let Some(suspicion) = &self.suspicion {
             Some(suspicion.doubt.to_string())
         } else if self.disabled_checks.len() == CHECKS.len() {
             Some("no check could run".to_owned())
+        } else if self.is_thin {
+            Some(format!("fewer than {EVENTS_WITH_TERM_MIN} events have a term"))
         } else {
-            self.is_thin
-                .then(|| format!("fewer than {TERMS_MIN} events have a term"))
+            None
         }
     }
 
-    fn heading(&self) -> Option<String> {
-        let title = self
-            .title
-            .as_ref()
-            .map_or_else(String::new, |title| format!(": {title}"));
-        (self.runs > 1).then(|| format!("run {} of {}{title}", self.run, self.runs))
+    /// Returns e.g. `run 2 of 3`, followed by the run's title. `None` if the log has only one run.
+    fn format_heading(&self) -> Option<String> {
+        if self.runs <= 1 {
+            return None;
+        }
+
+        let title_suffix = match &self.title {
+            Some(title) => format!(": {title}"),
+            None => String::new(),
+        };
+        Some(format!("run {} of {}{title_suffix}", self.run, self.runs))
     }
 
-    /// Says what was read, what was skipped, and what was not checked.
-    fn remarks(&self) -> Vec<String> {
-        let list = |what: &str, names: Vec<&str>| {
-            (!names.is_empty()).then(|| format!("{what}: {}", names.join(", ")))
-        };
-        let titles = |checks: &[Property]| checks.iter().map(|check| check.title()).collect::<Vec<_>>();
-        let figure = (!self.compared_with_figure_2).then_some("the steps of Figure 2");
-        let fields: Vec<String> = self
-            .unknown_fields
-            .iter()
-            .map(|name| name.escape_debug().to_string())
-            .collect();
-        let quoted_lines = self.suspicion.iter().flat_map(|suspicion| &suspicion.lines);
-        let mut remarks: Vec<_> = quoted_lines
-            .map(|line| format!("line {}: {}", line.line, line.text))
-            .collect();
-        remarks.extend(
-            self.suspicion
-                .as_ref()
-                .map(|_| "not checked: the events after these lines".to_owned()),
-        );
+    /// Returns lines that say what was read, skipped and not checked, e.g.
+    /// `read: 120 events of 3 servers`.
+    fn format_remarks(&self) -> Vec<String> {
+        let mut remarks = Vec::new();
+        if let Some(suspicion) = &self.suspicion {
+            for line in &suspicion.lines {
+                remarks.push(format!("line {}: {}", line.line, line.text));
+            }
+            remarks.push("not checked: the events after these lines".to_owned());
+        }
+
         remarks.push(format!(
             "read: {} of {}",
             counted(self.events, "event"),
             counted(self.recording.servers, "server")
         ));
-        remarks.extend(
-            self.skipped_lines
-                .iter()
-                .map(|(file, lines)| format!("skipped in {file}: {}", output::lines(lines))),
-        );
-        remarks.extend(list(
-            "ignored fields",
-            fields.iter().map(String::as_str).collect(),
-        ));
-        remarks.extend(list("not always known", self.unknown_state.clone()));
-        remarks.extend(list(
-            "checked only when the facts were known",
-            titles(&self.partial_checks),
-        ));
-        remarks.extend(list(
-            "not checked",
-            titles(&self.disabled_checks).into_iter().chain(figure).collect(),
-        ));
+        for (file, lines) in &self.skipped_lines {
+            remarks.push(format!("skipped in {file}: {}", output::lines(lines)));
+        }
+
+        let ignored_fields: Vec<String> = self
+            .unknown_fields
+            .iter()
+            .map(|name| name.escape_debug().to_string())
+            .collect();
+        if !ignored_fields.is_empty() {
+            remarks.push(format!("ignored fields: {}", ignored_fields.join(", ")));
+        }
+        if !self.unknown_state.is_empty() {
+            remarks.push(format!("not always known: {}", self.unknown_state.join(", ")));
+        }
+
+        let partly_checked: Vec<&str> = self.partial_checks.iter().map(|check| check.title()).collect();
+        if !partly_checked.is_empty() {
+            remarks.push(format!(
+                "checked only when the facts were known: {}",
+                partly_checked.join(", ")
+            ));
+        }
+
+        let mut unchecked: Vec<&str> = self.disabled_checks.iter().map(|check| check.title()).collect();
+        if !self.compared_with_figure_2 {
+            unchecked.push("the steps of Figure 2");
+        }
+        if !unchecked.is_empty() {
+            remarks.push(format!("not checked: {}", unchecked.join(", ")));
+        }
         remarks
     }
 
-    /// Gives the servers in a sentence their names in the log.
-    fn named(&self, sentence: &str) -> String {
+    /// Replaces `S1`, `S2` and so on in a sentence with the names that the log uses. A name that is
+    /// a number keeps the `S`, so `S1` can become `S0` or `node-a`.
+    fn substitute_server_names(&self, sentence: &str) -> String {
         static SERVER: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"\bS([1-9][0-9]?)\b").expect("a valid pattern"));
-        let name =
-            |found: &Captures<'_>| match found[1].parse().ok().and_then(|id: usize| self.names.get(id - 1)) {
+
+        let name_in_log = |captures: &Captures<'_>| {
+            let id = captures[1].parse::<usize>().ok();
+            match id.and_then(|id| self.names.get(id - 1)) {
                 Some(name) if name.parse::<u64>().is_ok() => format!("S{name}"),
                 Some(name) => name.clone(),
-                None => found[0].to_owned(),
-            };
-        SERVER.replace_all(sentence, name).into_owned()
+                None => captures[0].to_owned(),
+            }
+        };
+        SERVER.replace_all(sentence, name_in_log).into_owned()
     }
 }
 
-/// If the first violation in a run is not certain, ends the run before it, and tells the suspicion there.
-fn end_at_suspicion(run: &mut LoggedRun) -> Result<Option<DoubtfulViolation>, CliError> {
+/// The checks that a log lacks the facts for.
+#[derive(Default)]
+struct CheckCoverage {
+    /// Checks that can run at no step.
+    disabled: Vec<Property>,
+    /// Checks that can run at some steps, but not at all of them.
+    partial: Vec<Property>,
+}
+
+impl CheckCoverage {
+    /// Finds the checks that can't run at every step. `is_compared_with_figure_2` is true if the
+    /// source of the log has already compared the steps with Figure 2.
+    fn measure(recording: &Recording, is_compared_with_figure_2: bool) -> Self {
+        let mut first_line_by_server = BTreeMap::new();
+        for step in &recording.steps {
+            first_line_by_server.entry(step.node).or_insert(step.line);
+        }
+
+        // Without all messages, it is unknown what a server had to save before it restarted.
+        let can_check_step = |check: Property, step: &RecordedStep| {
+            let is_restart =
+                matches!(step.cause, Cause::Start) && first_line_by_server[&step.node] != step.line;
+            let needs_saved_state = matches!(check, Property::TermMonotonic | Property::VoteUnique);
+            let lacks_saved_state = is_restart && !recording.is_complete;
+            recording.checks(check, step) && !(needs_saved_state && lacks_saved_state)
+        };
+
+        let mut coverage = Self::default();
+        for check in CHECKS {
+            // The source's comparison with Figure 2 includes what the servers save.
+            let is_durability_check =
+                matches!(check, Property::DurableBeforeSent | Property::AcknowledgedDurable);
+            if is_durability_check && is_compared_with_figure_2 {
+                continue;
+            }
+
+            let checked_steps = recording
+                .steps
+                .iter()
+                .filter(|step| can_check_step(check, step))
+                .count();
+            if checked_steps == 0 {
+                coverage.disabled.push(check);
+            } else if checked_steps < recording.steps.len() {
+                coverage.partial.push(check);
+            }
+        }
+        coverage
+    }
+}
+
+/// If the first violation in a run may come from misreading the log, ends the run before it, and
+/// adds a line about the suspicion. Returns that violation.
+fn truncate_at_doubtful_violation(run: &mut LoggedRun) -> Result<Option<DoubtfulViolation>, CliError> {
+    // Only a text log, or one with unclear run boundaries, can be misread.
     if !run.is_text && run.dispute.is_none() {
         return Ok(None);
     }
-    let copy = Recording {
+
+    // Replay a copy of the run up to its first violation.
+    let recording = Recording {
         name: String::new(),
         steps: run.recording.steps.clone(),
         ..run.recording
     };
-    let servers = ReplayedCluster::new(&Arc::new(copy), Vec::new());
-    let mut world = servers.begin()?.world;
+    let cluster = ReplayedCluster::new(&Arc::new(recording), Vec::new());
+    let mut world = cluster.start_simulation()?.world;
     world.keep_no_records();
-    world.run_until(servers.end);
+    world.run_until(cluster.end);
 
-    let Some(suspicion) = world
-        .violation()
-        .and_then(|found| run.find_suspicion(found, world.now()))
-    else {
+    let Some(violation) = world.violation() else {
+        return Ok(None);
+    };
+    let Some(suspicion) = run.find_suspicion(violation, world.now()) else {
         return Ok(None);
     };
 
-    let DoubtfulViolation { step, detail, .. } = &suspicion;
-    run.recording.steps.truncate(*step);
-    run.prints.retain(|print| print.after < *step);
+    run.recording.steps.truncate(suspicion.step);
+    run.prints.retain(|print| print.after < suspicion.step);
     run.prints.push(RecordedPrint::new(
         world.now(),
-        *step,
+        suspicion.step,
         None,
-        format!("Suspected, but not certain: {detail}"),
+        format!("Suspected, but not certain: {}", suspicion.detail),
     ));
     Ok(Some(suspicion))
 }
 
-/// The servers of a log, ready to be played.
+/// The servers of a log, ready to be replayed.
 pub(super) struct ReplayedCluster {
     pub(super) source: Arc<dyn ProgramSource>,
-    count: u64,
+    server_count: u64,
+    /// Time of the last step or printed line.
     end: VirtualTime,
     /// See [`LoggedRun::fails_at`].
     #[cfg_attr(
@@ -382,20 +441,19 @@ pub(super) struct ReplayedCluster {
 
 impl ReplayedCluster {
     pub(super) fn new(recording: &Arc<Recording>, prints: Vec<RecordedPrint>) -> Self {
-        let ends = (
-            recording.steps.last().map(|step| step.at),
-            prints.last().map(|print| print.at),
-        );
+        let last_step_time = recording.steps.last().map(|step| step.at);
+        let last_print_time = prints.last().map(|print| print.at);
         Self {
             source: RecordedServers(Arc::clone(recording)).printing(prints.into()),
-            count: recording.servers,
-            end: ends.0.max(ends.1).unwrap_or_default(),
+            server_count: recording.servers,
+            end: last_step_time.max(last_print_time).unwrap_or_default(),
             fails_at: None,
         }
     }
 
-    fn begin(&self) -> Result<StartedCluster<KeyValue>, CliError> {
-        let source = WorldSource::fresh(self.count, 0);
+    /// Starts a simulated cluster whose servers repeat the steps of the log.
+    fn start_simulation(&self) -> Result<StartedCluster<KeyValue>, CliError> {
+        let source = WorldSource::fresh(self.server_count, 0);
         start::begin(
             MachineVtable::key_value(),
             source,
@@ -405,10 +463,11 @@ impl ReplayedCluster {
         )
     }
 
-    /// Returns when the log first violates a guarantee or ends, and whether it violates one.
+    /// Replays the log up to its first violation, or to its end. Returns the time at which the
+    /// replay stopped, and whether there is a violation.
     #[cfg(feature = "tui")]
     pub(super) fn first_violation(&self) -> Result<(VirtualTime, bool), CliError> {
-        let mut world = self.begin()?.world;
+        let mut world = self.start_simulation()?.world;
         world.keep_no_records();
         // Time stops at a violation.
         world.run_until(self.end);
@@ -416,13 +475,66 @@ impl ReplayedCluster {
     }
 }
 
-/// Plays a run up to its first violation. Returns true if there is none.
-fn print(
+/// Replays a run, and prints it in `format`. Returns true if it violates a guarantee.
+///
+/// The replay stops at the first violation, unless [`ReplayReport::goes_on`] is set.
+fn replay_and_print_run(
     args: &ReplayArgs,
-    replay_report: &ReplayReport<'_>,
+    report: &ReplayReport<'_>,
     format: Format,
     out: &mut impl Write,
 ) -> Result<bool, CliError> {
+    let StartedCluster {
+        mut world,
+        mut narrator,
+        ..
+    } = report.servers.start_simulation()?;
+    let min_weight = if args.all { Weight::Routine } else { Weight::Step };
+    let columns = terminal_columns();
+
+    if format == Format::Json {
+        world.keep_no_records();
+    } else if let Some(heading) = report.format_heading() {
+        writeln!(out, "{heading}")?;
+    }
+
+    let mut is_running = true;
+    while is_running {
+        if report.goes_on {
+            world.go_on();
+        }
+        let has_next_event = world
+            .next_event_at()
+            .is_some_and(|time| time <= report.servers.end);
+        is_running = if has_next_event { world.step() } else { false };
+
+        for record in world.drain_records() {
+            if let Some(mut line) = narrator.tell(&record)
+                && line.weight >= min_weight
+                && format == Format::Text
+            {
+                if !report.names.is_empty() {
+                    line.long = report.substitute_server_names(&line.long);
+                }
+                print_line(out, &line, columns)?;
+            }
+        }
+    }
+
+    match format {
+        Format::Json => write_json_verdict(report, &mut world, out)?,
+        Format::Text => write_text_verdict(report, &world, out)?,
+    }
+    Ok(!world.violations().is_empty())
+}
+
+/// Prints the final state, the report and the verdict of a replayed run as one JSON object.
+fn write_json_verdict(
+    report: &ReplayReport<'_>,
+    world: &mut World<KeyValue>,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    /// The whole JSON object.
     #[derive(Serialize)]
     struct Whole<'a> {
         #[serde(flatten)]
@@ -431,130 +543,126 @@ fn print(
         reading: &'a ReplayReport<'a>,
         verdict: &'static str,
     }
-    let StartedCluster {
-        mut world,
-        mut narrator,
-        ..
-    } = replay_report.servers.begin()?;
-    let end = replay_report.servers.end;
-    let least = if args.all { Weight::Routine } else { Weight::Step };
-    let columns = terminal_columns();
-    match (format, replay_report.heading()) {
-        (Format::Json, _) => world.keep_no_records(),
-        (Format::Text, Some(heading)) => writeln!(out, "{heading}")?,
-        (Format::Text, None) => {}
-    }
-    loop {
-        if replay_report.goes_on {
-            world.go_on();
-        }
-        let is_over = world.next_event_at().is_none_or(|at| at > end) || !world.step();
-        for record in world.drain_records() {
-            if let Some(mut line) = narrator
-                .tell(&record)
-                .filter(|line| line.weight >= least && format == Format::Text)
-            {
-                if !replay_report.names.is_empty() {
-                    line.long = replay_report.named(&line.long);
-                }
-                print_line(out, &line, columns)?;
-            }
-        }
-        if is_over {
-            break;
-        }
-    }
-    let verdict = match world.violations() {
-        [] if replay_report.uncertainty().is_some() => "unknown",
-        [] => "no violation",
-        _ => "violation",
-    };
-    if format == Format::Json {
-        let snapshot = world.snapshot();
-        let report = RunReport::of::<KeyValue>(
-            &snapshot,
-            (world.violations(), world.wrong_steps()),
-            world.requests(),
-        );
-        serde_json::to_writer(
-            &mut *out,
-            &Whole {
-                report,
-                reading: replay_report,
-                verdict,
-            },
-        )
-        .map_err(std::io::Error::from)?;
-        writeln!(out)?;
+
+    let verdict = if !world.violations().is_empty() {
+        "violation"
+    } else if report.reason_for_no_verdict().is_some() {
+        "unknown"
     } else {
-        let found = [
-            counted(world.violations().len(), "violated guarantee"),
-            counted(world.wrong_steps().len(), "wrong step"),
-        ];
-        let found = &found[..if replay_report.compared_with_figure_2 {
-            2
-        } else {
-            1
-        }];
-        let found = match replay_report
-            .uncertainty()
-            .filter(|_| world.violations().is_empty())
-        {
-            Some(reason) => format!("unknown, because {reason}"),
-            None => found.join(", "),
-        };
-        writeln!(out, "{:>9}  end: {found}", world.now())?;
-        let later = (world.now() < end).then(|| "not checked: the events after the violation".to_owned());
-        for remark in replay_report.remarks().into_iter().chain(later) {
-            writeln!(out, "           {remark}")?;
-        }
-    }
-    Ok(world.violations().is_empty())
+        "no violation"
+    };
+    let snapshot = world.snapshot();
+    let run_report = RunReport::of::<KeyValue>(
+        &snapshot,
+        (world.violations(), world.wrong_steps()),
+        world.requests(),
+    );
+
+    let json = Whole {
+        report: run_report,
+        reading: report,
+        verdict,
+    };
+    serde_json::to_writer(&mut *out, &json)?;
+    writeln!(out)
 }
 
+/// Prints the verdict of a replayed run, e.g. `end: 1 violated guarantee`, and the remarks.
+fn write_text_verdict(
+    report: &ReplayReport<'_>,
+    world: &World<KeyValue>,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let verdict = if world.violations().is_empty()
+        && let Some(reason) = report.reason_for_no_verdict()
+    {
+        format!("unknown, because {reason}")
+    } else {
+        let mut counts = vec![counted(world.violations().len(), "violated guarantee")];
+        if report.compared_with_figure_2 {
+            counts.push(counted(world.wrong_steps().len(), "wrong step"));
+        }
+        counts.join(", ")
+    };
+    writeln!(out, "{:>9}  end: {verdict}", world.now())?;
+
+    let mut remarks = report.format_remarks();
+    if world.now() < report.servers.end {
+        remarks.push("not checked: the events after the violation".to_owned());
+    }
+    for remark in remarks {
+        writeln!(out, "           {remark}")?;
+    }
+    Ok(())
+}
+
+/// Opens the screen with the first run that has a violation, or else with the first run.
 #[cfg(feature = "tui")]
-fn show(
-    (again, seed): (&str, u64),
-    runs: &[ReplayReport<'_>],
+fn show_on_screen(
+    reports: &[ReplayReport<'_>],
+    seed: u64,
+    command: &str,
     notes: &[String],
 ) -> Result<ExitCode, CliError> {
     use clap::Parser as _;
 
-    let is_wrong = |run: &&ReplayReport<'_>| {
-        runs.len() > 1 && run.servers.first_violation().is_ok_and(|(_, is_wrong)| is_wrong)
+    let has_violation =
+        |report: &&ReplayReport<'_>| matches!(report.servers.first_violation(), Ok((_, true)));
+    let report = match reports {
+        [only_report] => only_report,
+        _ => reports.iter().find(has_violation).unwrap_or(&reports[0]),
     };
-    let run = runs.iter().find(is_wrong).unwrap_or(&runs[0]);
-    let names: Vec<_> = (1..)
-        .zip(&run.names)
-        .map(|(id, name)| format!("S{id} is {name}"))
-        .collect();
-    let heading = run
-        .heading()
-        .map(|heading| format!("{heading}. --run shows another"));
-    let remarks = (!names.is_empty())
-        .then(|| names.join(", "))
-        .into_iter()
-        .chain(heading)
-        .chain(run.dispute.as_ref().map(ToString::to_string))
-        .chain(run.remarks());
-    let count = run.recording.servers.to_string();
-    let options =
-        super::CommandLine::try_parse_from(["raft-play", "--nodes", &count, "--seed", &seed.to_string()]);
-    let options = options.map_err(|error| CliError::Usage(error.to_string()))?;
-    let screen = super::ScreenArgs {
-        replay: Some(Arc::clone(&run.recording)),
-        replay_notes: notes.iter().cloned().chain(remarks).collect(),
-        ..options.screen
+
+    // Parse a minimal command line to get the defaults of all other options.
+    let server_count = report.recording.servers.to_string();
+    let defaults = super::CommandLine::try_parse_from([
+        "raft-play",
+        "--nodes",
+        &server_count,
+        "--seed",
+        &seed.to_string(),
+    ])
+    .map_err(|error| CliError::Usage(error.to_string()))?;
+    let screen_args = super::ScreenArgs {
+        replay: Some(Arc::clone(&report.recording)),
+        replay_notes: notes
+            .iter()
+            .cloned()
+            .chain(format_screen_remarks(report))
+            .collect(),
+        ..defaults.screen
     };
-    super::screen::show_replay(&screen, &run.servers).map_err(|error| match error {
+
+    super::screen::show_replay(&screen_args, &report.servers).map_err(|error| match error {
         CliError::Screen(_) => CliError::Usage(format!(
-            "{error}\nTo print the events instead: {again} --format text"
+            "{error}\nTo print the events instead: {command} --format text"
         )),
         other => other,
     })
 }
 
+/// Returns the remarks that the screen shows about a run, e.g. `S1 is node-a, S2 is node-b`.
+#[cfg(feature = "tui")]
+fn format_screen_remarks(report: &ReplayReport<'_>) -> Vec<String> {
+    let mut remarks = Vec::new();
+    if !report.names.is_empty() {
+        let names: Vec<_> = (1..)
+            .zip(&report.names)
+            .map(|(id, name)| format!("S{id} is {name}"))
+            .collect();
+        remarks.push(names.join(", "));
+    }
+    if let Some(heading) = report.format_heading() {
+        remarks.push(format!("{heading}. --run shows another"));
+    }
+    if let Some(dispute) = &report.dispute {
+        remarks.push(dispute.to_string());
+    }
+    remarks.extend(report.format_remarks());
+    remarks
+}
+
 #[cfg(not(feature = "tui"))]
-fn show(_: (&str, u64), _: &[ReplayReport<'_>], _: &[String]) -> Result<ExitCode, CliError> {
+fn show_on_screen(_: &[ReplayReport<'_>], _: u64, _: &str, _: &[String]) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }

@@ -62,7 +62,7 @@ pub struct ServeArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     id: Option<u64>,
     /// Another founder, with the address of its --listen. Can be repeated
-    #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = peer)]
+    #[arg(long = "peer", value_name = "ID=HOST:PORT", value_parser = parse_peer)]
     peers: Vec<(u64, String)>,
     /// Number of the new cluster. All founders need the same one, and refuse links from other
     /// clusters [default: random]
@@ -93,7 +93,7 @@ pub struct ServeArgs {
     store_limit: Option<u64>,
     /// Time without a leader after which a server starts an election, from 250ms to 60s. Raise it for a
     /// slow network or disk [default: 1s]
-    #[arg(long, value_name = "TIME", conflicts_with = "demo", value_parser = election_timeout)]
+    #[arg(long, value_name = "TIME", conflicts_with = "demo", value_parser = parse_election_timeout)]
     election_timeout: Option<u64>,
     /// Found the cluster with the keys of a file from GET /backup. Other servers then join it
     #[arg(long, value_name = "FILE", requires = "found", conflicts_with_all = ["peers", "cluster"])]
@@ -124,82 +124,70 @@ pub struct ServeArgs {
     temporary: bool,
 }
 
-fn peer(text: &str) -> Result<(u64, String), String> {
+/// Parses the value of `--peer`, e.g. `2=10.0.0.2:7101`, into an ID and an address.
+fn parse_peer(text: &str) -> Result<(u64, String), String> {
     let (id, address) = text
         .split_once('=')
         .ok_or("write ID=HOST:PORT, such as 2=10.0.0.2:7101")?;
-    let id = id.parse().ok().filter(|id| *id > 0);
-    let id = id.ok_or_else(|| "the ID must be a number from 1 on".to_owned())?;
+    let Ok(id @ 1..) = id.parse::<u64>() else {
+        return Err("the ID must be a number from 1 on".to_owned());
+    };
+
     parse_link_address(address).map_err(|error| error.to_string())?;
     Ok((id, address.to_owned()))
 }
 
-/// Returns milliseconds.
-fn election_timeout(text: &str) -> Result<u64, String> {
-    let milliseconds = u64::try_from(super::values::duration(text)?.as_millis()).ok();
-    milliseconds
-        .filter(|milliseconds| ELECTION_TIMEOUTS_MS.contains(milliseconds))
-        .ok_or_else(|| "write a time from 250ms to 60s".to_owned())
+/// Parses the value of `--election-timeout`, e.g. `500ms` or `2s`, into milliseconds.
+fn parse_election_timeout(text: &str) -> Result<u64, String> {
+    let timeout = super::values::duration(text)?;
+    match u64::try_from(timeout.as_millis()) {
+        Ok(milliseconds) if ELECTION_TIMEOUTS_MS.contains(&milliseconds) => Ok(milliseconds),
+        _ => Err("write a time from 250ms to 60s".to_owned()),
+    }
 }
 
-/// Runs the server until it fails or a signal arrives.
+/// Runs the server until it fails or a signal arrives. Also handles `--demo` and `--recover`.
 pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let is_over = Arc::new(AtomicBool::new(false));
-    let flag = Arc::clone(&is_over);
-    let stopping = if args.temporary && !signals::is_hang_up_ignored() {
-        &[Signal::Interrupt, Signal::Terminate, Signal::HangUp]
-    } else {
-        Signal::STOPPING
-    };
-    signals::listen(stopping, move |signal| {
-        // The second signal ends the process at once. But closing one window can hang up twice.
-        if flag.swap(true, Ordering::AcqRel) && signal != Signal::HangUp {
-            signal.exit();
-        }
-    })?;
+    let should_stop = Arc::new(AtomicBool::new(false));
+    stop_on_signals(args, Arc::clone(&should_stop))?;
     let out = &mut output::BestEffortOutput(out);
     if let Some(servers) = args.demo {
-        return Ok(demo::run(servers, args.data_dir.as_deref(), &is_over, out)?);
+        return Ok(demo::run(servers, args.data_dir.as_deref(), &should_stop, out)?);
     }
     if args.supervised {
-        let is_over = Arc::clone(&is_over);
-        let watch = move || {
-            drop(io::copy(&mut io::stdin().lock().take(u64::MAX), &mut io::sink()));
-            is_over.store(true, Ordering::Release);
-        };
-        thread::Builder::new()
-            .name("supervisor".to_owned())
-            .spawn(watch)?;
+        stop_when_stdin_closes(Arc::clone(&should_stop))?;
     }
+
     let secret = args.token_file.as_deref().map(read_token).transpose()?;
-    let cluster = args
-        .join
-        .as_deref()
-        .map(|member| ClusterInfoResponse::fetch(member, secret.as_deref(), &is_over));
-    let cluster = cluster.transpose();
-    let folder = match (&args.data_dir, &args.join, &cluster) {
-        (Some(directory), ..) => Some(directory.clone()),
-        (None, Some(_), Ok(Some(cluster))) => Some(cluster.choose_folder()?),
-        (None, Some(member), _) => join::find_stopped_server_folder(member),
-        (None, None, _) => None,
+    // Only a new server needs an answer from the cluster, so an error is not yet fatal here.
+    let cluster = match &args.join {
+        Some(member) => ClusterInfoResponse::fetch(member, secret.as_deref(), &should_stop).map(Some),
+        None => Ok(None),
     };
-    let Some(folder) = folder else {
+    let Some(data_dir) = choose_data_dir(args, &cluster)? else {
+        // If the cluster did not answer, report that as the reason.
         cluster?;
         return Err(CliError::Usage("--data-dir is missing".to_owned()));
     };
-    let directory = &folder;
-    let _log = output::StderrLog::start(args.log)?;
+
+    let _log_guard = output::StderrLog::start(args.log)?;
     if args.recover {
-        let updated = |stored| {
-            let mut stored = with_options(args, stored)?;
+        let update_options = |stored| {
+            let mut stored = apply_command_line(args, stored)?;
             stored.may_be_copy = args.address.is_none();
             Ok(stored)
         };
-        return Ok(recovery::run(directory, args.accept_data_loss, updated, out)?);
+        return Ok(recovery::run(
+            &data_dir,
+            args.accept_data_loss,
+            update_options,
+            out,
+        )?);
     }
-    let is_alone = cluster.is_err();
-    let stored = options(args, directory, cluster, &is_over)?;
-    if let Some(member) = args.join.as_ref().filter(|_| is_alone) {
+
+    let is_cluster_unreachable = cluster.is_err();
+    let stored = load_or_create_options(args, &data_dir, cluster, &should_stop)?;
+    if is_cluster_unreachable && let Some(member) = &args.join {
         writeln!(
             out,
             "{member} does not answer, so {} continues without it",
@@ -211,108 +199,183 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
         restore: args.restore.as_deref(),
         temporary: args.temporary,
     };
-    Ok(running::run(&stored, one_time, directory, &is_over, out)?)
+    Ok(running::run(&stored, one_time, &data_dir, &should_stop, out)?)
 }
 
-/// Returns the stored options of the server, updated with those of the command line. `cluster` is the one
-/// to join, or the error if it does not answer. Only a new server needs it.
-fn options(
+/// Sets `should_stop` at the first stop signal. A temporary server also stops on a hang-up, which
+/// means that its window was closed.
+fn stop_on_signals(args: &ServeArgs, should_stop: Arc<AtomicBool>) -> io::Result<()> {
+    let stop_signals = if args.temporary && !signals::is_hang_up_ignored() {
+        &[Signal::Interrupt, Signal::Terminate, Signal::HangUp]
+    } else {
+        Signal::STOPPING
+    };
+
+    signals::listen(stop_signals, move |signal| {
+        // A second signal ends the process at once. Hang-ups are exempt, because closing one window
+        // can send two.
+        let was_already_stopping = should_stop.swap(true, Ordering::AcqRel);
+        if was_already_stopping && signal != Signal::HangUp {
+            signal.exit();
+        }
+    })
+}
+
+/// Starts a thread that discards standard input, and sets `should_stop` when it ends.
+fn stop_when_stdin_closes(should_stop: Arc<AtomicBool>) -> io::Result<()> {
+    let wait_for_end_of_input = move || {
+        drop(io::copy(&mut io::stdin().lock().take(u64::MAX), &mut io::sink()));
+        should_stop.store(true, Ordering::Release);
+    };
+    thread::Builder::new()
+        .name("supervisor".to_owned())
+        .spawn(wait_for_end_of_input)?;
+    Ok(())
+}
+
+/// Returns `--data-dir`, or else the default folder for the cluster that `--join` names.
+fn choose_data_dir(
     args: &ServeArgs,
-    directory: &Path,
-    cluster: Result<Option<ClusterInfoResponse>, ServerRunError>,
-    is_over: &AtomicBool,
-) -> Result<StoredOptions, CliError> {
-    let before = StoredOptions::read(directory)?;
-    if let (Some(before), Ok(Some(cluster))) = (&before, &cluster) {
-        cluster.check_folder(before, directory)?;
+    cluster: &Result<Option<ClusterInfoResponse>, ServerRunError>,
+) -> Result<Option<PathBuf>, CliError> {
+    if let Some(data_dir) = &args.data_dir {
+        return Ok(Some(data_dir.clone()));
     }
-    let stored = match (before, args.id) {
-        // A server that has joined can use the same command again.
-        (Some(before), _)
-            if before.has_run && (args.found || args.join.is_some() && !before.has_joined()) =>
-        {
-            return Err(CliError::Usage(format!(
-                "{} has run in {} before; leave out --found and --join to continue, or choose another folder",
-                before.id,
-                directory.display()
-            )));
-        }
-        (Some(mut before), id) if before.has_run => {
-            if let Some(id) = id.filter(|id| NodeId::new(*id) != before.id) {
-                return Err(CliError::Usage(format!(
-                    "{} contains the data of {}, not of {}",
-                    directory.display(),
-                    before.id,
-                    NodeId::new(id)
-                )));
-            }
-            // In another network, all servers have other addresses.
+    let Some(member) = &args.join else {
+        return Ok(None);
+    };
+
+    match cluster {
+        Ok(Some(cluster)) => Ok(Some(cluster.choose_folder()?)),
+        // Without an answer, only a server that has joined earlier can continue.
+        Ok(None) | Err(_) => Ok(join::find_stopped_server_folder(member)),
+    }
+}
+
+/// Returns the options of the server in `data_dir`, updated from the command line. If the folder
+/// has no server yet, prepares a founder or joins the cluster.
+///
+/// `cluster` is the answer of the cluster that `--join` names, or the error if it gave none.
+fn load_or_create_options(
+    args: &ServeArgs,
+    data_dir: &Path,
+    cluster: Result<Option<ClusterInfoResponse>, ServerRunError>,
+    should_stop: &AtomicBool,
+) -> Result<StoredOptions, CliError> {
+    let previous = StoredOptions::read(data_dir)?;
+    if let (Some(previous), Ok(Some(cluster))) = (&previous, &cluster) {
+        cluster.check_folder(previous, data_dir)?;
+    }
+
+    let stored = match (previous, args.id) {
+        // The server restarts.
+        (Some(mut previous), _) if previous.has_run => {
+            check_restart_arguments(args, &previous, data_dir)?;
+            // In another network, all servers have different addresses.
             if let Ok(Some(cluster)) = &cluster {
-                before.peers.extend(cluster.contact(before.cluster));
+                previous.peers.extend(cluster.contact(previous.cluster));
             }
-            before
+            previous
         }
-        (before, Some(id)) if args.found => {
-            // With 0, founders that start separately agree on a random number.
-            let random = if args.peers.is_empty() {
-                // After a crash in the first start, the log can already have a number.
-                before.map_or_else(|| fastrand::u64(1..), |before| before.cluster)
-            } else {
-                0
-            };
-            StoredOptions::for_founder(id, args.cluster.unwrap_or(random), &args.peers)
-        }
-        (Some(before), _) if args.join.is_some() && before.has_joined() => before,
-        (_, _) => {
+        (previous, Some(id)) if args.found => create_founder_options(args, id, previous.as_ref()),
+        // The server has joined, but has not run yet.
+        (Some(previous), _) if args.join.is_some() && previous.has_joined() => previous,
+        _ => {
             let (Some(member), Some(cluster)) = (&args.join, cluster?) else {
                 return Err(CliError::Usage(format!(
                     "{} contains no server. If one has run there, and its folder was not moved, its data is \
                      lost: remove it from the cluster, and --join a new one. If none has, add --found to \
                      begin a new cluster, or --join to join one",
-                    directory.display()
+                    data_dir.display()
                 )));
             };
-            let draft = with_options(args, cluster.new_server_options())?;
-            let credentials = check_options(&draft)?;
-            cluster.check_new_server(&draft, &credentials)?;
-            // Otherwise the port follows from the new ID.
-            if args.listen.is_some() || args.address.is_some() {
-                cluster.check_address(member, &draft, credentials.token.as_deref())?;
-            }
-            StoredOptions {
-                trust_network: draft.trust_network,
-                private_reads: draft.private_reads,
-                store_limit: draft.store_limit,
-                election_timeout_ms: draft.election_timeout_ms,
-                ..cluster.join(member, credentials.token.as_deref(), directory, is_over)?
-            }
+            join_as_new_server(args, &cluster, member, data_dir, should_stop)?
         }
     };
-    Ok(with_options(args, stored)?)
+    Ok(apply_command_line(args, stored)?)
 }
 
-/// Updates the options of a server with those of the command line, and fills in the default
-/// addresses.
-fn with_options(args: &ServeArgs, mut stored: StoredOptions) -> io::Result<StoredOptions> {
-    let own = |port: u16| format!("127.0.0.1:{}", u64::from(port) + stored.id.number());
-    let (listen, http) = (own(LISTEN_PORT), own(HTTP_PORT));
-    let chosen = |given: &Option<String>, before: Option<String>| given.clone().or(before);
+/// Fails if the command line describes another server than the one that has run in `data_dir`.
+fn check_restart_arguments(
+    args: &ServeArgs,
+    previous: &StoredOptions,
+    data_dir: &Path,
+) -> Result<(), CliError> {
+    // A server that has joined may be restarted with the same `--join` command.
+    let asks_for_new_server = args.found || (args.join.is_some() && !previous.has_joined());
+    if asks_for_new_server {
+        return Err(CliError::Usage(format!(
+            "{} has run in {} before; leave out --found and --join to continue, or choose another folder",
+            previous.id,
+            data_dir.display()
+        )));
+    }
+
+    if let Some(id) = args.id.map(NodeId::new)
+        && id != previous.id
+    {
+        return Err(CliError::Usage(format!(
+            "{} contains the data of {}, not of {id}",
+            data_dir.display(),
+            previous.id
+        )));
+    }
+    Ok(())
+}
+
+/// Returns the options of a server that founds a new cluster. `previous` is what an unfinished
+/// first start has left behind.
+fn create_founder_options(args: &ServeArgs, id: u64, previous: Option<&StoredOptions>) -> StoredOptions {
+    let default_cluster_number = if !args.peers.is_empty() {
+        // With 0, founders that start separately agree on a random number.
+        0
+    } else if let Some(previous) = previous {
+        // After a crash in the first start, the log can already have a number.
+        previous.cluster
+    } else {
+        fastrand::u64(1..)
+    };
+    StoredOptions::for_founder(id, args.cluster.unwrap_or(default_cluster_number), &args.peers)
+}
+
+/// Adds a new server to the cluster through the server at `member`, and returns its options.
+fn join_as_new_server(
+    args: &ServeArgs,
+    cluster: &ClusterInfoResponse,
+    member: &str,
+    data_dir: &Path,
+    should_stop: &AtomicBool,
+) -> Result<StoredOptions, CliError> {
+    // Check the options first, so that the cluster does not get a member that can never run.
+    let draft = apply_command_line(args, cluster.new_server_options())?;
+    let credentials = check_options(&draft)?;
+    let token = credentials.token.as_deref();
+    cluster.check_new_server(&draft, &credentials)?;
+
+    // Only an explicit address needs a check. The default port follows from the new ID.
+    if args.listen.is_some() || args.address.is_some() {
+        cluster.check_address(member, &draft, token)?;
+    }
+
+    let joined = cluster.join(member, token, data_dir, should_stop)?;
+    Ok(StoredOptions {
+        trust_network: draft.trust_network,
+        private_reads: draft.private_reads,
+        store_limit: draft.store_limit,
+        election_timeout_ms: draft.election_timeout_ms,
+        ..joined
+    })
+}
+
+/// Overrides the stored options of a server with those on the command line, and fills in the
+/// default addresses.
+fn apply_command_line(args: &ServeArgs, mut stored: StoredOptions) -> io::Result<StoredOptions> {
     stored.trust_network |= args.trust_network;
     stored.private_reads = args.private_reads.unwrap_or(stored.private_reads);
     stored.store_limit = args.store_limit.or(stored.store_limit);
     stored.election_timeout_ms = args.election_timeout.or(stored.election_timeout_ms);
-    if stored.may_be_copy && args.listen.is_some() {
-        // The original may still run at this address.
-        stored.address = None;
-    }
-    stored.follows_network &= args.listen.is_none();
-    let is_first = args.listen.is_none() && stored.listen.is_none();
-    stored.listen = Some(chosen(&args.listen, stored.listen).unwrap_or(listen));
-    if stored.follows_network || is_first && stored.trust_network && args.tls.is_none() {
-        stored.follow_network();
-    }
-    stored.http = Some(chosen(&args.http, stored.http).unwrap_or(http));
-    stored.address = chosen(&args.address, stored.address);
+    apply_address_options(args, &mut stored);
+
     if let Some(path) = &args.token_file {
         stored.token_file = Some(std::path::absolute(path)?);
     }
@@ -322,12 +385,49 @@ fn with_options(args: &ServeArgs, mut stored: StoredOptions) -> io::Result<Store
     for (id, address) in &args.peers {
         stored.peers.insert(NodeId::new(*id), address.clone());
     }
-    // The other servers do not know the address of a new server yet, except for founders.
-    if !stored.has_run && args.listen.is_none() && (stored.has_joined() || stored.peers.is_empty()) {
+
+    // At the first start, a default port may be replaced by a free one. A founder with peers must
+    // keep its link port, because the other founders already know that address.
+    let is_founder_with_peers = !stored.has_joined() && !stored.peers.is_empty();
+    if !stored.has_run && args.listen.is_none() && !is_founder_with_peers {
         stored.listen = stored.listen.map(with_free_port);
     }
     if !stored.has_run && args.http.is_none() {
         stored.http = stored.http.map(with_free_port);
     }
     Ok(stored)
+}
+
+/// Applies `--listen`, `--http` and `--address`. An option on the command line wins over the stored
+/// value, and that wins over the default.
+fn apply_address_options(args: &ServeArgs, stored: &mut StoredOptions) {
+    let default_address = |base_port: u16| format!("127.0.0.1:{}", u64::from(base_port) + stored.id.number());
+    let default_listen = default_address(LISTEN_PORT);
+    let default_http = default_address(HTTP_PORT);
+
+    if let Some(listen) = &args.listen {
+        stored.listen = Some(listen.clone());
+        stored.follows_network = false;
+        if stored.may_be_copy {
+            // The original server may still run at the stored address.
+            stored.address = None;
+        }
+    }
+
+    // By default, a server that trusts an unencrypted network listens on its network address.
+    let uses_default_listen = stored.listen.is_none();
+    stored.listen.get_or_insert(default_listen);
+    let starts_following_network = uses_default_listen && stored.trust_network && args.tls.is_none();
+    if stored.follows_network || starts_following_network {
+        stored.follow_network();
+    }
+
+    if let Some(http) = &args.http {
+        stored.http = Some(http.clone());
+    }
+    stored.http.get_or_insert(default_http);
+
+    if let Some(address) = &args.address {
+        stored.address = Some(address.clone());
+    }
 }

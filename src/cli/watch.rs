@@ -2,22 +2,23 @@
 
 use std::fs::File;
 use std::io::{self, ErrorKind, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use raft_play_files::recording::Recorder;
+use raft_play_files::recording::{Observation, Recorder};
 use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
 use raft_play_service::__private::http_client::{agent_with_secret, base_url, parse_server_address};
+use raft_play_service::__private::serve::read_token;
 
 use super::screen::{AppearanceArgs, show_observed};
 use crate::error::CliError;
 use crate::watch::collector::{self, WatchedClusterConnection};
-use crate::watch::covers_cluster;
+use crate::watch::covers_all_members;
 use crate::words::shell_word;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -30,8 +31,11 @@ Examples:
 The screen finds the other servers by itself. n proposes a value, and `:` lists what else you can do.
 Home and the arrow keys go back while the cluster runs on. End returns to the present.";
 
-/// Maximum time for the first answer.
-const PATIENCE: Duration = Duration::from_secs(3);
+/// Maximum time to wait for the first answer of a server, and then for those of all members.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Time between two checks whether all members have answered.
+const STARTUP_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Options for watching a cluster.
 #[derive(Clone, Debug, Args)]
@@ -50,59 +54,93 @@ pub struct WatchArgs {
     look: AppearanceArgs,
 }
 
+/// Connects to a running cluster, and shows it on the screen until the user quits.
 pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
     // Check this first, because nothing has to be cleaned up yet.
     if let Some(missing) = terminal::missing() {
         let headless = format!("curl {}/status", base_url(&args.servers[0]));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
-    let secret = args
-        .token_file
-        .as_deref()
-        .map(raft_play_service::__private::serve::read_token)
-        .transpose()?;
-    let agent = agent_with_secret(PATIENCE, secret.as_deref());
-    let (mut first, mut silent, mut failure) = (Vec::new(), Vec::new(), None);
+
+    let mut connection = connect_to_cluster(args)?;
+    let observations = wait_for_all_members(&mut connection);
+    let request_sender = connection.request_sender();
+    let world = ObservedWorld::live(Box::new(connection), observations);
+    let screen_result = show_observed(world, true, &args.look, format_exit_message(args));
+
+    for message in request_sender.stop_added_servers() {
+        // Ignore write errors, because the terminal may already be closed.
+        let _ = writeln!(io::stdout(), "{message}");
+    }
+    screen_result
+}
+
+/// Contacts the servers on the command line, and starts to watch their cluster. Fails if none of
+/// them answers.
+fn connect_to_cluster(args: &WatchArgs) -> Result<WatchedClusterConnection, CliError> {
+    let secret = args.token_file.as_deref().map(read_token).transpose()?;
+    let agent = agent_with_secret(STARTUP_TIMEOUT, secret.as_deref());
+
+    let mut first_reports = Vec::new();
+    let mut unreachable_urls = Vec::new();
+    let mut last_failure = None;
     for server in &args.servers {
         let url = base_url(server);
-        match collector::ask(&agent, &url, (0, 0)) {
-            Ok(report) => first.push((url, report)),
+        match collector::fetch_full_report(&agent, &url) {
+            Ok(report) => first_reports.push((url, report)),
             Err(reason) => {
-                failure = Some(format!("{url}: {reason}"));
-                silent.push(url);
+                last_failure = Some(format!("{url}: {reason}"));
+                unreachable_urls.push(url);
             }
         }
     }
-    if let (true, Some(failure)) = (first.is_empty(), failure) {
+    if first_reports.is_empty()
+        && let Some(failure) = last_failure
+    {
         return Err(CliError::Serve(format!(
             "can't watch {failure}. raft-play serve --demo 3 starts servers and prints their addresses"
         )));
     }
-    let recorder = args.record.as_ref().map(|path| {
-        let unwritable = |error: std::io::Error| {
-            let reason = match error.kind() {
-                ErrorKind::AlreadyExists => {
-                    "it exists already. Choose another name for the recording".to_owned()
-                }
-                _ => error.to_string(),
-            };
-            CliError::Usage(format!("{}: {reason}", path.display()))
+
+    let recorder = args.record.as_deref().map(create_recorder).transpose()?;
+    WatchedClusterConnection::start(
+        &first_reports,
+        unreachable_urls,
+        args.token_file.clone(),
+        recorder,
+    )
+}
+
+/// Creates the file for `--record`. Never overwrites an existing file.
+fn create_recorder(path: &Path) -> Result<Recorder<File>, CliError> {
+    let to_usage_error = |error: io::Error| {
+        let reason = match error.kind() {
+            ErrorKind::AlreadyExists => "it exists already. Choose another name for the recording".to_owned(),
+            _ => error.to_string(),
         };
-        let file = File::create_new(path).map_err(unwritable)?;
-        Recorder::new(file).map_err(unwritable)
-    });
-    let collector =
-        WatchedClusterConnection::start(&first, silent, args.token_file.clone(), recorder.transpose()?)?;
-    let mut collector = collector;
+        CliError::Usage(format!("{}: {reason}", path.display()))
+    };
+
+    let file = File::create_new(path).map_err(to_usage_error)?;
+    Recorder::new(file).map_err(to_usage_error)
+}
+
+/// Collects observations until each member has answered or is known to be unreachable, but at most
+/// for [`STARTUP_TIMEOUT`].
+fn wait_for_all_members(connection: &mut WatchedClusterConnection) -> Vec<Observation> {
     let mut observations = Vec::new();
-    let begun = Instant::now();
-    while !covers_cluster(&observations) && begun.elapsed() < PATIENCE {
-        thread::sleep(Duration::from_millis(20));
-        observations.extend(collector.receive().0);
+    let started_at = Instant::now();
+    while !covers_all_members(&observations) && started_at.elapsed() < STARTUP_TIMEOUT {
+        thread::sleep(STARTUP_POLL_INTERVAL);
+        let (new_observations, _) = connection.receive();
+        observations.extend(new_observations);
     }
-    let sender = collector.sender();
-    let world = ObservedWorld::live(Box::new(collector), observations);
-    let farewell = match &args.record {
+    observations
+}
+
+/// Returns e.g. `The cluster runs on. To see it again: raft-play watch 127.0.0.1:8101`.
+fn format_exit_message(args: &WatchArgs) -> String {
+    match &args.record {
         Some(path) => format!(
             "The cluster runs on. To see the recording: raft-play --load {}",
             shell_word(path)
@@ -111,11 +149,5 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
             "The cluster runs on. To see it again: raft-play watch {}",
             args.servers.join(" ")
         ),
-    };
-    let shown = show_observed(world, true, &args.look, farewell);
-    for end in sender.end() {
-        // The terminal can be closed.
-        let _ = writeln!(io::stdout(), "{end}");
     }
-    shown
 }

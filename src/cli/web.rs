@@ -37,39 +37,42 @@ pub struct WebArgs {
     pub listen: SocketAddr,
 }
 
-/// Serves the page until the program is stopped.
+/// Serves the web page until the program is stopped.
 pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let listen = args.listen;
-    let listener = http_server::bind(listen).map_err(|error| {
+    let address = args.listen;
+    let listener = http_server::bind(address).map_err(|error| {
+        let next_port = SocketAddr::new(address.ip(), address.port().saturating_add(1));
         CliError::Usage(format!(
-            "{listen} can't be used: {error}. Choose another port, for example --listen {}",
-            SocketAddr::new(listen.ip(), listen.port().saturating_add(1))
+            "{address} can't be used: {error}. Choose another port, for example --listen {next_port}"
         ))
     })?;
-    let site = Arc::new(site()?);
-    write!(out, "{}", invitation(listener.local_addr()?))?;
+    let site = Arc::new(load_site()?);
+
+    write!(out, "{}", format_invitation(listener.local_addr()?))?;
     out.flush()?;
+
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     runtime.block_on(async {
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        let (_running, stop) = watch::channel(false);
-        let answer = move |request, _| std::future::ready(Ok(site.answer(&request)));
-        http_server::serve(listener, mpsc::unbounded_channel().1, stop, answer).await;
+        // Nothing is ever sent on this channel, so the server runs until the process ends.
+        let (_stop_sender, stop) = watch::channel(false);
+        let handler = move |request, _| std::future::ready(Ok(site.handle_request(&request)));
+        http_server::serve(listener, mpsc::unbounded_channel().1, stop, handler).await;
         Ok(ExitCode::SUCCESS)
     })
 }
 
-/// Returns the page, and the manual if it lies beside the program, as in an archive.
-fn site() -> io::Result<StaticSite> {
-    let mut site = StaticSite::of_page()?;
-    let Ok(program) = std::env::current_exe() else {
+/// Loads the built-in page, and the manual if it is next to the executable, as in an archive.
+fn load_site() -> io::Result<StaticSite> {
+    let mut site = StaticSite::with_built_in_page()?;
+    let Ok(executable) = std::env::current_exe() else {
         return Ok(site);
     };
 
-    // The class needs the page more than the manual.
-    let manual = program.with_file_name("manual");
+    // A broken manual is only a warning, because the page works without it.
+    let manual = executable.with_file_name("manual");
     if let Err(error) = site.add_manual(&manual) {
         let manual = manual.display();
         writeln!(
@@ -80,31 +83,36 @@ fn site() -> io::Result<StaticSite> {
     Ok(site)
 }
 
-/// Returns the text that shows where the page is. It contains a QR code for phones.
-fn invitation(address: SocketAddr) -> String {
-    let is_local = address.ip().is_loopback();
-    let reachable = if address.ip().is_unspecified() {
+/// Returns e.g. `Open http://127.0.0.1:8080/ in a browser. Ctrl-C ends the program.` If other
+/// devices can reach the address, the text has a QR code for phones.
+fn format_invitation(address: SocketAddr) -> String {
+    // A browser can't open `0.0.0.0`, so show this computer's network address instead.
+    let host = if address.ip().is_unspecified() {
         own_address().unwrap_or(address.ip())
     } else {
         address.ip()
     };
-    let link = format!("http://{}/", SocketAddr::new(reachable, address.port()));
-    if is_local {
+    let link = format!("http://{}/", SocketAddr::new(host, address.port()));
+    if address.ip().is_loopback() {
         return format!("Open {link} in a browser. Ctrl-C ends the program.\n");
     }
-    // A link is always short enough for a QR code.
-    let code = QrCode::new(&link).map_or_else(
-        |_| String::new(),
-        |code| {
-            code.render::<Dense1x2>()
-                .dark_color(Dense1x2::Light)
-                .light_color(Dense1x2::Dark)
-                .build()
-        },
-    );
+
+    let qr_code = render_qr_code(&link);
     format!(
-        "{code}\n\nEverybody in this network can open {link}\nEach browser runs its own cluster. Ctrl-C ends the program.\n"
+        "{qr_code}\n\nEverybody in this network can open {link}\nEach browser runs its own cluster. Ctrl-C ends the program.\n"
     )
+}
+
+/// Draws a QR code with block characters.
+fn render_qr_code(link: &str) -> String {
+    // A link is always short enough for a QR code.
+    let Ok(code) = QrCode::new(link) else {
+        return String::new();
+    };
+    code.render::<Dense1x2>()
+        .dark_color(Dense1x2::Light)
+        .light_color(Dense1x2::Dark)
+        .build()
 }
 
 #[cfg(test)]
@@ -112,13 +120,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_address_that_phones_can_reach_has_a_code() {
-        let local = invitation(SocketAddr::from(([127, 0, 0, 1], 8080)));
+    fn invitation_has_qr_code_only_for_network_address() {
+        let local = format_invitation(SocketAddr::from(([127, 0, 0, 1], 8080)));
         assert_eq!(
             local,
             "Open http://127.0.0.1:8080/ in a browser. Ctrl-C ends the program.\n"
         );
-        let room = invitation(SocketAddr::from(([192, 168, 1, 7], 8080)));
+        let room = format_invitation(SocketAddr::from(([192, 168, 1, 7], 8080)));
         assert!(
             room.contains("http://192.168.1.7:8080/") && room.contains('█'),
             "{room}"

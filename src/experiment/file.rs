@@ -1,4 +1,4 @@
-//! Reading experiments from files.
+//! Parses and validates experiment files.
 
 use std::path::Path;
 use std::time::Duration;
@@ -42,18 +42,22 @@ pub(super) struct TimeRange {
 }
 
 impl<'de> Deserialize<'de> for TimeRange {
+    /// Parses a time in seconds, e.g. `5.0`, or the bounds of a random time, e.g. `(1.0, 1.5)`.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let raw = Box::<RawValue>::deserialize(deserializer)?;
         let text = raw.trim().get_ron();
-        let time = |text: &str| seconds::parse(text.trim()).map_err(D::Error::custom);
-        let pair = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')'));
-        let Some(pair) = pair else {
-            return time(text).map(|at| Self { from: at, to: at });
+        let parse_time = |text: &str| seconds::parse(text.trim()).map_err(D::Error::custom);
+
+        let Some(bounds) = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')) else {
+            let time = parse_time(text)?;
+            return Ok(Self { from: time, to: time });
         };
-        let (from, to) = pair
+
+        let (from, to) = bounds
             .split_once(',')
             .ok_or_else(|| D::Error::custom("a random time has two bounds: (1.0, 1.5)"))?;
-        let (from, to) = (time(from)?, time(to)?);
+        let from = parse_time(from)?;
+        let to = parse_time(to)?;
         if to < from {
             return Err(D::Error::custom(
                 "the first bound of a random time is the earlier one",
@@ -63,8 +67,8 @@ impl<'de> Deserialize<'de> for TimeRange {
     }
 }
 
-/// Reads a duration in seconds.
-pub(super) fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
+/// Deserializes a number of seconds, e.g. `0.5`.
+pub(super) fn deserialize_duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Duration, D::Error> {
     Seconds::deserialize(deserializer).map(Seconds::duration)
 }
 
@@ -77,6 +81,7 @@ pub(super) struct ScheduledTrialCommand {
     pub(super) command: StoredCommand,
 }
 
+/// Only the version of a file. It can be read even if the rest has an unknown format.
 #[derive(Deserialize)]
 #[serde(rename = "Head")]
 struct ExperimentHeader {
@@ -121,41 +126,45 @@ enum MeasureFile {
         of: ConditionWithServerNames,
     },
     Answered {
-        #[serde(deserialize_with = "duration")]
+        #[serde(deserialize_with = "deserialize_duration")]
         within: Duration,
     },
 }
 
 impl MeasureFile {
-    fn for_case(&self, case: &Case) -> Result<Measure, ConditionError> {
-        let named = |condition: &ConditionWithServerNames| condition.for_start(&case.labels());
+    /// Resolves the server names in the condition, using the starting state of one case.
+    fn resolve_for_case(&self, case: &Case) -> Result<Measure, ConditionError> {
+        let resolve = |condition: &ConditionWithServerNames| condition.for_start(&case.labels());
         Ok(match self {
-            Self::Time { until } => Measure::Time { until: named(until)? },
-            Self::Terms { until } => Measure::Terms {
-                until: until.as_ref().map(named).transpose()?,
+            Self::Time { until } => Measure::Time {
+                until: resolve(until)?,
             },
-            Self::Share { of } => Measure::Share { of: named(of)? },
+            Self::Terms { until } => Measure::Terms {
+                until: until.as_ref().map(resolve).transpose()?,
+            },
+            Self::Share { of } => Measure::Share { of: resolve(of)? },
             &Self::Answered { within } => Measure::Answered { within },
         })
     }
 
-    /// Returns the measure of all cases, or says why they have no common one.
-    fn for_cases(&self, cases: &[Case]) -> Result<Measure, String> {
-        let measure_of = |case: &Case| {
-            self.for_case(case).map_err(|error| match cases {
+    /// Resolves the server names in the condition. Fails unless they mean the same in all cases.
+    fn resolve_for_all_cases(&self, cases: &[Case]) -> Result<Measure, String> {
+        // An error names its case only if there are several.
+        let resolve = |case: &Case| {
+            self.resolve_for_case(case).map_err(|error| match cases {
                 [_] => error.to_string(),
                 _ => format!("in the case {}, {error}", case.name()),
             })
         };
 
-        let (first, others) = cases.split_first().expect("`check` has refused an empty list");
-        let measure = measure_of(first)?;
-        for other in others {
-            if measure_of(other)? != measure {
+        let (first_case, other_cases) = cases.split_first().expect("`validate` has refused an empty list");
+        let measure = resolve(first_case)?;
+        for case in other_cases {
+            if resolve(case)? != measure {
                 return Err(format!(
                     "a name means different servers in the cases {} and {}. Give it the same row in each `start`",
-                    first.name(),
-                    other.name()
+                    first_case.name(),
+                    case.name()
                 ));
             }
         }
@@ -177,7 +186,7 @@ struct AxisFile<'a> {
 #[serde(rename = "Value", deny_unknown_fields)]
 struct AxisValueFile<'a> {
     name: String,
-    /// Starting state, instead of that of the experiment. It keeps the settings that it does not name.
+    /// Replaces the experiment's starting state. It inherits the settings that it does not name.
     #[serde(default, borrow)]
     start: Option<&'a RawValue>,
     /// Commands at the beginning.
@@ -202,40 +211,36 @@ impl Experiment {
         }
     }
 
-    /// Reads an experiment from a text. Errors use `name` for the file.
+    /// Parses an experiment such as
+    /// `(title: "…", start: (nodes: 3), measure: Time(until: "a leader"))`.
+    /// Error messages use `name` as the name of the file.
     ///
     /// # Errors
     ///
     /// If the text is not a valid experiment, or if a starting state is impossible.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
+        // Check the version first, so that a newer file is not reported as a syntax error.
         if let Ok(ExperimentHeader { version }) = save::ron_options().from_str(text) {
             KIND.check_version(version, name)?;
         }
-        let file = save::ron_options()
-            .from_str(text)
-            .and_then(|mut file: ExperimentFile<'_>| {
-                let values = file.vary.iter_mut().flat_map(|axis| axis.values.iter_mut());
-                let first = values.flat_map(|value| &mut value.commands.0);
-                let planned = file.commands.iter_mut().map(|planned| &mut planned.command);
-                locate_orders(first.chain(planned), text)?;
-                Ok(file)
-            });
-        let file = file.map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
-        file.check().map_err(|(field, problem)| DocumentError::Part {
+        let file =
+            ExperimentFile::parse(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+
+        let field_error = |field: &'static str, problem: String| DocumentError::Part {
             name: name.to_owned(),
             place: save::place_of(text, field),
             problem,
-        })?;
-        let cases = file.cases(text, name)?;
-
-        let in_measure = |problem| DocumentError::Part {
-            name: name.to_owned(),
-            place: save::place_of(text, "measure"),
-            problem,
         };
-        let measure = file.measure.for_cases(&cases).map_err(in_measure)?;
-        if let Some(problem) = file.check_condition(&measure, &cases)? {
-            return Err(in_measure(problem));
+        file.validate()
+            .map_err(|(field, problem)| field_error(field, problem))?;
+        let cases = file.build_cases(text, name)?;
+
+        let measure = file
+            .measure
+            .resolve_for_all_cases(&cases)
+            .map_err(|problem| field_error("measure", problem))?;
+        if let Some(problem) = file.explain_impossible_condition(&measure, &cases)? {
+            return Err(field_error("measure", problem));
         }
 
         Ok(Self {
@@ -254,10 +259,21 @@ impl Experiment {
     }
 }
 
-impl ExperimentFile<'_> {
-    /// Checks everything that does not need a starting state. Returns the invalid field and the
-    /// reason.
-    fn check(&self) -> Result<(), (&'static str, String)> {
+impl<'a> ExperimentFile<'a> {
+    /// Deserializes the file, checks its commands, and records the line of each.
+    fn parse(text: &'a str) -> ron::error::SpannedResult<Self> {
+        let mut file: Self = save::ron_options().from_str(text)?;
+
+        let axis_values = file.vary.iter_mut().flat_map(|axis| axis.values.iter_mut());
+        let case_commands = axis_values.flat_map(|value| &mut value.commands.0);
+        let common_commands = file.commands.iter_mut().map(|scheduled| &mut scheduled.command);
+        locate_orders(case_commands.chain(common_commands), text)?;
+        Ok(file)
+    }
+
+    /// Checks everything that does not need a starting state. The error has the name of the invalid
+    /// field, and the problem.
+    fn validate(&self) -> Result<(), (&'static str, String)> {
         let time = self.time.map_or(DEFAULT_TIME, Seconds::duration);
         if time.is_zero() || time > TIME_MAX {
             let problem = format!("`time` must be 0.001 to {} seconds", TIME_MAX.as_secs());
@@ -266,94 +282,119 @@ impl ExperimentFile<'_> {
         if self.trials == Some(0) {
             return Err(("trials", "an experiment needs at least one trial".to_owned()));
         }
-        let mut cases = 1_usize;
+
+        let mut case_count = 1_usize;
         for axis in self.vary.iter() {
-            cases = cases.saturating_mul(axis.values.len());
-            if axis.values.iter().any(|value| value.commands.0.len() > ITEMS_MAX) {
-                return Err(("vary", format!("a value can have up to {ITEMS_MAX} commands")));
-            }
-            let names = axis.values.iter().map(|value| &value.name);
-            if let Some(odd) = names.chain([&axis.name]).find(|name| !is_name(name)) {
-                let problem = format!(
-                    "`{}` can't be a name. Names have up to 30 letters, digits, and the characters - _ . %",
-                    save::scalar::brief(odd)
-                );
-                return Err(("vary", problem));
-            }
-            let mut names: Vec<&str> = axis.values.iter().map(|value| value.name.as_str()).collect();
-            names.sort_unstable();
-            let twice = names.windows(2).find(|pair| pair[0] == pair[1]);
-            if let Some([twice, ..]) = twice {
-                return Err((
-                    "vary",
-                    format!("two values of `{}` are called `{}`", axis.name, twice),
-                ));
-            }
+            axis.validate().map_err(|problem| ("vary", problem))?;
+            case_count = case_count.saturating_mul(axis.values.len());
         }
-        if cases == 0 || cases > CASES_MAX {
-            let problem = format!("`vary` has {cases} combinations of values. Possible are 1 to {CASES_MAX}");
+        if case_count == 0 || case_count > CASES_MAX {
+            let problem =
+                format!("`vary` has {case_count} combinations of values. Possible are 1 to {CASES_MAX}");
             return Err(("vary", problem));
         }
         Ok(())
     }
 
-    /// Describes a condition that can't be met, because a server does not exist in one of the cases.
-    fn check_condition(&self, measure: &Measure, cases: &[Case]) -> Result<Option<String>, SaveError> {
+    /// Returns why the measure's condition can never be met, if it needs a server that one of the
+    /// cases does not have.
+    fn explain_impossible_condition(
+        &self,
+        measure: &Measure,
+        cases: &[Case],
+    ) -> Result<Option<String>, SaveError> {
         let Some(condition) = measure.condition() else {
             return Ok(None);
         };
+
         for case in cases {
-            let nodes = case.start.save()?.image.nodes.len() as u64;
-            let planned = self.commands.iter().map(|planned| &planned.command);
-            let mut commands = planned.chain(&case.commands);
+            let common_commands = self.commands.iter().map(|scheduled| &scheduled.command);
+            let mut commands = common_commands.chain(&case.commands);
             let can_grow = commands.any(|command| command.kind() == Some(CommandKind::Join));
-            let sizes = nodes..=if can_grow { NODES_MAX } else { nodes };
-            if let Some(problem) = condition.impossible_with(&sizes) {
+
+            let initial_size = case.start.save()?.image.nodes.len() as u64;
+            let max_size = if can_grow { NODES_MAX } else { initial_size };
+            if let Some(problem) = condition.impossible_with(&(initial_size..=max_size)) {
                 return Ok(Some(problem));
             }
         }
         Ok(None)
     }
 
-    /// Returns all combinations of values. The last property varies fastest.
-    fn cases(&self, text: &str, name: &str) -> Result<Vec<Case>, DocumentError> {
-        let mut combinations = vec![Vec::new()];
-        for axis in self.vary.iter() {
-            let extend = |earlier: &Vec<_>| {
-                let values = axis.values.iter();
-                values
-                    .map(|value| [earlier, &[value][..]].concat())
-                    .collect::<Vec<_>>()
-            };
-            combinations = combinations.iter().flat_map(extend).collect();
-        }
+    /// Builds a case for each combination of values. `text` is the content of the file.
+    fn build_cases(&self, text: &str, file_name: &str) -> Result<Vec<Case>, DocumentError> {
+        let common_start = Template::parse_start(self.start, text, file_name)?;
 
-        let common = Template::parse_start(self.start, text, name)?;
-        let case_of = |values: &Vec<&AxisValueFile<'_>>| {
-            let (mut start, mut earlier) = (common.clone(), vec![self.start]);
+        let mut cases = Vec::new();
+        for values in self.list_value_combinations() {
+            // A value with a `start` replaces the starting state, but inherits the settings that it
+            // does not name from the earlier ones.
+            let mut start = common_start.clone();
             let mut inherited = Vec::new();
-            for own in values.iter().filter_map(|value| value.start) {
-                (start, inherited) = start_after(&earlier, own, text, name)?;
-                earlier.push(own);
+            let mut earlier_starts = vec![self.start];
+            for value_start in values.iter().filter_map(|value| value.start) {
+                (start, inherited) = start_after(&earlier_starts, value_start, text, file_name)?;
+                earlier_starts.push(value_start);
             }
-            Ok(Case {
+
+            let commands = values.iter().flat_map(|value| &value.commands.0);
+            cases.push(Case {
                 values: values.iter().map(|value| value.name.clone()).collect(),
                 trials_max: values.iter().filter_map(|value| value.trials).min(),
                 start,
                 inherited,
-                commands: values
-                    .iter()
-                    .flat_map(|value| &value.commands.0)
-                    .cloned()
-                    .collect(),
-            })
-        };
-        combinations.iter().map(case_of).collect()
+                commands: commands.cloned().collect(),
+            });
+        }
+        Ok(cases)
+    }
+
+    /// Returns every way to pick one value of each property. The last property varies fastest.
+    fn list_value_combinations(&self) -> Vec<Vec<&AxisValueFile<'a>>> {
+        let mut combinations = vec![Vec::new()];
+        for axis in self.vary.iter() {
+            let mut longer_combinations = Vec::new();
+            for combination in &combinations {
+                for value in axis.values.iter() {
+                    longer_combinations.push([combination.as_slice(), &[value]].concat());
+                }
+            }
+            combinations = longer_combinations;
+        }
+        combinations
     }
 }
 
-/// True if a text can be a name in the table of results and on the command line.
-fn is_name(name: &str) -> bool {
-    let is_allowed = |letter: char| letter.is_alphanumeric() || "-_.%".contains(letter);
+impl AxisFile<'_> {
+    /// Checks the number of commands, and that the names are valid and distinct.
+    fn validate(&self) -> Result<(), String> {
+        if self.values.iter().any(|value| value.commands.0.len() > ITEMS_MAX) {
+            return Err(format!("a value can have up to {ITEMS_MAX} commands"));
+        }
+
+        let mut value_names: Vec<&String> = self.values.iter().map(|value| &value.name).collect();
+        let mut all_names = value_names.iter().copied().chain([&self.name]);
+        if let Some(invalid_name) = all_names.find(|name| !is_valid_name(name)) {
+            return Err(format!(
+                "`{}` can't be a name. Names have up to 30 letters, digits, and the characters - _ . %",
+                save::scalar::brief(invalid_name)
+            ));
+        }
+
+        // After sorting, equal names are adjacent.
+        value_names.sort_unstable();
+        if let Some([duplicate, _]) = value_names.windows(2).find(|pair| pair[0] == pair[1]) {
+            return Err(format!(
+                "two values of `{}` are called `{}`",
+                self.name, duplicate
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// True if a text such as `150-155` can be a name in the table of results and on the command line.
+fn is_valid_name(name: &str) -> bool {
+    let is_allowed = |character: char| character.is_alphanumeric() || "-_.%".contains(character);
     (1..=30).contains(&name.chars().count()) && name.chars().all(is_allowed)
 }

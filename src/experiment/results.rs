@@ -58,93 +58,113 @@ pub enum RunError {
         /// The reason.
         source: TrialError,
     },
-    /// `goes_on` returned false.
+    /// The callback of [`Experiment::run`] returned false.
     #[error("interrupted")]
     Interrupted,
 }
 
 impl Experiment {
-    /// Runs all trials. Calls `goes_on` after each with the number of finished trials and the number
-    /// of all trials, from any thread. If it returns false, no further trial begins.
+    /// Runs all trials in parallel. After each one, calls `should_continue` with the number of
+    /// finished trials and the total, from any thread. If that returns false, no more trials start.
     ///
     /// # Errors
     ///
-    /// If a trial fails, or if `goes_on` returned false. If several trials fail, the error is about
-    /// one of them.
+    /// If a trial fails, or if `should_continue` returned false. If several trials fail, the error
+    /// is about one of them.
     pub fn run(
         &self,
         options: Options,
-        goes_on: &(dyn Fn(usize, usize) -> bool + Sync),
+        should_continue: &(dyn Fn(usize, usize) -> bool + Sync),
     ) -> Result<Results, RunError> {
-        let trials_of =
-            |case: &Case| u64::from(case.trials_max.unwrap_or(u32::MAX).min(options.trials).max(1));
-        let plan: Vec<(&Case, u64)> = self
-            .cases
-            .iter()
-            .flat_map(|case| {
-                (0..trials_of(case)).map(move |trial| (case, options.first_seed.wrapping_add(trial)))
-            })
-            .collect();
-        let (finished, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
-        let threads = ThreadPoolBuilder::new()
-            .num_threads(options.threads.get())
-            .build()?;
-        let work = |&(case, seed): &(&Case, u64)| {
-            if is_over.load(Ordering::Relaxed) {
-                return Err(RunError::Interrupted);
+        let mut trials: Vec<(&Case, u64)> = Vec::new();
+        for case in &self.cases {
+            for offset in 0..options.trial_count(case) {
+                trials.push((case, options.first_seed.wrapping_add(offset)));
             }
-            let sample = self.sample(case, seed);
-            let finished = finished.fetch_add(1, Ordering::Relaxed) + 1;
-            if sample.is_err() || !goes_on(finished, plan.len()) {
-                is_over.store(true, Ordering::Relaxed);
-            }
-            sample
-        };
-        let samples: Vec<Result<Sample, RunError>> = threads.install(|| {
-            (0..plan.len())
-                .into_par_iter()
-                .map(|place| work(&plan[place]))
-                .collect()
-        });
-        if is_over.into_inner() {
-            // Trials that did not begin are also errors, but they are not the reason.
-            let mut errors = samples.into_iter().filter_map(Result::err);
-            let reason = errors.find(|error| !matches!(error, RunError::Interrupted));
-            return Err(reason.unwrap_or(RunError::Interrupted));
         }
-        let mut samples = samples.into_iter().filter_map(Result::ok);
-        let cases = self.cases.iter().map(|case| {
-            let count = usize::try_from(trials_of(case)).unwrap_or(usize::MAX);
-            CaseResult::new(
-                samples.by_ref().take(count).collect(),
-                self.measure.prefers_less(),
-            )
-        });
-        Ok(Results {
-            cases: cases.collect(),
-        })
+
+        let samples = self.run_trials_in_parallel(&trials, options.threads, should_continue)?;
+
+        // The samples have the order of `trials`, so each case takes the next few.
+        let mut samples = samples.into_iter();
+        let mut cases = Vec::new();
+        for case in &self.cases {
+            let count = usize::try_from(options.trial_count(case)).unwrap_or(usize::MAX);
+            let case_samples = samples.by_ref().take(count).collect();
+            cases.push(CaseResult::new(case_samples, self.measure.prefers_less()));
+        }
+        Ok(Results { cases })
     }
 
-    fn sample(&self, case: &Case, seed: u64) -> Result<Sample, RunError> {
-        let trial = || format!("{}/{seed}", case.name());
-        let save = self.trial(case, seed);
-        let save = save.map_err(|source| RunError::Start {
-            trial: trial(),
+    /// Runs a trial for each pair of case and seed, and returns the samples in the same order.
+    /// Starts no more trials once one has failed, or `should_continue` has returned false.
+    fn run_trials_in_parallel(
+        &self,
+        trials: &[(&Case, u64)],
+        threads: NonZeroUsize,
+        should_continue: &(dyn Fn(usize, usize) -> bool + Sync),
+    ) -> Result<Vec<Sample>, RunError> {
+        let finished_count = AtomicUsize::new(0);
+        let is_cancelled = AtomicBool::new(false);
+        let run_unless_cancelled = |&(case, seed): &(&Case, u64)| {
+            if is_cancelled.load(Ordering::Relaxed) {
+                return Err(RunError::Interrupted);
+            }
+
+            let outcome = self.run_trial(case, seed);
+            let finished = finished_count.fetch_add(1, Ordering::Relaxed) + 1;
+            if outcome.is_err() || !should_continue(finished, trials.len()) {
+                is_cancelled.store(true, Ordering::Relaxed);
+            }
+            outcome
+        };
+
+        let pool = ThreadPoolBuilder::new().num_threads(threads.get()).build()?;
+        let outcomes: Vec<Result<Sample, RunError>> =
+            pool.install(|| trials.into_par_iter().map(run_unless_cancelled).collect());
+
+        if is_cancelled.into_inner() {
+            // Trials that never started are `Interrupted`. Prefer the error that cancelled them.
+            let mut errors = outcomes.into_iter().filter_map(Result::err);
+            let cause = errors.find(|error| !matches!(error, RunError::Interrupted));
+            return Err(cause.unwrap_or(RunError::Interrupted));
+        }
+        outcomes.into_iter().collect()
+    }
+
+    /// Builds and measures one trial. An error names the trial, e.g. `150-155/17`.
+    fn run_trial(&self, case: &Case, seed: u64) -> Result<Sample, RunError> {
+        let trial_name = || format!("{}/{seed}", case.name());
+        let save = self.trial(case, seed).map_err(|source| RunError::Start {
+            trial: trial_name(),
             source,
         })?;
         self.measure(save).map_err(|source| RunError::Trial {
-            trial: trial(),
+            trial: trial_name(),
             source,
         })
     }
 }
 
+impl Options {
+    /// Returns `trials`, limited to the maximum of the case, but at least 1.
+    fn trial_count(&self, case: &Case) -> u64 {
+        let case_limit = case.trials_max.unwrap_or(u32::MAX);
+        u64::from(self.trials.min(case_limit).max(1))
+    }
+}
+
 impl CaseResult {
-    fn new(mut samples: Vec<Sample>, prefers_less: bool) -> Self {
-        samples.sort_by(|one, other| {
-            let order = one.value.total_cmp(&other.value);
-            let order = if prefers_less { order } else { order.reverse() };
-            order.then(one.seed.cmp(&other.seed))
+    /// Sorts the samples, best first. Samples with equal values are ordered by seed.
+    fn new(mut samples: Vec<Sample>, is_lower_better: bool) -> Self {
+        samples.sort_by(|left, right| {
+            let ascending = left.value.total_cmp(&right.value);
+            let best_first = if is_lower_better {
+                ascending
+            } else {
+                ascending.reverse()
+            };
+            best_first.then(left.seed.cmp(&right.seed))
         });
         Self { samples }
     }
@@ -160,18 +180,21 @@ impl CaseResult {
         complete.map(|sample| sample.value)
     }
 
-    /// Returns the share of the trials whose value meets a condition, from 0 to 1. Trials that
-    /// reached their time limit do not count.
+    /// Returns the share of all trials whose value meets a condition, from 0 to 1. A trial that
+    /// reached its time limit never meets it.
     #[expect(clippy::cast_precision_loss, reason = "there are fewer than 2^32 trials")]
     pub fn share_where(&self, is_met: impl Fn(f64) -> bool) -> f64 {
-        let met = self.complete().filter(|value| is_met(*value)).count();
-        met as f64 / self.samples.len() as f64
+        let matching_trials = self.complete().filter(|value| is_met(*value)).count();
+        matching_trials as f64 / self.samples.len() as f64
     }
 
     /// Returns the middle value, or the mean of the two middle values.
     pub fn median(&self) -> f64 {
-        let (count, at) = (self.samples.len(), |place: usize| self.samples[place].value);
-        f64::midpoint(at((count - 1) / 2), at(count / 2))
+        let count = self.samples.len();
+        // With an odd count, both are the same sample.
+        let first_middle = self.samples[(count - 1) / 2];
+        let second_middle = self.samples[count / 2];
+        f64::midpoint(first_middle.value, second_middle.value)
     }
 
     /// Returns the mean.

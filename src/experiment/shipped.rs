@@ -13,6 +13,7 @@ pub(super) const KIND: DocumentKind = DocumentKind {
     shipped: SHIPPED,
 };
 
+/// The name and the file content of each included experiment.
 const SHIPPED: &[(&str, &str)] = &[
     (
         "election-timeout",
@@ -42,8 +43,8 @@ pub fn shipped() -> impl Iterator<Item = &'static str> {
     KIND.shipped_names()
 }
 
-/// Reads the experiment in a file with this path, with or without `.ron`. If there is no such file,
-/// returns the experiment with this name that is part of the program.
+/// Loads an experiment by name. `name` is first tried as a path, with or without `.ron`, and then
+/// as the name of an included experiment.
 ///
 /// # Errors
 ///

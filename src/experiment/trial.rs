@@ -32,7 +32,7 @@ pub enum TrialError {
     #[error(transparent)]
     Image(#[from] ImageError),
     /// A command is not possible, or the commands leave nothing to measure.
-    #[error("{}", refusal(*at, source))]
+    #[error("{}", format_command_error(*at, source))]
     Command {
         /// The time of the command.
         at: VirtualTime,
@@ -53,23 +53,26 @@ pub enum TrialError {
 }
 
 impl TrialError {
-    /// The released enum can't get a variant for this. No simulated command has such an error.
-    fn nothing_to_measure(at: VirtualTime, reason: &str) -> Self {
+    /// Creates the error for a trial that leaves nothing to measure. The released enum can't get a
+    /// new variant, so this uses `CommandError::Observed`, which no simulated command returns.
+    fn nothing_to_measure(time: VirtualTime, reason: &str) -> Self {
         let source = CommandError::Observed(reason.to_owned());
-        Self::Command { at, source }
+        Self::Command { at: time, source }
     }
 }
 
-fn refusal(at: VirtualTime, source: &CommandError) -> String {
+/// Formats [`TrialError::Command`], which also stands for [`TrialError::nothing_to_measure`].
+fn format_command_error(time: VirtualTime, source: &CommandError) -> String {
     match source {
-        CommandError::Observed(reason) => format!("nothing can be measured from {at} s on: {reason}"),
-        _ => format!("the command at {at} s: {source}"),
+        CommandError::Observed(reason) => format!("nothing can be measured from {time} s on: {reason}"),
+        _ => format!("the command at {time} s: {source}"),
     }
 }
 
 /// A running trial.
 struct Trial {
     rehearsal: Rehearsal,
+    /// The time at which the trial reaches its limit.
     end: VirtualTime,
 }
 
@@ -78,18 +81,35 @@ impl Experiment {
     ///
     /// # Errors
     ///
-    /// If a command is not possible, for example because no server leads.
+    /// If a command is not possible, for example because there is no leader.
     pub fn measure(&self, trial: Save) -> Result<Sample, TrialError> {
-        self.measure_with(trial, true)
+        self.run_and_measure(trial, true)
     }
 
-    fn measure_with(&self, trial: Save, skips_messages: bool) -> Result<Sample, TrialError> {
-        let Save { image, then, .. } = trial;
-        let seed = image.seed;
-        let mut world = World::restore(image, HostKind::Inline, None)?;
+    /// Runs a trial and measures it. With `skips_messages`, conditions are checked only after the
+    /// events that can change them. That is faster, and a test checks that the result is the same.
+    fn run_and_measure(&self, save: Save, skips_messages: bool) -> Result<Sample, TrialError> {
+        let seed = save.image.seed;
+        let mut trial = self.start_trial(save, skips_messages)?;
+
+        let (value, is_complete) = match &self.measure {
+            Measure::Time { until } => trial.measure_millis_until(until)?,
+            Measure::Terms { until } => trial.count_new_terms(until.as_ref())?,
+            Measure::Share { of } => (trial.measure_percent_of_time(of)?, true),
+            Measure::Answered { within } => (trial.measure_percent_answered(*within)?, true),
+        };
+        Ok(Sample {
+            seed,
+            value,
+            is_complete,
+        })
+    }
+
+    /// Restores the cluster of a trial, and runs it up to its last command, where measuring starts.
+    fn start_trial(&self, save: Save, skips_messages: bool) -> Result<Trial, TrialError> {
+        let mut world = World::restore(save.image, HostKind::Inline, None)?;
         if matches!(self.measure, Measure::Answered { .. }) {
-            let kept = world.keep_calls();
-            kept.map_err(|source| TrialError::Command {
+            world.keep_calls().map_err(|source| TrialError::Command {
                 at: world.now(),
                 source,
             })?;
@@ -101,65 +121,45 @@ impl Experiment {
         }
 
         let end = world.now().after(self.time);
-        let rehearsal = Rehearsal::new(world, &[]).up_to(EVENTS_MAX);
-        let mut trial = Trial {
-            rehearsal: rehearsal.skipping_messages(skips_messages),
-            end,
-        };
-        trial.prepare(then)?;
-
-        let (value, is_complete) = match &self.measure {
-            Measure::Time { until } => {
-                let begun = trial.rehearsal.now();
-                let met = trial.run_until(until)?;
-                (millis(met.unwrap_or(trial.end).since(begun)), met.is_some())
-            }
-            Measure::Terms { until } => {
-                let before = trial.term();
-                let is_complete = if let Some(until) = until {
-                    trial.run_until(until)?.is_some()
-                } else {
-                    trial.run_to_end(|_| {})?;
-                    true
-                };
-                let terms = trial.term().number() - before.number();
-                (f64::from(u32::try_from(terms).unwrap_or(u32::MAX)), is_complete)
-            }
-            Measure::Share { of } => (trial.share_of(of)?, true),
-            Measure::Answered { within } => (trial.share_answered(*within)?, true),
-        };
-        Ok(Sample {
-            seed,
-            value,
-            is_complete,
-        })
+        let rehearsal = Rehearsal::new(world, &[])
+            .up_to(EVENTS_MAX)
+            .skipping_messages(skips_messages);
+        let mut trial = Trial { rehearsal, end };
+        trial.execute_commands(save.then)?;
+        Ok(trial)
     }
 }
 
 impl Trial {
-    fn play(
+    /// Runs the cluster until `player` stops, and calls `after_event` after each event. Fails if
+    /// the trial exceeds [`EVENTS_MAX`].
+    fn run_player(
         &mut self,
         player: CommandPlayer,
-        mut watch: impl FnMut(&mut Rehearsal),
+        mut after_event: impl FnMut(&mut Rehearsal),
     ) -> Result<PlayerStopReason, TrialError> {
-        let stop = self.rehearsal.play_while(player, |rehearsal, _| {
-            watch(rehearsal);
+        let stop_reason = self.rehearsal.play_while(player, |rehearsal, _| {
+            after_event(rehearsal);
             true
         });
-        stop.map_err(|_| TrialError::Events(self.rehearsal.now()))
+        stop_reason.map_err(|_| TrialError::Events(self.rehearsal.now()))
     }
 
-    /// Gives all commands at their times.
-    fn prepare(&mut self, commands: Vec<TimedCommand>) -> Result<(), TrialError> {
+    /// Executes all commands at their scheduled times.
+    fn execute_commands(&mut self, commands: Vec<TimedCommand>) -> Result<(), TrialError> {
         let end = self.end;
-        if let Some(late) = commands.iter().find(|timed| timed.at > end) {
-            return Err(TrialError::Late { at: late.at, end });
+        if let Some(late_command) = commands.iter().find(|command| command.at > end) {
+            return Err(TrialError::Late {
+                at: late_command.at,
+                end,
+            });
         }
 
-        match self.play(CommandPlayer::giving(commands), |_| {})? {
-            PlayerStopReason::Refused(TimedCommand { at, .. }, source) => {
-                Err(TrialError::Command { at, source })
-            }
+        match self.run_player(CommandPlayer::giving(commands), |_| {})? {
+            PlayerStopReason::Refused(command, source) => Err(TrialError::Command {
+                at: command.at,
+                source,
+            }),
             PlayerStopReason::Goal
             | PlayerStopReason::Limit
             | PlayerStopReason::Interrupted
@@ -167,89 +167,129 @@ impl Trial {
         }
     }
 
-    /// Runs to the end, and calls `watch` after each event.
-    fn run_to_end(&mut self, watch: impl FnMut(&mut Rehearsal)) -> Result<(), TrialError> {
-        self.play(CommandPlayer::through(self.end), watch).map(drop)
+    /// Runs to the end of the trial, and calls `after_event` after each event.
+    fn run_to_end(&mut self, after_event: impl FnMut(&mut Rehearsal)) -> Result<(), TrialError> {
+        self.run_player(CommandPlayer::through(self.end), after_event)?;
+        Ok(())
     }
 
-    /// Returns the time at which a condition is met, or `None` if that is not before the end.
+    /// Runs until a condition is met, and returns that time, or `None` if the trial ends first.
     fn run_until(&mut self, condition: &Condition) -> Result<Option<VirtualTime>, TrialError> {
         let player = self.rehearsal.player_for(&WaitCommand::Until(condition.clone()));
-        let stop = self.play(player.up_to(self.end), |_| {})?;
-        Ok((stop == PlayerStopReason::Goal).then(|| self.rehearsal.now()))
+        let stop_reason = self.run_player(player.up_to(self.end), |_| {})?;
+        if stop_reason == PlayerStopReason::Goal {
+            Ok(Some(self.rehearsal.now()))
+        } else {
+            Ok(None)
+        }
     }
 
-    /// Returns the share of the remaining time during which a condition is met, in percent.
-    fn share_of(&mut self, condition: &Condition) -> Result<f64, TrialError> {
-        let begun = self.rehearsal.now();
-        if begun == self.end {
+    /// Runs until a condition is met or the trial ends. Returns the elapsed milliseconds, and
+    /// whether the condition was met.
+    fn measure_millis_until(&mut self, condition: &Condition) -> Result<(f64, bool), TrialError> {
+        let start = self.rehearsal.now();
+        let met_at = self.run_until(condition)?;
+        let elapsed = met_at.unwrap_or(self.end).since(start);
+        Ok((to_millis(elapsed), met_at.is_some()))
+    }
+
+    /// Runs until a condition is met or the trial ends. Returns the number of new terms, and
+    /// whether the count is complete. Without a condition, it always is.
+    fn count_new_terms(&mut self, until: Option<&Condition>) -> Result<(f64, bool), TrialError> {
+        let initial_term = self.highest_term();
+        let is_complete = if let Some(condition) = until {
+            self.run_until(condition)?.is_some()
+        } else {
+            self.run_to_end(|_| {})?;
+            true
+        };
+
+        let new_terms = self.highest_term().number() - initial_term.number();
+        Ok((
+            f64::from(u32::try_from(new_terms).unwrap_or(u32::MAX)),
+            is_complete,
+        ))
+    }
+
+    /// Runs to the end, and returns the percentage of that time during which a condition is met.
+    fn measure_percent_of_time(&mut self, condition: &Condition) -> Result<f64, TrialError> {
+        let start = self.rehearsal.now();
+        if start == self.end {
             let reason = "the trial ends with its last command. Change `time`";
-            return Err(TrialError::nothing_to_measure(begun, reason));
+            return Err(TrialError::nothing_to_measure(start, reason));
         }
 
-        let mut watch = self.rehearsal.watch(condition.clone());
-        let mut is_met =
-            |rehearsal: &mut Rehearsal| watch.is_met(&rehearsal.snapshot(), rehearsal.commands());
-        let mut holds = is_met(&mut self.rehearsal);
-        let (mut since, mut total) = (begun, Duration::ZERO);
+        let mut watcher = self.rehearsal.watch(condition.clone());
+        let mut check_condition =
+            |rehearsal: &mut Rehearsal| watcher.is_met(&rehearsal.snapshot(), rehearsal.commands());
+
+        // The result of a check holds until the next check.
+        let mut is_met = check_condition(&mut self.rehearsal);
+        let mut last_check = start;
+        let mut time_met = Duration::ZERO;
         self.run_to_end(|rehearsal| {
             if !rehearsal.can_have_changed(condition) {
                 return;
             }
             let now = rehearsal.now();
-            if holds {
-                total += now.since(since);
+            if is_met {
+                time_met += now.since(last_check);
             }
-            since = now;
-            holds = is_met(rehearsal);
+            last_check = now;
+            is_met = check_condition(rehearsal);
         })?;
-        if holds {
-            total += self.end.since(since);
+        if is_met {
+            time_met += self.end.since(last_check);
         }
-        Ok(percent(millis(total), millis(self.end.since(begun))))
+
+        Ok(to_percent(to_millis(time_met), to_millis(self.end.since(start))))
     }
 
-    /// Returns the share of requests that got a result in time, in percent.
-    fn share_answered(&mut self, within: Duration) -> Result<f64, TrialError> {
-        let begun = self.rehearsal.now();
+    /// Runs to the end, and returns the percentage of client requests that were answered in time.
+    fn measure_percent_answered(&mut self, time_limit: Duration) -> Result<f64, TrialError> {
+        let start = self.rehearsal.now();
         self.run_to_end(|_| {})?;
-        let calls = self.rehearsal.world_mut().calls().map(|calls| &calls.calls);
-        let (mut asked, mut answered) = (0_u32, 0_u32);
-        for call in calls
-            .into_iter()
-            .flat_map(raft_consensus::types::ChunkedVec::iter)
-        {
-            if call.called < begun || call.called.after(within) > self.end {
-                continue;
+
+        let mut requests = 0_u32;
+        let mut answered_in_time = 0_u32;
+        if let Some(history) = self.rehearsal.world_mut().calls() {
+            for call in history.calls.iter() {
+                // Count a request only if its whole time limit lies within the measurement.
+                if call.called < start || call.called.after(time_limit) > self.end {
+                    continue;
+                }
+                requests += 1;
+
+                if let RequestOutcome::Answer { at: answered_at, .. } = call.told()
+                    && answered_at.since(call.called) <= time_limit
+                {
+                    answered_in_time += 1;
+                }
             }
-            asked += 1;
-            let is_in_time =
-                matches!(call.told(), RequestOutcome::Answer { at, .. } if at.since(call.called) <= within);
-            answered += u32::from(is_in_time);
         }
 
-        if asked == 0 {
+        if requests == 0 {
             let reason = "no client sends a request whose `within` ends before the trial does. Add a command \
                           such as `workload 10`, or change `time`";
-            return Err(TrialError::nothing_to_measure(begun, reason));
+            return Err(TrialError::nothing_to_measure(start, reason));
         }
-        Ok(percent(f64::from(answered), f64::from(asked)))
+        Ok(to_percent(f64::from(answered_in_time), f64::from(requests)))
     }
 
     /// Returns the highest term of all servers.
-    fn term(&mut self) -> Term {
+    fn highest_term(&mut self) -> Term {
         let terms = self.rehearsal.snapshot().nodes.into_iter().map(|node| node.term);
         terms.max().unwrap_or_default()
     }
 }
 
-fn millis(duration: Duration) -> f64 {
+fn to_millis(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1e3
 }
 
-/// Returns a share in percent. The share of nothing is 0.
-fn percent(part: f64, whole: f64) -> f64 {
-    part / whole * 100.0
+/// Returns `part` as a percentage of `total`, which must not be 0.
+fn to_percent(part: f64, total: f64) -> f64 {
+    part / total * 100.0
 }
 
 #[cfg(test)]
@@ -259,16 +299,16 @@ mod tests {
     /// Checking conditions after selected events finds the same moments as after every event.
     #[test]
     #[ignore = "slow; ./check runs it"]
-    fn no_event_that_changes_a_condition_is_left_out() {
+    fn skipping_messages_does_not_change_measurements() {
         for name in shipped() {
             let experiment = named(name).unwrap();
             for case in &experiment.cases {
                 for seed in 1..=3 {
                     let trial = || experiment.trial(case, seed).unwrap();
-                    let all = experiment.measure_with(trial(), false).unwrap();
+                    let without_skipping = experiment.run_and_measure(trial(), false).unwrap();
                     assert_eq!(
-                        experiment.measure_with(trial(), true).unwrap(),
-                        all,
+                        experiment.run_and_measure(trial(), true).unwrap(),
+                        without_skipping,
                         "{name} {}",
                         case.name()
                     );

@@ -125,7 +125,7 @@ pub enum Task {
 ///
 /// # Errors
 ///
-/// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
+/// The error describes the problem in one sentence. [`CliError::code`] returns its exit code.
 #[deprecated = "use `CommandLine::perform`"]
 pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
     CommandLine::from(cli.clone()).perform()
@@ -133,18 +133,19 @@ pub fn perform(cli: &Cli) -> Result<ExitCode, CliError> {
 
 impl From<Cli> for CommandLine {
     fn from(Cli { task, screen }: Cli) -> Self {
-        Self::new(task.map(subcommand_of), screen)
+        Self::new(task.map(convert_to_subcommand), screen)
     }
 }
 
-/// Options that came after release 0.1.2 get their defaults.
-fn subcommand_of(task: Task) -> Subcommand {
+/// Converts a subcommand of release 0.1.2. Options that were added later get their defaults.
+fn convert_to_subcommand(task: Task) -> Subcommand {
     match task {
         #[cfg(feature = "tui")]
         Task::Learn(args) => Subcommand::Learn(args),
         Task::Possible(args) => Subcommand::Possible(args),
         Task::Quiz(args) => Subcommand::Quiz(args),
         Task::Run(args) => Subcommand::Run {
+            // `RunArgs` does not record which options were typed, so compare with the defaults.
             explicit: ExplicitRunOptions {
                 // In that release, a save kept its own seed.
                 has_seed: args.save_to_load.is_none() && args.seed != 1,
@@ -201,12 +202,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_released_definition_holds_together() {
+    fn released_clap_definition_is_consistent() {
         Cli::command().debug_assert();
     }
 
     #[test]
-    fn a_converted_command_line_equals_the_parsed_one() {
+    fn converted_command_line_equals_directly_parsed_one() {
         for line in [
             "raft-play --nodes 3 --paused",
             "raft-play run figure-7 --for 2s",

@@ -11,15 +11,15 @@ use raft_play_service::__private::serve::LEAVE_TIMEOUT;
 use crate::words::shell_word;
 
 /// Maximum time until a server has left the cluster and stopped.
-const END_TIMEOUT: Duration = LEAVE_TIMEOUT.saturating_add(Duration::from_secs(5));
+const EXIT_TIMEOUT: Duration = LEAVE_TIMEOUT.saturating_add(Duration::from_secs(5));
 
-/// Time between two looks at whether it has stopped.
-const LOOK: Duration = Duration::from_millis(20);
+/// Time between two checks whether the server has stopped.
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The output of the server, in its folder.
-const LOG: &str = "log";
+/// The file in the server's folder that receives its standard error.
+const LOG_FILE: &str = "log";
 
-/// A server that leaves the cluster when its standard input is closed. That happens also if this
+/// A server that leaves the cluster when its standard input is closed. That also happens if this
 /// process is killed.
 pub(super) struct SpawnedServerProcess {
     process: Child,
@@ -27,9 +27,10 @@ pub(super) struct SpawnedServerProcess {
 }
 
 impl SpawnedServerProcess {
-    /// Starts a server that joins the cluster of this one.
-    pub(super) fn start(url: &str, token: Option<&Path>) -> std::io::Result<Self> {
+    /// Starts a server in a temporary folder. It joins the cluster of the server at `member_url`.
+    pub(super) fn spawn(member_url: &str, token_file: Option<&Path>) -> std::io::Result<Self> {
         let folder = tempfile::Builder::new().prefix("raft-play-").tempdir()?;
+
         let mut command = Command::new(std::env::current_exe()?);
         command.args([
             "serve",
@@ -38,46 +39,57 @@ impl SpawnedServerProcess {
             "--log",
             "error",
             "--join",
-            url,
+            member_url,
         ]);
         command.arg("--data-dir").arg(folder.path());
-        if let Some(token) = token {
-            command.arg("--token-file").arg(token);
+        if let Some(token_file) = token_file {
+            command.arg("--token-file").arg(token_file);
         }
         command
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
-            .stderr(File::create(folder.path().join(LOG))?);
-        // Signals from the terminal must not end it before it has left the cluster.
+            .stderr(File::create(folder.path().join(LOG_FILE))?);
+        // Signals from the terminal must not end the server before it has left the cluster.
         raft_play_system::process::detach(&mut command);
+
         let process = command.spawn()?;
         let folder = folder.keep();
         Ok(Self { process, folder })
     }
 
-    /// Returns what has become of the server, or `None` while it runs. It is an error if the server has
-    /// failed.
-    pub(super) fn end(&mut self) -> Option<Result<String, String>> {
-        let status = self.process.try_wait().ok()??;
+    /// Returns a message for the user if the server has exited, or `None` while it runs. The
+    /// message is an `Err` if the server has failed.
+    pub(super) fn poll_exit(&mut self) -> Option<Result<String, String>> {
+        let Ok(Some(status)) = self.process.try_wait() else {
+            return None;
+        };
         if status.success() {
             return Some(Ok("The added server has left the cluster".to_owned()));
         }
-        let log = fs::read_to_string(self.folder.join(LOG)).unwrap_or_default();
-        let reason = log
-            .lines()
-            .rev()
-            .find_map(|line| line.strip_prefix("raft-play: "));
-        let reason = reason.map_or_else(|| status.to_string(), str::to_owned);
-        if self.folder.join("service.ron").exists() {
-            return Some(Err(format!("{reason}. {}", self.advice())));
+
+        let reason = self.read_last_error().unwrap_or_else(|| status.to_string());
+        let has_joined = self.folder.join("service.ron").exists();
+        if has_joined {
+            return Some(Err(format!("{reason}. {}", self.format_restart_advice())));
         }
-        // It has never been a member.
+
+        // The server has never been a member, so its folder is not needed.
         drop(fs::remove_dir_all(&self.folder));
         Some(Err(format!("Can't add a server: {reason}")))
     }
 
-    /// Says how the user can start the server again.
-    fn advice(&self) -> String {
+    /// Returns the last error in the server's log: the text after `raft-play: `.
+    fn read_last_error(&self) -> Option<String> {
+        let log = fs::read_to_string(self.folder.join(LOG_FILE)).ok()?;
+        let error = log
+            .lines()
+            .rev()
+            .find_map(|line| line.strip_prefix("raft-play: "))?;
+        Some(error.to_owned())
+    }
+
+    /// Tells the user how to start the server again.
+    fn format_restart_advice(&self) -> String {
         format!(
             "The cluster still counts on it. To continue it: raft-play serve --data-dir {}",
             shell_word(&self.folder)
@@ -85,21 +97,21 @@ impl SpawnedServerProcess {
     }
 
     /// Asks the server to leave the cluster and to stop, without waiting for it.
-    pub(super) fn begin_end(&mut self) {
+    pub(super) fn request_stop(&mut self) {
         drop(self.process.stdin.take());
     }
 
-    /// Waits until the server has stopped, and returns what has become of it.
-    pub(super) fn wait(mut self) -> String {
-        let begun = Instant::now();
+    /// Waits up to [`EXIT_TIMEOUT`] for the server to exit, and returns a message for the user.
+    pub(super) fn wait_for_exit(mut self) -> String {
+        let started_at = Instant::now();
         loop {
-            if let Some(Ok(end) | Err(end)) = self.end() {
-                return end;
+            if let Some(Ok(message) | Err(message)) = self.poll_exit() {
+                return message;
             }
-            if begun.elapsed() > END_TIMEOUT {
-                return format!("The added server does not stop. {}", self.advice());
+            if started_at.elapsed() > EXIT_TIMEOUT {
+                return format!("The added server does not stop. {}", self.format_restart_advice());
             }
-            thread::sleep(LOOK);
+            thread::sleep(EXIT_POLL_INTERVAL);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Reads the journals of all servers, and puts their steps in order.
 //!
-//! Each server has a thread that asks it for news. Another thread waits until all reachable servers
-//! have reported up to a moment, and then passes on everything up to this moment.
+//! One thread per server polls its journal. The merger thread waits until all reachable servers
+//! have reported up to some time, and then forwards all observations up to that time to the screen.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 use raft_consensus::types::{Incarnation, NodeId, Payload, VirtualTime};
-use raft_play_files::recording::{ClientCall, Observation, Observed, Recorder, Report};
+use raft_play_files::recording::{Observation, Observed, Recorder, Report};
 use raft_play_screen::cluster::observed::LiveCluster;
 use raft_play_service::__private::http_client::{
     agent_with_secret, describe_request_error, parse_error_reason,
@@ -25,492 +25,674 @@ use raft_simulator::playground::Command;
 use super::requests::RequestSender;
 use crate::error::CliError;
 
-/// Time between two questions to a server.
-const INTERVAL: Duration = Duration::from_millis(80);
+/// Time between two polls of a server.
+const POLL_INTERVAL: Duration = Duration::from_millis(80);
 
 /// A server that does not answer for this long counts as unreachable.
-const PATIENCE: Duration = Duration::from_millis(800);
+const POLL_TIMEOUT: Duration = Duration::from_millis(800);
 
-/// Time between two attempts to reach a server again.
-const PAUSE: Duration = Duration::from_millis(400);
+/// Time between two attempts to reach an unreachable server.
+const RETRY_INTERVAL: Duration = Duration::from_millis(400);
 
 /// Maximum number of servers that are watched.
 const SERVERS_MAX: usize = 64;
 
-/// Maximum number of addresses at which a server is looked for.
+/// Maximum number of addresses that are tried for one server.
 const ADDRESSES_MAX: usize = 4;
 
-/// The largest report that is read, in bytes.
-const REPORT_MAX: u64 = 64 << 20;
+/// Maximum size of a report, in bytes.
+const REPORT_BYTES_MAX: u64 = 64 << 20;
 
-/// Time after which a member that no server can reach counts as unreachable.
-const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(2);
+/// Time after which a member without a known address counts as unreachable.
+const MISSING_ADDRESS_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// News for the thread that puts them in order.
+/// A message to the thread that merges the observations.
 pub(crate) enum ObservationMergerInput {
-    /// A server has answered, or could not be reached.
-    Report(NodeId, Box<Result<PollResponse, String>>),
-    /// The user has given a command, or the cluster did not carry it out, at this time.
-    Command(u64, Observed),
-    /// A server that the user has named did not answer at first, but does now.
-    Found(String, Box<Report>),
+    /// A server has answered a poll, or could not be reached.
+    PollResult(NodeId, Box<Result<PollResponse, String>>),
+    /// At this Unix time, the user gave a command, or the cluster failed to execute one.
+    UserCommand(u64, Observed),
+    /// The server at this URL from the command line did not answer at startup, but has now.
+    LateFirstReport(String, Box<Report>),
 }
 
-/// The answer of a server, with the times of question and answer by the clock of this computer.
+/// The answer of a server to a poll.
 pub(crate) struct PollResponse {
     /// The address at which the server answered.
     url: String,
     report: Report,
-    asked: u64,
-    answered: u64,
+    /// Unix time of the request in nanoseconds, by this computer's clock.
+    sent_at: u64,
+    /// Unix time of the response, by the same clock.
+    received_at: u64,
 }
 
 /// The screen's connection with a running cluster.
 pub(crate) struct WatchedClusterConnection {
+    /// Batches of observations, each with the time up to which they are complete.
     observations: Receiver<(Vec<Observation>, VirtualTime)>,
-    sender: RequestSender,
-    messages: Receiver<String>,
+    request_sender: RequestSender,
+    user_messages: Receiver<String>,
 }
 
 impl WatchedClusterConnection {
-    /// Starts to watch the cluster of the servers that have just answered. `silent` are the
-    /// addresses of those that have not.
+    /// Starts the threads that watch a cluster. `first_reports` has the URL and the report of each
+    /// server that has just answered. `unreachable_urls` are retried in the background.
     pub(crate) fn start(
-        first: &[(String, Report)],
-        silent: Vec<String>,
-        token: Option<PathBuf>,
+        first_reports: &[(String, Report)],
+        unreachable_urls: Vec<String>,
+        token_file: Option<PathBuf>,
         recorder: Option<Recorder<File>>,
     ) -> Result<Self, CliError> {
-        let (input, received) = unbounded();
-        let (observations, observed) = unbounded();
-        let (messages, told) = unbounded();
-        let addresses = first.iter().map(|(url, report)| (report.journal.id, url.clone()));
-        let addresses: BTreeMap<NodeId, String> = addresses.collect();
-        let secret = token.as_deref().map(read_token).transpose()?;
-        let sender = RequestSender::start(token, input.clone(), messages.clone())?;
-        for url in silent {
-            let (input, secret) = (input.clone(), secret.clone());
+        let (input_sender, input_receiver) = unbounded();
+        let (observation_sender, observation_receiver) = unbounded();
+        let (message_sender, message_receiver) = unbounded();
+        let secret = token_file.as_deref().map(read_token).transpose()?;
+        let request_sender = RequestSender::start(token_file, input_sender.clone(), message_sender.clone())?;
+
+        for url in unreachable_urls {
+            let merger = input_sender.clone();
+            let secret = secret.clone();
             thread::Builder::new()
                 .name("watch-silent".to_owned())
-                .spawn(move || find(&url, secret.as_deref(), &input))?;
+                .spawn(move || retry_until_first_report(&url, secret.as_deref(), &merger))?;
         }
+
+        let user_urls = first_reports
+            .iter()
+            .map(|(url, report)| (report.journal.id, url.clone()));
         let mut merger = ObservationMerger {
-            begun: unix_time(),
-            given: addresses,
+            started_at: unix_time(),
+            user_urls: user_urls.collect(),
             secret,
             servers: BTreeMap::new(),
             members: BTreeSet::new(),
-            unknown: BTreeMap::new(),
-            others: Vec::new(),
-            passed_on: VirtualTime::default(),
-            input: input.clone(),
-            observations,
+            address_missing_since: BTreeMap::new(),
+            local_observations: Vec::new(),
+            forwarded_until: VirtualTime::default(),
+            input_sender,
+            observation_sender,
             recorder,
-            messages,
-            sender: sender.clone(),
-            have_clocks_differed: false,
+            user_messages: message_sender,
+            request_sender: request_sender.clone(),
+            has_reported_different_clocks: false,
         };
-        for (_, report) in first {
-            merger.meet(&report.journal);
+        for (_, report) in first_reports {
+            merger.discover_servers(&report.journal);
         }
         thread::Builder::new()
             .name("watch".to_owned())
-            .spawn(move || merger.run(&received))?;
+            .spawn(move || merger.run(&input_receiver))?;
+
         Ok(Self {
-            observations: observed,
-            sender,
-            messages: told,
+            observations: observation_receiver,
+            request_sender,
+            user_messages: message_receiver,
         })
     }
 
-    /// Returns what carries out the user's commands.
-    pub(crate) fn sender(&self) -> RequestSender {
-        self.sender.clone()
+    /// Returns a handle that sends the user's commands to the cluster.
+    pub(crate) fn request_sender(&self) -> RequestSender {
+        self.request_sender.clone()
     }
 }
 
 impl LiveCluster for WatchedClusterConnection {
     fn receive(&mut self) -> (Vec<Observation>, VirtualTime) {
-        let (mut all, mut until) = (Vec::new(), VirtualTime::default());
-        for (observations, complete) in self.observations.try_iter() {
-            all.extend(observations);
-            until = complete;
+        let mut observations = Vec::new();
+        let mut complete_until = VirtualTime::default();
+        for (batch, batch_end) in self.observations.try_iter() {
+            observations.extend(batch);
+            complete_until = batch_end;
         }
-        (all, until)
+        (observations, complete_until)
     }
 
     fn request(&mut self, command: &Command) -> Result<(), String> {
-        self.sender.send(command)
+        self.request_sender.send_command(command)
     }
 
     fn drain_answers(&mut self) -> Vec<String> {
-        self.messages.try_iter().collect()
+        self.user_messages.try_iter().collect()
     }
 }
 
-/// Asks a server for its report since an earlier one.
-pub(crate) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) -> Result<Report, String> {
-    let request = agent.get(format!("{url}/journal?after={after}&calls={calls}"));
-    let mut answer = request.call().map_err(|error| describe_request_error(&error))?;
-    let text = answer.body_mut().with_config().limit(REPORT_MAX).read_to_string();
-    let text = text.map_err(|error| describe_request_error(&error))?;
-    ron::from_str(&text).map_err(|_| {
-        parse_error_reason(&text).unwrap_or_else(|| "it runs another version of raft-play".to_owned())
+/// The position at which a server's next report starts. The default asks for a full report.
+#[derive(Clone, Copy, Default)]
+struct ReportCursor {
+    next_step: u64,
+    next_call: u64,
+}
+
+/// Fetches a report from a server without continuing an earlier one.
+pub(crate) fn fetch_full_report(agent: &ureq::Agent, url: &str) -> Result<Report, String> {
+    fetch_report_since(agent, url, ReportCursor::default())
+}
+
+/// Fetches the steps and client calls of a server from `cursor` on.
+fn fetch_report_since(agent: &ureq::Agent, url: &str, cursor: ReportCursor) -> Result<Report, String> {
+    let request = agent.get(format!(
+        "{url}/journal?after={}&calls={}",
+        cursor.next_step, cursor.next_call
+    ));
+    let mut response = request.call().map_err(|error| describe_request_error(&error))?;
+    let body = response
+        .body_mut()
+        .with_config()
+        .limit(REPORT_BYTES_MAX)
+        .read_to_string()
+        .map_err(|error| describe_request_error(&error))?;
+
+    // A body that is not a report is either an error message or a report in another format.
+    ron::from_str(&body).map_err(|_| {
+        parse_error_reason(&body).unwrap_or_else(|| "it runs another version of raft-play".to_owned())
     })
 }
 
-/// Waits until a server answers for the first time.
-fn find(url: &str, secret: Option<&str>, input: &Sender<ObservationMergerInput>) {
-    let agent = agent_with_secret(PATIENCE, secret);
+/// Retries an unreachable server until it answers, and sends its first report to the merger.
+fn retry_until_first_report(url: &str, secret: Option<&str>, merger: &Sender<ObservationMergerInput>) {
+    let agent = agent_with_secret(POLL_TIMEOUT, secret);
     loop {
-        thread::sleep(PAUSE);
-        if let Ok(report) = ask(&agent, url, (0, 0)) {
-            drop(input.send(ObservationMergerInput::Found(url.to_owned(), Box::new(report))));
+        thread::sleep(RETRY_INTERVAL);
+        if let Ok(report) = fetch_full_report(&agent, url) {
+            drop(merger.send(ObservationMergerInput::LateFirstReport(
+                url.to_owned(),
+                Box::new(report),
+            )));
             return;
         }
     }
 }
 
-/// Asks one server again and again, until the screen is closed. If it does not answer, its next known
-/// address is tried.
-fn poll(
+/// Polls one server until the screen is closed, and sends each result to the merger. After a
+/// failure, tries the server's next known address.
+fn poll_server(
     id: NodeId,
     secret: Option<&str>,
     mut urls: Vec<String>,
-    addresses: &Receiver<Vec<String>>,
-    input: &Sender<ObservationMergerInput>,
+    url_updates: &Receiver<Vec<String>>,
+    merger: &Sender<ObservationMergerInput>,
 ) {
-    let agent = agent_with_secret(PATIENCE, secret);
-    let (mut url, mut after) = (urls[0].clone(), (0, 0));
+    let agent = agent_with_secret(POLL_TIMEOUT, secret);
+    let mut url = urls[0].clone();
+    let mut cursor = ReportCursor::default();
     loop {
-        urls = addresses.try_iter().last().unwrap_or(urls);
-        let asked = unix_time();
-        let report = ask(&agent, &url, after);
-        let report = report.and_then(|report| {
-            let is_same = report.journal.id == id;
-            let other = || format!("{} answers there", report.journal.id);
-            if is_same { Ok(report) } else { Err(other()) }
-        });
-        after = report
-            .as_ref()
-            .map_or((0, 0), |report| (report.journal.next, report.next_call));
-        let pause = if report.is_ok() { INTERVAL } else { PAUSE };
-        let answered = unix_time();
-        if report.is_err() {
-            let place = urls.iter().position(|known| *known == url);
-            let next = place.map_or(0, |place| (place + 1) % urls.len());
-            url.clone_from(&urls[next]);
+        if let Some(latest_urls) = url_updates.try_iter().last() {
+            urls = latest_urls;
         }
-        let response = report.map(|report| PollResponse {
-            url: url.clone(),
-            report,
-            asked,
-            answered,
-        });
-        if input
-            .send(ObservationMergerInput::Report(id, Box::new(response)))
-            .is_err()
-        {
+
+        let result = poll_once(&agent, id, &url, cursor);
+        let pause = if let Ok(PollResponse { report, .. }) = &result {
+            cursor = ReportCursor {
+                next_step: report.journal.next,
+                next_call: report.next_call,
+            };
+            POLL_INTERVAL
+        } else {
+            cursor = ReportCursor::default();
+            let current_index = urls.iter().position(|candidate| *candidate == url);
+            let next_index = current_index.map_or(0, |index| (index + 1) % urls.len());
+            url.clone_from(&urls[next_index]);
+            RETRY_INTERVAL
+        };
+
+        let send_result = merger.send(ObservationMergerInput::PollResult(id, Box::new(result)));
+        if send_result.is_err() {
             return;
         }
         thread::sleep(pause);
     }
 }
 
-/// Known state of a server.
-struct WatchedServer {
-    /// Tells its thread where the server can be.
-    addresses: Sender<Vec<String>>,
-    /// Its possible addresses: that of the user comes first, then those that servers have reported,
-    /// oldest first.
-    urls: Vec<String>,
-    /// The address at which it answered last.
-    url: String,
-    incarnation: Incarnation,
-    /// Its observations that were not passed on yet, in the order of time.
-    waiting: Vec<Observation>,
-    /// Everything that it did up to this time is known. `None` while it is unreachable.
-    complete: Option<VirtualTime>,
-    /// True if the story says that it can't be reached.
-    is_lost: bool,
-    /// When it was reachable the last time.
-    last: VirtualTime,
-    /// Difference between its clock and that of this computer in nanoseconds, and the largest error
-    /// of this value.
-    clock: (i64, u64),
+/// Fetches and timestamps one report. Fails if another server than `id` answers at `url`.
+fn poll_once(
+    agent: &ureq::Agent,
+    id: NodeId,
+    url: &str,
+    cursor: ReportCursor,
+) -> Result<PollResponse, String> {
+    let sent_at = unix_time();
+    let report = fetch_report_since(agent, url, cursor)?;
+    let received_at = unix_time();
+
+    if report.journal.id != id {
+        return Err(format!("{} answers there", report.journal.id));
+    }
+    Ok(PollResponse {
+        url: url.to_owned(),
+        report,
+        sent_at,
+        received_at,
+    })
 }
 
-/// Puts the observations of all servers in order.
+/// What the merger knows about one server.
+struct WatchedServer {
+    /// Sends changes of `urls` to the thread that polls the server.
+    url_updates: Sender<Vec<String>>,
+    /// The server's possible addresses: first the one from the user, then those that servers have
+    /// reported, oldest first.
+    urls: Vec<String>,
+    /// The address at which the server last answered.
+    last_url: String,
+    incarnation: Incarnation,
+    /// Observations that have not been forwarded yet, in order of time.
+    pending: Vec<Observation>,
+    /// Everything that the server did up to this time is known. `None` while it is unreachable.
+    complete_until: Option<VirtualTime>,
+    /// True if the story already says that the server is unreachable.
+    is_reported_unreachable: bool,
+    /// The time of the server's last report.
+    last_contact: VirtualTime,
+    clock_offset: ClockOffset,
+}
+
+impl WatchedServer {
+    /// Adds an address to try, unless it is already known. If the list is full, drops the oldest
+    /// address that does not come from the user.
+    fn add_url(&mut self, url: String, has_user_url: bool) {
+        if self.urls.contains(&url) {
+            return;
+        }
+
+        if self.urls.len() == ADDRESSES_MAX {
+            // The user's address, if there is one, has index 0.
+            let oldest_reported_index = usize::from(has_user_url);
+            self.urls.remove(oldest_reported_index);
+        }
+        self.urls.push(url);
+        drop(self.url_updates.send(self.urls.clone()));
+    }
+}
+
+/// Merges the observations of all servers into one stream, in order of time.
 struct ObservationMerger {
-    /// Beginning of the recording, in nanoseconds since 1970.
-    begun: u64,
-    /// Addresses that the user gave. They are tried first.
-    given: BTreeMap<NodeId, String>,
+    /// Start of the recording, in nanoseconds since 1970.
+    started_at: u64,
+    /// The addresses from the command line. They are tried first.
+    user_urls: BTreeMap<NodeId, String>,
     secret: Option<String>,
     servers: BTreeMap<NodeId, WatchedServer>,
     /// Members of the latest known configuration.
     members: BTreeSet<NodeId>,
-    /// Members whose address no server knows, with the time since when. `None` if the story says so.
-    unknown: BTreeMap<NodeId, Option<VirtualTime>>,
-    /// Observations that no server has reported.
-    others: Vec<Observation>,
-    /// Everything up to this time was passed on.
-    passed_on: VirtualTime,
-    input: Sender<ObservationMergerInput>,
-    observations: Sender<(Vec<Observation>, VirtualTime)>,
+    /// Members whose address no server knows, and since when. `None` once the story has said so.
+    address_missing_since: BTreeMap<NodeId, Option<VirtualTime>>,
+    /// Pending observations that come from this process instead of a server.
+    local_observations: Vec<Observation>,
+    /// Everything up to this time has been forwarded to the screen.
+    forwarded_until: VirtualTime,
+    /// Each new polling thread gets a clone of this sender.
+    input_sender: Sender<ObservationMergerInput>,
+    observation_sender: Sender<(Vec<Observation>, VirtualTime)>,
     recorder: Option<Recorder<File>>,
-    messages: Sender<String>,
-    sender: RequestSender,
-    have_clocks_differed: bool,
+    user_messages: Sender<String>,
+    request_sender: RequestSender,
+    has_reported_different_clocks: bool,
 }
 
 impl ObservationMerger {
-    fn run(mut self, received: &Receiver<ObservationMergerInput>) {
+    /// Handles inputs and forwards observations until the screen is closed.
+    fn run(mut self, inputs: &Receiver<ObservationMergerInput>) {
         loop {
-            match received.recv_timeout(INTERVAL) {
-                Ok(ObservationMergerInput::Report(id, response)) => match *response {
-                    Ok(response) => self.on_answer(id, response),
-                    Err(reason) => self.on_failure(id, &reason),
-                },
-                Ok(ObservationMergerInput::Command(at, what)) => {
-                    let at = self.time(at, (0, 0));
-                    self.others.push(Observation { at, what });
-                }
-                Ok(ObservationMergerInput::Found(url, report)) => {
-                    self.given.insert(report.journal.id, url);
-                    self.meet(&report.journal);
-                }
+            match inputs.recv_timeout(POLL_INTERVAL) {
+                Ok(input) => self.handle_input(input),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }
-            if !self.pass_on() {
+
+            let is_screen_open = self.forward_complete_observations();
+            if !is_screen_open {
                 return;
             }
         }
     }
 
-    /// Starts to watch all members that this server knows. It also knows those that were removed.
-    fn meet(&mut self, page: &JournalPage) {
-        self.learn_members(page);
+    fn handle_input(&mut self, input: ObservationMergerInput) {
+        match input {
+            ObservationMergerInput::PollResult(id, result) => match *result {
+                Ok(response) => self.on_poll_response(id, response),
+                Err(reason) => self.on_poll_failure(id, &reason),
+            },
+            ObservationMergerInput::UserCommand(unix_nanos, event) => {
+                let time = self.to_observation_time(unix_nanos, ClockOffset::ZERO);
+                self.local_observations.push(Observation {
+                    at: time,
+                    what: event,
+                });
+            }
+            ObservationMergerInput::LateFirstReport(url, report) => {
+                self.user_urls.insert(report.journal.id, url);
+                self.discover_servers(&report.journal);
+            }
+        }
+    }
+
+    /// Learns the members and their addresses from a server's journal, and starts to poll new ones.
+    fn discover_servers(&mut self, page: &JournalPage) {
+        self.update_members(page);
+
         for (id, address) in &page.addresses {
+            // A server also knows the addresses of servers that were removed.
             if !self.members.contains(id) && *id != page.id {
                 continue;
             }
+
             let url = format!("http://{address}");
-            let given = self.given.get(id);
-            if let Some(known) = self.servers.get_mut(id) {
-                if !known.urls.contains(&url) {
-                    if known.urls.len() == ADDRESSES_MAX {
-                        known.urls.remove(usize::from(given.is_some()));
-                    }
-                    known.urls.push(url);
-                    drop(known.addresses.send(known.urls.clone()));
-                }
-                continue;
-            }
-            if self.servers.len() >= SERVERS_MAX {
-                continue;
-            }
-            let mut urls: Vec<String> = given.cloned().into_iter().chain([url]).collect();
-            urls.dedup();
-            if !is_on_this_computer(&urls[0]) {
-                self.note_other_clock();
-            }
-            let (addresses, read) = unbounded();
-            let (id, input, first) = (*id, self.input.clone(), urls.clone());
-            let secret = self.secret.clone();
-            let polling = thread::Builder::new()
-                .name(format!("watch-{}", id.number()))
-                .spawn(move || poll(id, secret.as_deref(), first, &read, &input));
-            if polling.is_ok() {
-                let watched = WatchedServer {
-                    addresses,
-                    urls,
-                    url: String::new(),
-                    incarnation: Incarnation::default(),
-                    waiting: Vec::new(),
-                    complete: None,
-                    is_lost: false,
-                    last: self.passed_on,
-                    clock: (0, u64::MAX),
-                };
-                self.servers.insert(id, watched);
+            if let Some(server) = self.servers.get_mut(id) {
+                server.add_url(url, self.user_urls.contains_key(id));
+            } else if self.servers.len() < SERVERS_MAX {
+                self.start_polling(*id, url);
             }
         }
     }
 
-    /// Takes over the members of the latest configuration that a server has reported.
-    fn learn_members(&mut self, page: &JournalPage) {
-        let state = page.state.as_ref();
-        let log = state.into_iter().flat_map(|state| &state.log);
+    /// Starts a thread that polls a server. If that fails, a later report causes another attempt.
+    fn start_polling(&mut self, id: NodeId, reported_url: String) {
+        let urls = match self.user_urls.get(&id) {
+            Some(user_url) if *user_url != reported_url => vec![user_url.clone(), reported_url],
+            _ => vec![reported_url],
+        };
+        if !is_on_this_computer(&urls[0]) {
+            self.report_different_clocks_once();
+        }
+
+        let (url_updates, url_receiver) = unbounded();
+        let initial_urls = urls.clone();
+        let merger = self.input_sender.clone();
+        let secret = self.secret.clone();
+        let spawn_result = thread::Builder::new()
+            .name(format!("watch-{}", id.number()))
+            .spawn(move || poll_server(id, secret.as_deref(), initial_urls, &url_receiver, &merger));
+        if spawn_result.is_err() {
+            return;
+        }
+
+        let server = WatchedServer {
+            url_updates,
+            urls,
+            last_url: String::new(),
+            incarnation: Incarnation::default(),
+            pending: Vec::new(),
+            complete_until: None,
+            is_reported_unreachable: false,
+            last_contact: self.forwarded_until,
+            clock_offset: ClockOffset::UNKNOWN,
+        };
+        self.servers.insert(id, server);
+    }
+
+    /// Takes the members from the latest configuration in a journal page, if it has one.
+    fn update_members(&mut self, page: &JournalPage) {
+        let mut latest_configuration = None;
+        if let Some(state) = &page.state {
+            latest_configuration = Some(&state.configuration);
+        }
+
+        // A configuration in the log, or in a later write, replaces the one before it.
+        let log_entries = page.state.iter().flat_map(|state| &state.log);
         let writes = page.steps.iter().filter_map(|step| step.write.as_ref());
-        let entries = log.chain(writes.flat_map(|write| &write.append));
-        let changes = entries.filter_map(|entry| match &entry.payload {
-            Payload::Configuration(configuration) => Some(configuration),
-            _ => None,
-        });
-        let first = state.map(|state| &state.configuration);
-        if let Some(latest) = changes.last().or(first) {
-            self.members = latest.members();
+        let appended_entries = writes.flat_map(|write| &write.append);
+        for entry in log_entries.chain(appended_entries) {
+            if let Payload::Configuration(configuration) = &entry.payload {
+                latest_configuration = Some(configuration);
+            }
+        }
+
+        if let Some(configuration) = latest_configuration {
+            self.members = configuration.members();
         }
     }
 
-    /// Reports members that have never connected with the others, so that the user can remove them.
-    fn look_for_members(&mut self) {
-        let now = self.passed_on;
-        let is_unknown = |id: &NodeId| self.members.contains(id) && !self.servers.contains_key(id);
-        self.unknown.retain(|id, _| is_unknown(id));
-        for id in self.members.iter().copied().filter(is_unknown) {
-            let since = self.unknown.entry(id).or_insert(Some(now));
-            if since.is_some_and(|since| now.since(since) > UNKNOWN_TIMEOUT) {
-                *since = None;
+    /// Reports members that have never connected to the others, so that the user can remove them.
+    fn report_members_without_address(&mut self) {
+        let now = self.forwarded_until;
+        let lacks_address = |id: &NodeId| self.members.contains(id) && !self.servers.contains_key(id);
+        self.address_missing_since.retain(|id, _| lacks_address(id));
+
+        for id in self.members.iter().copied().filter(lacks_address) {
+            let missing_since = self.address_missing_since.entry(id).or_insert(Some(now));
+            if missing_since.is_some_and(|start| now.since(start) > MISSING_ADDRESS_TIMEOUT) {
+                // Report each member only once.
+                *missing_since = None;
                 let reason = "it has never connected, so no server knows its address";
-                let what = Observed::Unreachable(id, reason.to_owned());
-                self.others.push(Observation { at: now, what });
+                self.local_observations.push(Observation {
+                    at: now,
+                    what: Observed::Unreachable(id, reason.to_owned()),
+                });
             }
         }
     }
 
-    fn note_other_clock(&mut self) {
-        if !std::mem::replace(&mut self.have_clocks_differed, true) {
-            let (at, what) = (self.passed_on, Observed::ClocksDiffer);
-            self.others.push(Observation { at, what });
+    fn report_different_clocks_once(&mut self) {
+        if self.has_reported_different_clocks {
+            return;
         }
+        self.has_reported_different_clocks = true;
+        self.local_observations.push(Observation {
+            at: self.forwarded_until,
+            what: Observed::ClocksDiffer,
+        });
     }
 
-    /// Converts a time of a server into a time of the recording. It is never before what was passed
-    /// on.
-    fn time(&self, unix: u64, (difference, _): (i64, u64)) -> VirtualTime {
-        let here = unix.saturating_add_signed(difference.saturating_neg());
-        VirtualTime::from_nanos(here.saturating_sub(self.begun)).max(self.passed_on)
+    /// Converts a Unix time on a server's clock to nanoseconds since the start of the recording.
+    fn to_recording_nanos(&self, unix_nanos: u64, offset: ClockOffset) -> u64 {
+        let local_unix_nanos = unix_nanos.saturating_add_signed(offset.nanos.saturating_neg());
+        local_unix_nanos.saturating_sub(self.started_at)
     }
 
-    fn on_answer(&mut self, id: NodeId, response: PollResponse) {
+    /// Converts a Unix time on a server's clock to the time of a new observation. That is never
+    /// earlier than what has been forwarded, so the stream stays in order.
+    fn to_observation_time(&self, unix_nanos: u64, offset: ClockOffset) -> VirtualTime {
+        VirtualTime::from_nanos(self.to_recording_nanos(unix_nanos, offset)).max(self.forwarded_until)
+    }
+
+    /// Queues the observations in a server's report, and updates what is known about the server.
+    fn on_poll_response(&mut self, id: NodeId, response: PollResponse) {
         let PollResponse {
             url,
-            report: Report { journal, calls, .. },
-            asked,
-            answered,
+            report,
+            sent_at,
+            received_at,
         } = response;
-        self.meet(&journal);
-        self.look_for_members();
+        self.discover_servers(&report.journal);
+        self.report_members_without_address();
         let Some(server) = self.servers.get(&id) else {
             return;
         };
-        let clock = closer(server.clock, difference(journal.now, asked, answered));
-        let before = server.last;
-        let until = self.time(journal.now, clock).max(before);
-        let mut news = Vec::new();
-        if let Some(state) = journal.state {
-            // Its steps since the last report are unknown.
-            let at = before.max(self.passed_on);
-            news.push(Observation {
-                at,
-                what: Observed::Gap(id),
-            });
-            let what = Observed::State(id, journal.incarnation, state);
-            news.push(Observation { at: until, what });
-        }
-        let mut last = before;
-        for step in journal.steps {
-            last = self.time(step.at, clock).clamp(last, until);
-            let what = Observed::Step(id, Box::new(step));
-            news.push(Observation { at: last, what });
-        }
-        for call in calls {
-            let (called, ended) = (
-                self.time_of_call(call.called, clock),
-                self.time_of_call(call.ended, clock),
-            );
-            let call = ClientCall {
-                called,
-                ended: ended.max(called),
-                ..call
-            };
-            news.push(Observation {
-                at: until,
-                what: Observed::Called(id, call),
-            });
-        }
-        if let Some(server) = self.servers.get_mut(&id) {
-            // Without a secret, a server refuses changes from other computers.
-            if server.url != url && (self.given.contains_key(&id) || is_on_this_computer(&url)) {
-                self.sender.may_ask(id, url.clone());
-            }
-            server.url = url;
-            server.waiting.extend(news);
-            server.incarnation = journal.incarnation;
-            (server.complete, server.last, server.clock) = (Some(until), until, clock);
-            server.is_lost = false;
-        }
-    }
 
-    fn time_of_call(&self, unix: u64, (difference, _): (i64, u64)) -> u64 {
-        let here = unix.saturating_add_signed(difference.saturating_neg());
-        here.saturating_sub(self.begun)
-    }
+        let new_estimate = ClockOffset::estimate(report.journal.now, sent_at, received_at);
+        let clock_offset = server.clock_offset.choose_more_precise(new_estimate);
+        let report_time = self
+            .to_observation_time(report.journal.now, clock_offset)
+            .max(server.last_contact);
+        let incarnation = report.journal.incarnation;
+        let observations =
+            self.report_to_observations(id, report, server.last_contact, report_time, clock_offset);
 
-    /// The state of the server is unknown since its last answer.
-    fn on_failure(&mut self, id: NodeId, reason: &str) {
-        let passed_on = self.passed_on;
         let Some(server) = self.servers.get_mut(&id) else {
             return;
         };
-        if !std::mem::replace(&mut server.is_lost, true) {
-            server.complete = None;
-            let at = server.last.max(passed_on);
-            let what = Observed::Unreachable(id, reason.to_owned());
-            server.waiting.push(Observation { at, what });
+        // Without a secret, a server refuses changes from other computers.
+        if server.last_url != url && (self.user_urls.contains_key(&id) || is_on_this_computer(&url)) {
+            self.request_sender.register_server(id, url.clone());
         }
+        server.last_url = url;
+        server.pending.extend(observations);
+        server.incarnation = incarnation;
+        server.complete_until = Some(report_time);
+        server.last_contact = report_time;
+        server.clock_offset = clock_offset;
+        server.is_reported_unreachable = false;
     }
 
-    /// Passes on everything up to the moment that all reachable servers have reported. Returns false
-    /// if the screen is closed.
-    fn pass_on(&mut self) -> bool {
-        let complete = self.servers.values().filter_map(|server| server.complete).min();
-        let until = complete.unwrap_or_else(|| self.time(unix_time(), (0, 0)));
-        if until <= self.passed_on && self.passed_on > VirtualTime::default() {
+    /// Converts a server's report to observations between `last_contact` and `report_time`.
+    fn report_to_observations(
+        &self,
+        id: NodeId,
+        report: Report,
+        last_contact: VirtualTime,
+        report_time: VirtualTime,
+        clock_offset: ClockOffset,
+    ) -> Vec<Observation> {
+        let Report { journal, calls, .. } = report;
+        let mut observations = Vec::new();
+
+        // A report has the whole state only if the steps since the last report are unknown.
+        if let Some(state) = journal.state {
+            observations.push(Observation {
+                at: last_contact.max(self.forwarded_until),
+                what: Observed::Gap(id),
+            });
+            observations.push(Observation {
+                at: report_time,
+                what: Observed::State(id, journal.incarnation, state),
+            });
+        }
+
+        // Clamping keeps the steps in order, and within the period that the report covers.
+        let mut step_time = last_contact;
+        for step in journal.steps {
+            step_time = self
+                .to_observation_time(step.at, clock_offset)
+                .clamp(step_time, report_time);
+            observations.push(Observation {
+                at: step_time,
+                what: Observed::Step(id, Box::new(step)),
+            });
+        }
+
+        for mut call in calls {
+            call.called = self.to_recording_nanos(call.called, clock_offset);
+            call.ended = self.to_recording_nanos(call.ended, clock_offset).max(call.called);
+            observations.push(Observation {
+                at: report_time,
+                what: Observed::Called(id, call),
+            });
+        }
+        observations
+    }
+
+    /// Reports a server as unreachable, once per outage. Its state is unknown from its last answer
+    /// on, so the other servers' observations stop waiting for it.
+    fn on_poll_failure(&mut self, id: NodeId, reason: &str) {
+        let Some(server) = self.servers.get_mut(&id) else {
+            return;
+        };
+        if server.is_reported_unreachable {
+            return;
+        }
+
+        server.is_reported_unreachable = true;
+        server.complete_until = None;
+        server.pending.push(Observation {
+            at: server.last_contact.max(self.forwarded_until),
+            what: Observed::Unreachable(id, reason.to_owned()),
+        });
+    }
+
+    /// Sends the screen and the recorder all observations up to the time that all reachable servers
+    /// have reported. Returns false if the screen is closed.
+    fn forward_complete_observations(&mut self) -> bool {
+        // If no server is reachable, there is nothing to wait for.
+        let slowest_report = self
+            .servers
+            .values()
+            .filter_map(|server| server.complete_until)
+            .min();
+        let until =
+            slowest_report.unwrap_or_else(|| self.to_observation_time(unix_time(), ClockOffset::ZERO));
+        let has_forwarded_before = self.forwarded_until > VirtualTime::default();
+        if has_forwarded_before && until <= self.forwarded_until {
             return true;
         }
-        let is_due = |observation: &mut Observation| observation.at <= until;
-        let mut due: Vec<Observation> = self.others.extract_if(.., is_due).collect();
+
+        let is_ready = |observation: &mut Observation| observation.at <= until;
+        let mut batch: Vec<Observation> = self.local_observations.extract_if(.., is_ready).collect();
         for server in self.servers.values_mut() {
-            due.extend(server.waiting.extract_if(.., is_due));
+            batch.extend(server.pending.extract_if(.., is_ready));
         }
-        due.sort_by_key(|observation| observation.at);
-        self.passed_on = until;
-        if let Some(recorder) = &mut self.recorder
-            && let Err(error) = recorder.write(&due)
-        {
-            drop(self.messages.send(format!("The recording ends here: {error}")));
+        batch.sort_by_key(|observation| observation.at);
+        self.forwarded_until = until;
+
+        self.write_to_recording(&batch);
+        self.observation_sender.send((batch, until)).is_ok()
+    }
+
+    /// Appends to the recording, if any. After an error, tells the user and stops recording.
+    fn write_to_recording(&mut self, observations: &[Observation]) {
+        let Some(recorder) = &mut self.recorder else {
+            return;
+        };
+        if let Err(error) = recorder.write(observations) {
+            drop(
+                self.user_messages
+                    .send(format!("The recording ends here: {error}")),
+            );
             self.recorder = None;
         }
-        self.observations.send((due, until)).is_ok()
     }
 }
 
-/// Returns the difference between the clock of a server and that of this computer, and its largest
-/// error. It is 0 if both clocks can be the same.
-fn difference(theirs: u64, asked: u64, answered: u64) -> (i64, u64) {
-    let error = answered.saturating_sub(asked) / 2;
-    let middle = asked + error;
-    let difference = i64::try_from(i128::from(theirs) - i128::from(middle)).unwrap_or(i64::MAX);
-    if difference.unsigned_abs() <= error + 1 {
-        (0, error)
-    } else {
-        (difference, error)
+/// An estimate of how far a server's clock is ahead of this computer's clock.
+#[derive(Clone, Copy)]
+struct ClockOffset {
+    nanos: i64,
+    /// The largest possible error of `nanos`.
+    max_error: u64,
+}
+
+impl ClockOffset {
+    /// The offset for times that come from this computer's clock.
+    const ZERO: Self = Self {
+        nanos: 0,
+        max_error: 0,
+    };
+
+    /// The offset before the first answer. Any estimate is more precise.
+    const UNKNOWN: Self = Self {
+        nanos: 0,
+        max_error: u64::MAX,
+    };
+
+    /// Estimates the offset from one poll. The server read `server_time` from its clock between
+    /// `sent_at` and `received_at`, so the midpoint is off by at most half of the round trip.
+    fn estimate(server_time: u64, sent_at: u64, received_at: u64) -> Self {
+        let max_error = received_at.saturating_sub(sent_at) / 2;
+        let midpoint = sent_at + max_error;
+        let nanos = i64::try_from(i128::from(server_time) - i128::from(midpoint)).unwrap_or(i64::MAX);
+
+        // If the difference is within the error, assume that both clocks are the same.
+        if nanos.unsigned_abs() <= max_error + 1 {
+            return Self { nanos: 0, max_error };
+        }
+        Self { nanos, max_error }
+    }
+
+    /// Returns the estimate with the smaller error, or `self` if the errors are equal.
+    fn choose_more_precise(self, other: Self) -> Self {
+        if other.max_error < self.max_error {
+            other
+        } else {
+            self
+        }
     }
 }
 
-fn closer(one: (i64, u64), other: (i64, u64)) -> (i64, u64) {
-    if other.1 < one.1 { other } else { one }
-}
-
-/// Returns true if the address belongs to this computer. Its servers then have the same clock.
+/// True if a URL such as `http://127.0.0.1:8101` points to this computer. A server there has the
+/// same clock as this process.
 pub(crate) fn is_on_this_computer(url: &str) -> bool {
+    // Strip the scheme, the port, and the brackets of an IPv6 address.
     let address = url.trim_start_matches("http://").trim_end_matches('/');
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     let host = host.trim_matches(['[', ']']);
-    let is_own = |host: IpAddr| host.is_loopback() || own_address_for((host, 9).into()) == Some(host);
-    host == "localhost" || host.parse().is_ok_and(is_own)
+    if host == "localhost" {
+        return true;
+    }
+
+    let Ok(ip) = host.parse::<IpAddr>() else {
+        return false;
+    };
+    // The address is ours if this computer would use it as the source of a packet to it. The port
+    // does not matter.
+    ip.is_loopback() || own_address_for((ip, 9).into()) == Some(ip)
 }

@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_labs::__private::golab::finding::FailureExplanation;
 use raft_play_labs::__private::golab::output::GoHookObservation;
 use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
-use raft_play_labs::__private::golab::{CompiledGoLab, failure, finding};
+use raft_play_labs::__private::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError, failure, finding};
 use raft_play_labs::__private::replay::{ParsedLogs, parse_all};
 use raft_play_labs::replay::ReplayError;
 use raft_simulator::__private::{RecordedRaftMistake, with_network};
@@ -18,8 +18,8 @@ use raft_simulator::playground::{RecordedPrint, node_names};
 
 use super::super::Format;
 use super::super::progress::timed;
-use super::super::replay::{ReplayArgs, present};
-use super::{GoFieldNameHints, show_command, tests};
+use super::super::replay::{ReplayArgs, replay_parsed_logs};
+use super::{GoFieldNameHints, find_matching_tests, format_show_command};
 use crate::error::CliError;
 
 #[derive(Clone, Debug, Args)]
@@ -42,59 +42,42 @@ pub(crate) struct ShowArgs {
     all: bool,
 }
 
-pub(super) fn show(
+/// Runs one test with one seed, and replays it on the screen or prints it in `--format`.
+pub(super) fn show_test_run(
     lab: CompiledGoLab<'_>,
     args: &ShowArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let test = match &tests(&lab, &args.run)?[..] {
-        [only] => only.clone(),
-        several if several.contains(&args.run) => args.run.clone(),
-        several => {
-            return Err(CliError::Usage(format!(
-                "--run must name one test: {}",
-                several.join(", ")
-            )));
-        }
-    };
+    let test = find_single_test(&lab, &args.run)?;
     if !lab.is_raft() {
         let run = timed("running", || lab.test(&test, args.seed, None))?;
-        return show_prints(&run, &test, args, out);
+        return print_run_without_replay(&run, &test, args, out);
     }
 
     let probe = lab.probe(&args.hints.map, false);
     let run = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok()))?;
     if run.output.json().is_empty() {
-        return show_prints(&run, &test, args, out);
+        return print_run_without_replay(&run, &test, args, out);
     }
 
-    let files = keep_files(&run)?;
+    let files_note = keep_written_files(&run)?;
     drop(lab);
     if run.end == GoTestOutcome::Interrupted {
         return Err(CliError::Interrupted);
     }
+
+    // Convert the run to a log that `replay` can show.
     let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&run));
     let explanation = finding::explain(&run);
-    let mut notes = vec![verdict.clone()];
-    notes.extend(files.clone());
-    let is_compared = probe.is_ok();
-    match probe {
-        Ok(probe) => {
-            notes.extend(probe.warnings);
-            notes.extend(probe.unchecked.iter().map(|what| format!("Not checked: {what}")));
-        }
-        Err(problem) => notes.push(format!("Only prints and crashes are shown: {problem}")),
-    }
-    notes.push("S1 is your server 0, S2 is your server 1, and so on".to_owned());
-    if run.end == GoTestOutcome::Passed && run.output.broken().iter().any(|broken| !broken.is_doubtful) {
-        notes[0] += ". A broken rule is still a mistake, which another run can turn into a failure";
-    }
-    let mut logs = logs_of(&test, &run, &explanation, &mut notes)
-        .ok_or_else(|| CliError::Usage(format!("no server has started. {verdict}")))?;
+    let is_compared_with_figure_2 = probe.is_ok();
+    let mut notes = collect_notes(&run, &verdict, files_note.as_deref(), probe);
+    let Some(mut logs) = build_replay_logs(&test, &run, &explanation, &mut notes) else {
+        return Err(CliError::Usage(format!("no server has started. {verdict}")));
+    };
     logs.seed = args.seed;
-    logs.runs[0].is_compared = is_compared;
+    logs.runs[0].is_compared = is_compared_with_figure_2;
 
-    let options = ReplayArgs {
+    let replay_args = ReplayArgs {
         file: args.folder.clone(),
         more: Vec::new(),
         run: None,
@@ -102,29 +85,74 @@ pub(super) fn show(
         format: args.format,
         all: args.all,
     };
-    let code = present(
-        logs,
-        (
-            &options,
-            &show_command(&args.folder, &test, args.seed, &args.hints),
-        ),
-        &notes,
-        out,
-    )?;
+    let command = format_show_command(&args.folder, &test, args.seed, &args.hints);
+    let replay_exit_code = replay_parsed_logs(logs, &replay_args, &command, &notes, out)?;
+
     if args.format == Some(Format::Text) {
-        notes.iter().rev().try_for_each(|note| writeln!(out, "{note}"))?;
-    } else if let (None, Some(files)) = (args.format, files) {
-        writeln!(out, "{files}")?;
+        // In reverse order, so that the verdict is the last line.
+        for note in notes.iter().rev() {
+            writeln!(out, "{note}")?;
+        }
+    } else if args.format.is_none()
+        && let Some(files_note) = files_note
+    {
+        writeln!(out, "{files_note}")?;
     }
-    Ok(if args.format.is_some() && run.end != GoTestOutcome::Passed {
-        ExitCode::FAILURE
-    } else {
-        code
-    })
+
+    if args.format.is_some() && run.end != GoTestOutcome::Passed {
+        return Ok(ExitCode::FAILURE);
+    }
+    Ok(replay_exit_code)
 }
 
-/// Shows a run of whose servers we know nothing: one of a later lab, or one that has started none.
-fn show_prints(
+/// Returns the only test that matches `pattern`, or else the one with exactly this name.
+fn find_single_test(lab: &CompiledGoLab<'_>, pattern: &str) -> Result<String, CliError> {
+    match &find_matching_tests(lab, pattern)?[..] {
+        [test] => Ok(test.clone()),
+        tests if tests.iter().any(|test| test == pattern) => Ok(pattern.to_owned()),
+        tests => Err(CliError::Usage(format!(
+            "--run must name one test: {}",
+            tests.join(", ")
+        ))),
+    }
+}
+
+/// Returns the notes that accompany the replay. The first one is the verdict.
+fn collect_notes(
+    run: &TestRun,
+    verdict: &str,
+    files_note: Option<&str>,
+    probe: Result<GoFieldProbeReport, GoLabError>,
+) -> Vec<String> {
+    let mut headline = verdict.to_owned();
+    let has_passed = run.end == GoTestOutcome::Passed;
+    if has_passed && run.output.broken().iter().any(|violation| !violation.is_doubtful) {
+        headline += ". A broken rule is still a mistake, which another run can turn into a failure";
+    }
+
+    let mut notes = vec![headline];
+    if let Some(files_note) = files_note {
+        notes.push(files_note.to_owned());
+    }
+    match probe {
+        Ok(probe) => {
+            notes.extend(probe.warnings);
+            notes.extend(
+                probe
+                    .unchecked
+                    .iter()
+                    .map(|check| format!("Not checked: {check}")),
+            );
+        }
+        Err(problem) => notes.push(format!("Only prints and crashes are shown: {problem}")),
+    }
+    notes.push("S1 is your server 0, S2 is your server 1, and so on".to_owned());
+    notes
+}
+
+/// Prints the output and the verdict of a run that has no server states to replay. Either it
+/// belongs to a later lab, or it has started no server.
+fn print_run_without_replay(
     run: &TestRun,
     test: &str,
     args: &ShowArgs,
@@ -133,17 +161,19 @@ fn show_prints(
     let verdict = failure::sentence(run);
     let details = finding::explain(run).lines;
     if args.format == Some(Format::Json) {
-        writeln!(
-            out,
-            "{}",
-            serde_json::json!({"message": verdict, "details": details})
-        )?;
+        let json = serde_json::json!({"message": verdict, "details": details});
+        writeln!(out, "{json}")?;
     } else {
         for line in run.output.lines() {
             writeln!(out, "{:>9}  {}", line.at, line.text)?;
         }
-        for line in details.into_iter().chain(keep_files(run)?) {
+
+        let files_note = keep_written_files(run)?;
+        for line in details {
             writeln!(out, "{line}")?;
+        }
+        if let Some(files_note) = files_note {
+            writeln!(out, "{files_note}")?;
         }
         writeln!(out, "{test} with seed {}: {verdict}", args.seed)?;
     }
@@ -155,8 +185,9 @@ fn show_prints(
     }
 }
 
-/// Keeps the files that the run has written, and says where they are.
-fn keep_files(run: &TestRun) -> Result<Option<String>, CliError> {
+/// Copies the files that the run has written to a permanent folder. Returns a note that names the
+/// folder, or `None` if there are no such files.
+fn keep_written_files(run: &TestRun) -> Result<Option<String>, CliError> {
     let Some(folders) = &run.changed else {
         return Ok(None);
     };
@@ -164,78 +195,99 @@ fn keep_files(run: &TestRun) -> Result<Option<String>, CliError> {
     Ok(folder.map(|folder| format!("The files that this run has written are in {}", folder.display())))
 }
 
-/// Returns the notes of our hooks as lines of the Story. The explanation of a failure is at its end.
-fn observations(run: &TestRun, explanation: &FailureExplanation) -> impl Iterator<Item = RecordedPrint> {
-    let go_hook_observations =
-        run.output
-            .go_hook_observations()
-            .into_iter()
-            .filter_map(|(at, after, go_hook_observation)| {
-                let print = |node, text| RecordedPrint::new(at, after, node, text);
-                match go_hook_observation {
-                    GoHookObservation::Seen(text) => Some(print(None, text)),
-                    GoHookObservation::Unchecked(what) => Some(print(None, format!("Not checked: {what}"))),
-                    GoHookObservation::Network(reached) => {
-                        let reached = reached
-                            .into_iter()
-                            .map(|(id, group)| (NodeId::new(id), group))
-                            .collect();
-                        Some(with_network(print(None, connections(&reached)), reached))
-                    }
-                    GoHookObservation::Broken(broken) if !broken.is_doubtful => {
-                        let mistake = broken.step_rule().map(RecordedRaftMistake::WrongStep);
-                        let mistake = mistake.or(broken.on_channel().map(RecordedRaftMistake::Violation))?;
-                        Some(mistake.attach_to(print(Some(NodeId::new(broken.server)), broken.sentence)))
-                    }
-                    _ => None,
-                }
-            });
-
-    let at_end = |line: &String| RecordedPrint::new(run.output.now, usize::MAX, None, line.trim().to_owned());
-    go_hook_observations.chain(explanation.lines.iter().map(at_end))
-}
-
-fn connections(reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> String {
-    let groups: BTreeSet<&BTreeSet<NodeId>> = reached.values().collect();
-    let groups: Vec<String> = groups.into_iter().map(node_names).collect();
-    format!("Test: connected are {}", groups.join(" | "))
-}
-
-/// Reads the log of a run, up to a state that no Raft can have. The verdict is its last print.
-fn logs_of(
+/// Converts a test run to a log that `replay` can show. Returns `None` if it can't be parsed.
+fn build_replay_logs(
     test: &str,
     test_run: &TestRun,
     explanation: &FailureExplanation,
     notes: &mut Vec<String>,
 ) -> Option<ParsedLogs> {
-    let (log, mut prints) = (test_run.output.json(), test_run.output.lines());
-    let mut logs = match parse_all(&[(test, &log)], None) {
-        Err(ReplayError::Line { line, problem, .. }) => {
-            notes.push(format!("The servers are shown only until {problem}"));
-            let before: String = log.split_inclusive('\n').take(line - 1).collect();
-            parse_all(&[(test, &before)], None).ok()?
-        }
-        whole => whole.ok()?,
-    };
-    prints.push(RecordedPrint::new(
-        test_run.output.now,
-        usize::MAX,
-        None,
-        failure::sentence(test_run),
-    ));
-    for print in prints.iter_mut().filter(|print| print.node.is_none()) {
-        print.text.insert_str(0, "Test: ");
-    }
+    let mut logs = parse_valid_log_prefix(test, &test_run.output.json(), notes)?;
+
     let run = &mut logs.runs[0];
-    run.prints
-        .extend(observations(test_run, explanation).chain(prints));
+    run.prints.extend(collect_story_prints(test_run, explanation));
     run.prints.sort_by_key(|print| (print.after, print.at));
     run.goes_on = true;
-    run.fails_at = (test_run.end != GoTestOutcome::Passed).then(|| {
-        explanation
-            .harm
-            .as_ref()
-            .map_or(test_run.output.now, finding::GoLabViolation::at)
-    });
+    run.fails_at = if test_run.end == GoTestOutcome::Passed {
+        None
+    } else if let Some(harm) = &explanation.harm {
+        Some(harm.at())
+    } else {
+        Some(test_run.output.now)
+    };
     Some(logs)
+}
+
+/// Parses a log up to the first state that no Raft server can have. If there is such a state, adds
+/// a note about it.
+fn parse_valid_log_prefix(test: &str, log: &str, notes: &mut Vec<String>) -> Option<ParsedLogs> {
+    match parse_all(&[(test, log)], None) {
+        Err(ReplayError::Line { line, problem, .. }) => {
+            notes.push(format!("The servers are shown only until {problem}"));
+            let valid_lines: String = log.split_inclusive('\n').take(line - 1).collect();
+            parse_all(&[(test, &valid_lines)], None).ok()
+        }
+        result => result.ok(),
+    }
+}
+
+/// Returns the lines that a test run adds to the Story: the observations of our hooks, the
+/// explanation of a failure, the run's printed output, and the verdict.
+fn collect_story_prints(run: &TestRun, explanation: &FailureExplanation) -> Vec<RecordedPrint> {
+    let print_at_end = |text| RecordedPrint::new(run.output.now, usize::MAX, None, text);
+
+    let mut prints = Vec::new();
+    for (time, steps_before, observation) in run.output.go_hook_observations() {
+        if let Some(print) = observation_to_print(observation, time, steps_before) {
+            prints.push(print);
+        }
+    }
+    for line in &explanation.lines {
+        prints.push(print_at_end(line.trim().to_owned()));
+    }
+
+    // Output that comes from no server is attributed to the test.
+    let mut output = run.output.lines();
+    output.push(print_at_end(failure::sentence(run)));
+    for print in output.iter_mut().filter(|print| print.node.is_none()) {
+        print.text.insert_str(0, "Test: ");
+    }
+    prints.extend(output);
+    prints
+}
+
+/// Converts an observation of our hooks to a line of the Story, or `None` if it is not shown.
+fn observation_to_print(
+    observation: GoHookObservation,
+    time: VirtualTime,
+    steps_before: usize,
+) -> Option<RecordedPrint> {
+    let new_print = |node, text| RecordedPrint::new(time, steps_before, node, text);
+    match observation {
+        GoHookObservation::Seen(text) => Some(new_print(None, text)),
+        GoHookObservation::Unchecked(check) => Some(new_print(None, format!("Not checked: {check}"))),
+        GoHookObservation::Network(reachable) => {
+            let reachable = reachable
+                .into_iter()
+                .map(|(id, group)| (NodeId::new(id), group))
+                .collect();
+            let print = new_print(None, format_connected_groups(&reachable));
+            Some(with_network(print, reachable))
+        }
+        GoHookObservation::Broken(violation) if !violation.is_doubtful => {
+            let wrong_step = violation.step_rule().map(RecordedRaftMistake::WrongStep);
+            let channel_violation = violation.on_channel().map(RecordedRaftMistake::Violation);
+            let mistake = wrong_step.or(channel_violation)?;
+            let print = new_print(Some(NodeId::new(violation.server)), violation.sentence);
+            Some(mistake.attach_to(print))
+        }
+        _ => None,
+    }
+}
+
+/// Lists each distinct group of connected servers, e.g. `Test: connected are S1 | S2`.
+fn format_connected_groups(reachable: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> String {
+    let groups: BTreeSet<&BTreeSet<NodeId>> = reachable.values().collect();
+    let group_names: Vec<String> = groups.into_iter().map(node_names).collect();
+    format!("Test: connected are {}", group_names.join(" | "))
 }

@@ -14,14 +14,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raft_play_labs::__private::golab::run::GoTestOutcome;
-use raft_play_labs::__private::golab::{CompiledGoLab, GoLabError};
+use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
+use raft_play_labs::__private::golab::{CompiledGoLab, GoFieldProbeReport, GoLabError};
 
 use super::super::Format;
 use super::super::progress::ProgressLine;
 use super::super::values::{self, Seeds};
-use super::report::{GoLabReport, GoTestTally, STOPPED_MAX};
-use super::{GoFieldNameHints, tests};
+use super::report::{GoLabReport, GoTestTally};
+use super::{GoFieldNameHints, find_matching_tests};
 use crate::error::CliError;
 use crate::words::counted;
 
@@ -45,109 +45,164 @@ pub(crate) struct TestArgs {
     format: Format,
 }
 
-/// The state that the threads share.
+/// The reason why locking the shared state and joining a worker can't fail.
+const NO_PANIC: &str = "no thread panics with it";
+
+/// One run of one test.
+struct GoTestJob {
+    seed: u64,
+    test_index: usize,
+}
+
+/// The state that the worker threads share.
 struct SharedGoTestWork<Jobs> {
-    /// Seeds, and positions of tests.
     jobs: Jobs,
+    /// True for an open range of seeds, such as `--seeds 1..`.
+    stops_at_first_failure: bool,
+    /// The results so far, by test index.
     tallies: Vec<GoTestTally>,
     progress: ProgressLine,
 }
 
-impl<Jobs> SharedGoTestWork<Jobs> {
-    fn total(&self, count: impl Fn(&GoTestTally) -> usize) -> usize {
-        self.tallies.iter().map(count).sum()
+impl<Jobs: Iterator<Item = GoTestJob>> SharedGoTestWork<Jobs> {
+    /// Takes the next job of a test that still accepts seeds. Returns `None` if the work is over.
+    fn take_next_job(&mut self, interrupted: &AtomicBool) -> Option<GoTestJob> {
+        if self.stops_at_first_failure && count_failed_runs(&self.tallies) > 0 {
+            return None;
+        }
+
+        // Without this check, the search below could skip through an endless range of seeds.
+        let has_open_test = self.tallies.iter().any(GoTestTally::accepts_more_seeds);
+        if !has_open_test || interrupted.load(Ordering::Relaxed) {
+            return None;
+        }
+        self.jobs
+            .find(|job| self.tallies[job.test_index].accepts_more_seeds())
+    }
+
+    /// Records the result of a job, and updates the progress line.
+    fn record_run(&mut self, job: &GoTestJob, run: &TestRun) {
+        self.tallies[job.test_index].record_run(job.seed, run);
+
+        let runs = count_runs(&self.tallies);
+        let failed_runs = count_failed_runs(&self.tallies);
+        self.progress
+            .show(|| format!("seed {}: {runs} runs, {failed_runs} failed", job.seed));
     }
 }
 
-pub(super) fn test(
+fn count_runs(tallies: &[GoTestTally]) -> usize {
+    tallies.iter().map(|tally| tally.runs).sum()
+}
+
+fn count_failed_runs(tallies: &[GoTestTally]) -> usize {
+    tallies.iter().map(GoTestTally::failed_runs).sum()
+}
+
+/// Runs the selected tests with all seeds, and prints the report. After Ctrl-C, the report covers
+/// the runs that have finished.
+pub(super) fn run_and_report_tests(
     lab: &CompiledGoLab<'_>,
     args: &TestArgs,
     interrupted: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    const LOCK: &str = "no thread panics with it";
-    let names = tests(lab, &args.run)?;
+    let test_names = find_matching_tests(lab, &args.run)?;
+    // The tests can run without a probe, so its failure is an error only if the user gave `--map`.
     let probe = match lab.probe(&args.hints.map, false) {
+        Ok(probe) => Some(probe),
         Err(problem) if !args.hints.map.is_empty() => return Err(problem.into()),
-        probe => probe.ok(),
+        Err(_) => None,
     };
-    let (first, end) = args
-        .seed
-        .map_or((args.seeds.first, args.seeds.end), |seed| (seed, Some(seed + 1)));
-    let work = Mutex::new(SharedGoTestWork {
-        jobs: (first..end.unwrap_or(u64::MAX))
-            .flat_map(|seed| (0..names.len()).map(move |test| (seed, test))),
-        tallies: names.iter().map(|_| GoTestTally::default()).collect(),
-        progress: ProgressLine::new(true),
-    });
-    let next = || {
-        let SharedGoTestWork { jobs, tallies, .. } = &mut *work.lock().expect(LOCK);
-        let is_open = |tally: &GoTestTally| tally.stopped < STOPPED_MAX;
-        let is_found = end.is_none() && tallies.iter().any(|tally| tally.failed() > 0);
-        let goes_on = !is_found && tallies.iter().any(is_open) && !interrupted.load(Ordering::Relaxed);
-        goes_on
-            .then(|| jobs.find(|(_, test)| is_open(&tallies[*test])))
-            .flatten()
-    };
-    let worker = || -> Result<(), GoLabError> {
-        while let Some((seed, test)) = next() {
-            let run = lab.test(&names[test], seed, probe.as_ref())?;
-            // Ctrl-C also ends the process, which looks like a failure. The flag is set soon after.
-            if run.end == GoTestOutcome::Interrupted || interrupted.load(Ordering::Relaxed) {
-                break;
-            }
-            let mut work = work.lock().expect(LOCK);
-            work.tallies[test].add(seed, &run);
-            let (runs, failed) = (work.total(|tally| tally.runs), work.total(GoTestTally::failed));
-            work.progress
-                .show(|| format!("seed {seed}: {runs} runs, {failed} failed"));
-        }
-        Ok(())
-    };
-    let threads = thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    thread::scope(|scope| {
-        let workers: Vec<_> = (0..threads).map(|_| scope.spawn(worker)).collect();
-        workers
-            .into_iter()
-            .try_for_each(|worker| worker.join().expect(LOCK))
-    })?;
-    let work = work.into_inner().expect(LOCK);
-    let (runs, failed, real) = (
-        work.total(|tally| tally.runs),
-        work.total(GoTestTally::failed),
-        work.progress.elapsed(),
-    );
-    drop(work.progress);
-    let unchecked = match &probe {
+
+    let (tallies, real_time) = run_tests_in_parallel(lab, args, &test_names, probe.as_ref(), interrupted)?;
+    let failed_runs = count_failed_runs(&tallies);
+
+    let disabled_checks = match &probe {
         Some(probe) => probe.unchecked.clone(),
         None if lab.is_raft() => vec!["Figure 2. `raft-play golab build` says why".to_owned()],
         None => vec!["Figure 2, because this package is no Raft".to_owned()],
     };
-    let tests = names
+    let tests_with_runs = test_names
         .iter()
-        .zip(&work.tallies)
+        .zip(&tallies)
         .filter(|(_, tally)| tally.runs > 0);
     let report = GoLabReport {
         folder: &args.folder,
         hints: &args.hints,
-        unchecked,
-        tests: tests.collect(),
+        disabled_checks,
+        tests: tests_with_runs.collect(),
     };
+
     if args.format == Format::Json {
         report.write_json(out)?;
     } else {
         report.write_text(out)?;
-        let simulated: Duration = work.tallies.iter().map(|tally| tally.simulated).sum();
-        let (simulated, real) = (simulated.as_secs(), real.as_secs_f64());
+        let simulated_time: Duration = tallies.iter().map(|tally| tally.simulated_time).sum();
         writeln!(
             out,
-            "{failed} of {} failed. {simulated} simulated seconds took {real:.1} s.",
-            counted(runs, "run")
+            "{failed_runs} of {} failed. {} simulated seconds took {:.1} s.",
+            counted(count_runs(&tallies), "run"),
+            simulated_time.as_secs(),
+            real_time.as_secs_f64()
         )?;
     }
-    match failed {
-        _ if interrupted.load(Ordering::Relaxed) => Err(CliError::Interrupted),
-        0 => Ok(ExitCode::SUCCESS),
-        _ => Ok(ExitCode::FAILURE),
+
+    if interrupted.load(Ordering::Relaxed) {
+        Err(CliError::Interrupted)
+    } else if failed_runs == 0 {
+        Ok(ExitCode::SUCCESS)
+    } else {
+        Ok(ExitCode::FAILURE)
     }
+}
+
+/// Runs each test with each seed, on one thread per core. Returns a tally for each test, and the
+/// elapsed real time.
+fn run_tests_in_parallel(
+    lab: &CompiledGoLab<'_>,
+    args: &TestArgs,
+    test_names: &[String],
+    probe: Option<&GoFieldProbeReport>,
+    interrupted: &AtomicBool,
+) -> Result<(Vec<GoTestTally>, Duration), GoLabError> {
+    let (first_seed, end_seed) = match args.seed {
+        Some(seed) => (seed, Some(seed + 1)),
+        None => (args.seeds.first, args.seeds.end),
+    };
+    let seeds = first_seed..end_seed.unwrap_or(u64::MAX);
+    let jobs =
+        seeds.flat_map(|seed| (0..test_names.len()).map(move |test_index| GoTestJob { seed, test_index }));
+    let work = Mutex::new(SharedGoTestWork {
+        jobs,
+        stops_at_first_failure: end_seed.is_none(),
+        tallies: test_names.iter().map(|_| GoTestTally::default()).collect(),
+        progress: ProgressLine::new(true),
+    });
+
+    // The lock is released when this closure returns, so it is not held while a test runs.
+    let take_next_job = || work.lock().expect(NO_PANIC).take_next_job(interrupted);
+    let run_jobs = || -> Result<(), GoLabError> {
+        while let Some(job) = take_next_job() {
+            let run = lab.test(&test_names[job.test_index], job.seed, probe)?;
+            // Ctrl-C also ends the test's process, which must not count as a failure. The flag is
+            // set only a moment later.
+            if run.end == GoTestOutcome::Interrupted || interrupted.load(Ordering::Relaxed) {
+                break;
+            }
+            work.lock().expect(NO_PANIC).record_run(&job, &run);
+        }
+        Ok(())
+    };
+
+    let thread_count = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    thread::scope(|scope| {
+        let workers: Vec<_> = (0..thread_count).map(|_| scope.spawn(run_jobs)).collect();
+        workers
+            .into_iter()
+            .try_for_each(|worker| worker.join().expect(NO_PANIC))
+    })?;
+
+    let work = work.into_inner().expect(NO_PANIC);
+    Ok((work.tallies, work.progress.elapsed()))
 }

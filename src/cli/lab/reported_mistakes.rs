@@ -1,68 +1,91 @@
-//! The mistakes that `lab` has explained. One mistake fails many tests, but is told once.
-
-use std::slice;
+//! Remembers which mistakes `lab` has explained. One mistake can fail many tests, but is explained
+//! only once.
 
 use raft_simulator::playground::{StepRule, WrongStep};
 
-/// The feature that all failures of one mistake share.
+/// Identifies a mistake across the tests that it fails.
 #[derive(PartialEq)]
 enum MistakeDedupKey {
     Step(StepRule),
-    /// The program has crashed, hung or given a wrong answer. This is the message, without its numbers.
+    /// The program crashed, hung or gave an invalid answer. Holds the message without its digits.
     Protocol(String),
 }
 
-/// The told mistakes, each with the stage that has told it.
+/// The mistakes that have been reported so far.
 #[derive(Default)]
 pub(super) struct ReportedMistakes {
+    /// Each mistake that failed a test, with the number of the stage that reported it.
     failures: Vec<(MistakeDedupKey, usize)>,
+    /// Rules that were broken in tests that passed.
     warnings: Vec<StepRule>,
 }
 
-/// How much of a failure is new.
+/// How much of a failure has not been reported yet.
 pub(super) enum FailureNovelty {
-    All,
-    /// The failure begins with a told step, but this one is new.
-    Step(WrongStep),
-    /// This stage has told it.
-    Nothing(usize),
+    /// The whole failure is new.
+    New,
+    /// The failure's first wrong step was already reported, but this later one is new.
+    NewStep(WrongStep),
+    /// The stage with this number has already reported the mistake.
+    RepeatsStage(usize),
 }
 
 impl ReportedMistakes {
-    fn stage_of(&self, key: &MistakeDedupKey) -> Option<usize> {
-        let told = self.failures.iter().find(|(own, _)| own == key);
-        told.map(|(_, stage)| *stage)
+    /// Returns the number of the first stage that reported a mistake.
+    fn find_reporting_stage(&self, key: &MistakeDedupKey) -> Option<usize> {
+        let (_, stage) = self
+            .failures
+            .iter()
+            .find(|(reported_key, _)| reported_key == key)?;
+        Some(*stage)
     }
 
-    pub(super) fn add_protocol(&mut self, message: &str, stage: usize) -> FailureNovelty {
+    fn has_failure_for_rule(&self, rule: StepRule) -> bool {
+        self.find_reporting_stage(&MistakeDedupKey::Step(rule)).is_some()
+    }
+
+    /// Records a crash, a hang or an invalid answer. Messages that differ only in their numbers
+    /// count as the same mistake.
+    pub(super) fn record_protocol_failure(&mut self, message: &str, stage: usize) -> FailureNovelty {
         let key = MistakeDedupKey::Protocol(message.replace(char::is_numeric, ""));
-        let novelty = self
-            .stage_of(&key)
-            .map_or(FailureNovelty::All, FailureNovelty::Nothing);
+        let novelty = match self.find_reporting_stage(&key) {
+            Some(earlier_stage) => FailureNovelty::RepeatsStage(earlier_stage),
+            None => FailureNovelty::New,
+        };
         self.failures.push((key, stage));
         novelty
     }
 
-    /// Adds a failure with the wrong steps that its explanation has.
-    pub(super) fn add_steps(&mut self, steps: &[WrongStep], stage: usize) -> FailureNovelty {
-        let stage_of = |step: &WrongStep| self.stage_of(&MistakeDedupKey::Step(step.rule));
-        let new = steps.iter().find(|step| stage_of(step).is_none());
-
-        let (novelty, told) = match (steps.first().and_then(stage_of), new) {
-            (None, _) => (FailureNovelty::All, steps),
-            (Some(_), Some(new)) => (FailureNovelty::Step(new.clone()), slice::from_ref(new)),
-            (Some(earlier), None) => return FailureNovelty::Nothing(earlier),
+    /// Records a failure by the wrong steps that explain it. Only the steps that the user will see
+    /// count as reported.
+    pub(super) fn record_wrong_steps(&mut self, steps: &[WrongStep], stage: usize) -> FailureNovelty {
+        let Some(first_step) = steps.first() else {
+            return FailureNovelty::New;
         };
-        self.failures
-            .extend(told.iter().map(|step| (MistakeDedupKey::Step(step.rule), stage)));
-        novelty
+
+        // If the first step is new, the user sees the whole explanation.
+        let Some(earlier_stage) = self.find_reporting_stage(&MistakeDedupKey::Step(first_step.rule)) else {
+            for step in steps {
+                self.failures.push((MistakeDedupKey::Step(step.rule), stage));
+            }
+            return FailureNovelty::New;
+        };
+
+        // Otherwise the user sees at most one new step.
+        let Some(new_step) = steps.iter().find(|step| !self.has_failure_for_rule(step.rule)) else {
+            return FailureNovelty::RepeatsStage(earlier_stage);
+        };
+        self.failures.push((MistakeDedupKey::Step(new_step.rule), stage));
+        FailureNovelty::NewStep(new_step.clone())
     }
 
-    /// Adds a wrong step of a test that passes. Returns true if it is new.
-    pub(super) fn add_warning(&mut self, rule: StepRule) -> bool {
-        let is_new = !self.warnings.contains(&rule) && self.stage_of(&MistakeDedupKey::Step(rule)).is_none();
-        self.warnings.extend(is_new.then_some(rule));
-        is_new
+    /// Records a rule that was broken in a test that passed. Returns true if it is new.
+    pub(super) fn record_warning(&mut self, rule: StepRule) -> bool {
+        if self.warnings.contains(&rule) || self.has_failure_for_rule(rule) {
+            return false;
+        }
+        self.warnings.push(rule);
+        true
     }
 }
 
@@ -73,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_broken_rule_is_told_once() {
+    fn reports_each_broken_rule_once() {
         let [vote, term, save] = [
             StepRule::VoteOnce,
             StepRule::TermIncreases,
@@ -87,17 +110,17 @@ mod tests {
                 rule,
                 sentence: String::new(),
             };
-            reported.add_steps(&rules.iter().map(step).collect::<Vec<_>>(), stage)
+            reported.record_wrong_steps(&rules.iter().map(step).collect::<Vec<_>>(), stage)
         };
 
-        assert!(matches!(add(&[vote, term], 1), FailureNovelty::All));
-        assert!(matches!(add(&[term, vote], 2), FailureNovelty::Nothing(1)));
-        assert!(matches!(add(&[vote, save], 3), FailureNovelty::Step(step) if step.rule == save));
-        assert!(matches!(add(&[save], 4), FailureNovelty::Nothing(3)));
-        assert!(matches!(add(&[], 4), FailureNovelty::All));
+        assert!(matches!(add(&[vote, term], 1), FailureNovelty::New));
+        assert!(matches!(add(&[term, vote], 2), FailureNovelty::RepeatsStage(1)));
+        assert!(matches!(add(&[vote, save], 3), FailureNovelty::NewStep(step) if step.rule == save));
+        assert!(matches!(add(&[save], 4), FailureNovelty::RepeatsStage(3)));
+        assert!(matches!(add(&[], 4), FailureNovelty::New));
 
-        let warnings =
-            [vote, StepRule::CommitOwnTerm, StepRule::CommitOwnTerm].map(|rule| reported.add_warning(rule));
+        let warnings = [vote, StepRule::CommitOwnTerm, StepRule::CommitOwnTerm]
+            .map(|rule| reported.record_warning(rule));
         assert_eq!(warnings, [false, true, false]);
     }
 }

@@ -28,83 +28,89 @@ pub enum Language {
 
 /// The files of a starter, and how to test it.
 struct StarterKit {
+    /// The name and the content of each file.
     files: &'static [(&'static str, &'static str)],
-    /// Builds the program, if that is necessary.
-    build: &'static str,
-    run: &'static str,
+    /// Empty if the language needs no build step.
+    build_command: &'static str,
+    run_command: &'static str,
 }
 
+/// Embeds files from a folder of `assets/lab`, as pairs of name and content. With
+/// `"Cargo.toml" + ".in"`, the content of `Cargo.toml` comes from `Cargo.toml.in`.
 macro_rules! files {
-    ($folder:literal: $($name:literal $(+ $ending:literal)?),+) => {
-        &[$(($name, include_str!(concat!("../../../assets/lab/", $folder, $name $(, $ending)?)))),+]
+    ($folder:literal: $($name:literal $(+ $suffix:literal)?),+) => {
+        &[$(($name, include_str!(concat!("../../../assets/lab/", $folder, $name $(, $suffix)?)))),+]
     };
 }
 
 impl Language {
-    const fn starter(self) -> StarterKit {
+    const fn starter_kit(self) -> StarterKit {
         match self {
             Self::Python => StarterKit {
                 files: files!("": "raft.py"),
-                build: "",
-                run: "python3 raft.py",
+                build_command: "",
+                run_command: "python3 raft.py",
             },
             Self::Javascript => StarterKit {
                 files: files!("": "raft.js"),
-                build: "",
-                run: "node raft.js",
+                build_command: "",
+                run_command: "node raft.js",
             },
             Self::Go => StarterKit {
                 files: files!("go/": "raft.go", "protocol.go", "go.mod"),
-                build: if cfg!(windows) {
+                build_command: if cfg!(windows) {
                     "go build -o raft.exe ."
                 } else {
                     "go build -o raft ."
                 },
-                run: "./raft",
+                run_command: "./raft",
             },
             Self::Java => StarterKit {
                 files: files!("java/": "Raft.java", "Protocol.java", "Json.java"),
-                build: "javac *.java",
-                run: "java Raft",
+                build_command: "javac *.java",
+                run_command: "java Raft",
             },
             Self::Rust => StarterKit {
                 // `cargo package` leaves out folders with a `Cargo.toml`.
                 files: files!("rust/": "Cargo.toml" + ".in", "src/main.rs", "src/protocol.rs", "src/server.rs"),
-                build: "cargo build",
-                run: "target/debug/raft",
+                build_command: "cargo build",
+                run_command: "target/debug/raft",
             },
             Self::Cpp => StarterKit {
                 files: files!("": "raft.cpp"),
-                build: "g++ -std=c++17 raft.cpp -o raft",
-                run: "./raft",
+                build_command: "g++ -std=c++17 raft.cpp -o raft",
+                run_command: "./raft",
             },
         }
     }
 }
 
-/// Writes a starter to the current folder, and says how to test it. Replaces no file.
-pub(super) fn write(language: Language, out: &mut impl Write) -> Result<(), CliError> {
-    let StarterKit { files, build, run } = language.starter();
-    if let Some((name, _)) = files.iter().find(|(name, _)| Path::new(name).exists()) {
-        let sentence = format!("{name} already exists. Go to an empty folder, or delete it");
-        return Err(CliError::Usage(sentence));
+/// Writes a starter to the current folder, and prints how to test it. Never overwrites a file.
+pub(super) fn write_starter(language: Language, out: &mut impl Write) -> Result<(), CliError> {
+    let kit = language.starter_kit();
+    if let Some((name, _)) = kit.files.iter().find(|(name, _)| Path::new(name).exists()) {
+        let message = format!("{name} already exists. Go to an empty folder, or delete it");
+        return Err(CliError::Usage(message));
     }
-    for (name, text) in files {
-        new_file(Path::new(name), text)?;
+
+    for (name, content) in kit.files {
+        create_new_file(Path::new(name), content)?;
         writeln!(out, "wrote {name}")?;
     }
+
     writeln!(
         out,
         "\nFill in the places marked TODO. Then test the first stage:\n"
     )?;
-    if !build.is_empty() {
-        writeln!(out, "    {build}")?;
+    if !kit.build_command.is_empty() {
+        writeln!(out, "    {}", kit.build_command)?;
     }
-    writeln!(out, "    raft-play lab 1 -- {}", with_python(run))?;
+    writeln!(out, "    raft-play lab 1 -- {}", with_python(kit.run_command))?;
     Ok(())
 }
 
-fn new_file(path: &Path, text: &str) -> io::Result<()> {
+/// Creates a file and its parent folders. Fails if the file exists.
+fn create_new_file(path: &Path, text: &str) -> io::Result<()> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }

@@ -1,6 +1,6 @@
 //! The files that `raft-play web` serves.
 //!
-//! All of them are read at the start, so no request can name a file on the disk.
+//! All files are loaded at startup, so no request can name a file on the disk.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,43 +16,44 @@ use hyper::{HeaderMap, Method, Request, Response, StatusCode};
 
 /// `web/build` creates this file.
 const PAGE: &[u8] = include_bytes!("../../../web/dist/raft-play.html");
-const HTML: &str = "text/html; charset=utf-8";
+const HTML_MEDIA_TYPE: &str = "text/html; charset=utf-8";
 /// Maximum size of the manual, in bytes. Ours has about 5 MB, and all of it stays in memory.
-const MANUAL_MAX: u64 = 64 << 20;
+const MANUAL_BYTES_MAX: u64 = 64 << 20;
 
-/// The files by their addresses. All visitors share their bytes.
+/// The files, by URL path. All responses share their bytes.
 pub(super) struct StaticSite(BTreeMap<String, SiteFile>);
 
 impl StaticSite {
-    pub(super) fn of_page() -> io::Result<Self> {
-        let page = SiteFile::new(HTML, PAGE.into())?;
-        let addresses = ["/", "/index.html", "/raft-play.html"];
-        Ok(Self(
-            addresses.map(|address| (address.to_owned(), page.clone())).into(),
-        ))
+    /// Creates a site with only the page that is built into the program.
+    pub(super) fn with_built_in_page() -> io::Result<Self> {
+        let page = SiteFile::new(HTML_MEDIA_TYPE, PAGE.into())?;
+        let url_paths = ["/", "/index.html", "/raft-play.html"];
+        let files = url_paths.map(|url_path| (url_path.to_owned(), page.clone()));
+        Ok(Self(files.into()))
     }
 
     /// Adds the manual if this folder contains it. After an error, the site is unchanged.
     pub(super) fn add_manual(&mut self, folder: &Path) -> io::Result<()> {
-        // A program that was moved can lie beside a private folder of the same name.
+        // Look for a page that only our manual has. An executable that was moved can be next to a
+        // private folder of the same name.
         if !folder.join("GOLAB.html").is_file() {
             return Ok(());
         }
 
         let mut files = BTreeMap::new();
-        let mut room = MANUAL_MAX;
-        add_folder(&mut files, &mut room, folder, "/manual")?;
+        let mut remaining_bytes = MANUAL_BYTES_MAX;
+        load_folder_recursively(&mut files, &mut remaining_bytes, folder, "/manual")?;
         self.0.append(&mut files);
         Ok(())
     }
 
-    pub(super) fn answer<B>(&self, request: &Request<B>) -> Response<Full<Bytes>> {
+    pub(super) fn handle_request<B>(&self, request: &Request<B>) -> Response<Full<Bytes>> {
         let response = match self.0.get(request.uri().path()) {
             None => Response::builder()
                 .status(StatusCode::NOT_FOUND)
                 .body("There is no such page. Open /\n".into()),
             Some(file) if matches!(*request.method(), Method::GET | Method::HEAD) => {
-                file.get(request.headers())
+                file.build_response(request.headers())
             }
             Some(_) => Response::builder()
                 .status(StatusCode::METHOD_NOT_ALLOWED)
@@ -63,36 +64,42 @@ impl StaticSite {
     }
 }
 
-/// Adds the files of a folder below an address, and takes their sizes from `room`. Symbolic links are left out.
-fn add_folder(
+/// Adds all files in `folder` to `files`, with URL paths below `url_prefix`. Skips symbolic links.
+/// Subtracts each file's size from `remaining_bytes`, and fails if they run out.
+fn load_folder_recursively(
     files: &mut BTreeMap<String, SiteFile>,
-    room: &mut u64,
+    remaining_bytes: &mut u64,
     folder: &Path,
-    address: &str,
+    url_prefix: &str,
 ) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         let path = entry.path();
-        let address = format!("{address}/{}", entry.file_name().display());
+        let url_path = format!("{url_prefix}/{}", entry.file_name().display());
 
-        let kind = entry.file_type()?;
-        if kind.is_dir() {
-            add_folder(files, room, &path, &address)?;
-        } else if kind.is_file() {
-            let too_large = || io::Error::other(format!("it has more than {} MiB", MANUAL_MAX >> 20));
-            *room = room.checked_sub(entry.metadata()?.len()).ok_or_else(too_large)?;
-            files.insert(
-                address,
-                SiteFile::new(media_type(&path), fs::read(&path)?.into())?,
-            );
+        let file_type = entry.file_type()?;
+        if file_type.is_dir() {
+            load_folder_recursively(files, remaining_bytes, &path, &url_path)?;
+        } else if file_type.is_file() {
+            let size = entry.metadata()?.len();
+            if size > *remaining_bytes {
+                return Err(io::Error::other(format!(
+                    "it has more than {} MiB",
+                    MANUAL_BYTES_MAX >> 20
+                )));
+            }
+            *remaining_bytes -= size;
+
+            let file = SiteFile::new(guess_media_type(&path), fs::read(&path)?.into())?;
+            files.insert(url_path, file);
         }
     }
     Ok(())
 }
 
-fn media_type(path: &Path) -> &'static str {
-    match path.extension().and_then(|ending| ending.to_str()) {
-        Some("html") => HTML,
+fn guess_media_type(path: &Path) -> &'static str {
+    match path.extension().and_then(|extension| extension.to_str()) {
+        Some("html") => HTML_MEDIA_TYPE,
         Some("css") => "text/css",
         Some("js") => "text/javascript",
         Some("png") => "image/png",
@@ -102,7 +109,7 @@ fn media_type(path: &Path) -> &'static str {
     }
 }
 
-/// Both forms of a file.
+/// A file in plain and in gzip-compressed form, each with its entity tag.
 #[derive(Clone)]
 struct SiteFile {
     media_type: &'static str,
@@ -114,47 +121,60 @@ impl SiteFile {
     fn new(media_type: &'static str, content: Bytes) -> io::Result<Self> {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(&content)?;
-        let tagged = |bytes: Bytes| {
-            let tag = format!("\"{:x}-{:x}\"", bytes.len(), crc32c::crc32c(&bytes));
-            (tag.parse().expect("digits in quotes are a tag"), bytes)
-        };
+        let compressed = Bytes::from(encoder.finish()?);
+
         Ok(Self {
             media_type,
-            plain: tagged(content),
-            compressed: tagged(encoder.finish()?.into()),
+            plain: (compute_etag(&content), content),
+            compressed: (compute_etag(&compressed), compressed),
         })
     }
 
-    fn get(&self, headers: &HeaderMap) -> hyper::http::Result<Response<Full<Bytes>>> {
-        let mut response = Response::builder()
+    /// Returns the file, compressed if the client accepts gzip. Returns `304 Not Modified` if the
+    /// client has cached this version.
+    fn build_response(&self, request_headers: &HeaderMap) -> hyper::http::Result<Response<Full<Bytes>>> {
+        let mut builder = Response::builder()
             .header(CONTENT_TYPE, self.media_type)
             .header(VARY, "Accept-Encoding")
             .header(CACHE_CONTROL, "no-cache");
-        let (tag, bytes) = if accepts_gzip(headers) {
-            response = response.header(CONTENT_ENCODING, "gzip");
+        let (etag, body) = if accepts_gzip(request_headers) {
+            builder = builder.header(CONTENT_ENCODING, "gzip");
             &self.compressed
         } else {
             &self.plain
         };
-        let mut response = match headers.typed_get::<IfNoneMatch>() {
-            Some(known) if !known.precondition_passes(tag) => {
-                response.status(StatusCode::NOT_MODIFIED).body(Full::default())?
-            }
-            Some(_) | None => response.body(bytes.clone().into())?,
+
+        let is_cached = request_headers
+            .typed_get::<IfNoneMatch>()
+            .is_some_and(|if_none_match| !if_none_match.precondition_passes(etag));
+        let mut response = if is_cached {
+            builder.status(StatusCode::NOT_MODIFIED).body(Full::default())?
+        } else {
+            builder.body(body.clone().into())?
         };
-        response.headers_mut().typed_insert(tag.clone());
+        response.headers_mut().typed_insert(etag.clone());
         Ok(response)
     }
 }
 
+/// Returns an entity tag made of the content's length and checksum.
+fn compute_etag(content: &[u8]) -> ETag {
+    let tag = format!("\"{:x}-{:x}\"", content.len(), crc32c::crc32c(content));
+    tag.parse().expect("digits in quotes are a tag")
+}
+
+/// True if `Accept-Encoding` lists gzip with a weight above zero, e.g. `br, gzip;q=0.8`.
 fn accepts_gzip(headers: &HeaderMap) -> bool {
-    let lines = headers
+    let header_values = headers
         .get_all(ACCEPT_ENCODING)
         .iter()
-        .filter_map(|line| line.to_str().ok());
-    lines.flat_map(|line| line.split(',')).any(|choice| {
-        let (name, weight) = choice.split_once(';').unwrap_or((choice, "q=1"));
-        name.trim().eq_ignore_ascii_case("gzip") && weight.contains(|digit| ('1'..='9').contains(&digit))
+        .filter_map(|value| value.to_str().ok());
+    let mut encodings = header_values.flat_map(|value| value.split(','));
+
+    encodings.any(|encoding| {
+        let (name, weight) = encoding.split_once(';').unwrap_or((encoding, "q=1"));
+        let has_nonzero_weight = weight.contains(|character| ('1'..='9').contains(&character));
+        name.trim().eq_ignore_ascii_case("gzip") && has_nonzero_weight
     })
 }
 
@@ -163,12 +183,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_our_own_manual_is_served() {
+    fn serves_manual_folder_only_if_it_is_our_manual() {
         let folder = tempfile::tempdir().unwrap();
         let status = |address| {
-            let mut site = StaticSite::of_page().unwrap();
+            let mut site = StaticSite::with_built_in_page().unwrap();
             site.add_manual(&folder.path().join("manual")).unwrap();
-            site.answer(&Request::get(address).body(()).unwrap()).status()
+            site.handle_request(&Request::get(address).body(()).unwrap())
+                .status()
         };
         fs::create_dir_all(folder.path().join("manual/reference")).unwrap();
         fs::write(folder.path().join("manual/reference/keys.html"), "Keys").unwrap();
@@ -181,13 +202,13 @@ mod tests {
     }
 
     #[test]
-    fn the_page_is_served_without_a_manual_that_is_too_large() {
+    fn rejects_oversized_manual_and_keeps_page() {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("GOLAB.html"), "Go").unwrap();
         let film = fs::File::create(folder.path().join("lecture.mp4")).unwrap();
-        film.set_len(MANUAL_MAX - 1).unwrap();
+        film.set_len(MANUAL_BYTES_MAX - 1).unwrap();
 
-        let mut site = StaticSite::of_page().unwrap();
+        let mut site = StaticSite::with_built_in_page().unwrap();
         assert!(site.add_manual(folder.path()).is_err());
         assert_eq!(
             site.0.keys().collect::<Vec<_>>(),
