@@ -1,4 +1,4 @@
-//! Keys and typed commands, and the actions that they mean.
+//! Translates key presses and typed commands into actions.
 
 pub mod key;
 pub mod keymap;

@@ -103,7 +103,7 @@ impl fmt::Display for KeyCode {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::Char(' ') => "Space",
-            Self::Char(letter) => return write!(formatter, "{letter}"),
+            Self::Char(character) => return write!(formatter, "{character}"),
             Self::F(number) => return write!(formatter, "F{number}"),
             Self::Enter => "Enter",
             Self::Esc => "Esc",
@@ -127,24 +127,26 @@ impl fmt::Display for KeyCode {
 /// Formats a key as `c`, `Space` or `Ctrl-z`.
 impl fmt::Display for KeyPress {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Modifiers {
-            control,
-            alt,
-            command,
-        } = self.modifiers;
-        let names = [(control, "Ctrl-"), (alt, "Alt-"), (command, "Super-")];
-        for (_, name) in names.iter().filter(|(is_held, _)| *is_held) {
-            formatter.write_str(name)?;
+        if self.modifiers.control {
+            formatter.write_str("Ctrl-")?;
+        }
+        if self.modifiers.alt {
+            formatter.write_str("Alt-")?;
+        }
+        if self.modifiers.command {
+            formatter.write_str("Super-")?;
         }
         self.code.fmt(formatter)
     }
 }
 
-/// Returns the edit that a key makes in a line of text, or `None` if it makes none.
+/// Maps a key press to an edit of a text input, with readline-style shortcuts such as Ctrl-W.
+/// Returns `None` if the key does not edit text.
 pub fn edit(key: KeyPress) -> Option<InputRequest> {
     const NONE: Modifiers = Modifiers::NONE;
     const CONTROL: Modifiers = Modifiers::CONTROL;
     const ALT: Modifiers = Modifiers::ALT;
+
     Some(match (key.code, key.modifiers) {
         (KeyCode::Backspace, NONE) | (KeyCode::Char('h'), CONTROL) => InputRequest::DeletePrevChar,
         (KeyCode::Delete, NONE) => InputRequest::DeleteNextChar,
@@ -159,7 +161,7 @@ pub fn edit(key: KeyPress) -> Option<InputRequest> {
         (KeyCode::Char('y'), CONTROL) => InputRequest::Yank,
         (KeyCode::Char('a'), CONTROL) | (KeyCode::Home, NONE) => InputRequest::GoToStart,
         (KeyCode::Char('e'), CONTROL) | (KeyCode::End, NONE) => InputRequest::GoToEnd,
-        (KeyCode::Char(letter), NONE | Modifiers::ALT_GR) => InputRequest::InsertChar(letter),
+        (KeyCode::Char(character), NONE | Modifiers::ALT_GR) => InputRequest::InsertChar(character),
         _ => return None,
     })
 }

@@ -56,12 +56,26 @@ pub struct Binding {
 }
 
 impl Binding {
+    /// True if the action is possible with this kind of servers and this state machine.
     fn works_with(&self, servers: Servers, vtable: &MachineVtable) -> bool {
         match &self.effect {
             Effect::Does(action) if vtable.is_custom_machine() && needs_key_value(action) => false,
             Effect::Does(action) => servers.allow(action),
             Effect::WithNode(_) => true,
         }
+    }
+
+    /// Returns the action, or `None` if it depends on the typed digit.
+    fn fixed_action(&self) -> Option<Action> {
+        match &self.effect {
+            Effect::Does(action) => Some(action.clone()),
+            Effect::WithNode(_) => None,
+        }
+    }
+
+    /// True if one of the default keys has this label, e.g. `Space`.
+    fn has_key_labelled(&self, label: &str) -> bool {
+        self.keys.iter().any(|key| key.label() == label)
     }
 }
 
@@ -84,6 +98,19 @@ pub struct Row {
     pub bars: Vec<Bar>,
 }
 
+impl Row {
+    /// True if the row's first binding works with this kind of servers and this state machine.
+    fn works_with(&self, servers: Servers, vtable: &MachineVtable) -> bool {
+        let first_binding = self.bindings.first();
+        first_binding.is_none_or(|binding| binding.works_with(servers, vtable))
+    }
+
+    /// True if the row binds a key to this palette command.
+    fn has_command(&self, command: &str) -> bool {
+        self.bindings.iter().any(|binding| binding.words == command)
+    }
+}
+
 /// A hint for the key bar.
 #[derive(Clone, Copy, Debug)]
 pub struct Bar {
@@ -99,54 +126,59 @@ pub struct Bar {
 
 /// Returns the action of a key in this mode, or `None` if it has none.
 pub fn action(mode: Mode, key: KeyPress) -> Option<Action> {
-    action_by(user::installed(), mode, key)
-}
-
-/// Like [`action`], with the user's key bindings as a parameter.
-fn action_by(user: &UserKeys, mode: Mode, press: KeyPress) -> Option<Action> {
-    let key = normal(press);
-    if mode == Mode::Main
-        && let Some(action) = key.and_then(|key| user.action(key))
+    let table_key = to_table_key(key);
+    if let Some(table_key) = table_key
+        && let Some(action) = find_bound_action(user::installed_keys(), mode, table_key)
     {
         return Some(action);
     }
-    let everywhere = table::everywhere().iter();
-    let exact = bindings(mode)
-        .filter(|binding| mode != Mode::Main || !user.moves(binding.words))
-        .chain(everywhere)
-        .find(|binding| key.is_some_and(|key| binding.keys.contains(&key)));
-    if let Some(Binding {
-        effect: Effect::Does(action),
-        ..
-    }) = exact
-    {
-        return Some(action.clone());
-    }
+
+    // In a text input, all other keys edit the text.
     if mode.types() {
-        return key::edit(press).map(Action::Edit);
+        return key::edit(key).map(Action::Edit);
     }
-    let node = digit(key?)?;
-    bindings(mode).find_map(|binding| match binding.effect {
-        Effect::WithNode(action) => Some(action(node)),
+
+    // The digits share one binding per mode.
+    let node = digit_to_node_id(table_key?)?;
+    bindings_in(mode).find_map(|binding| match binding.effect {
+        Effect::WithNode(action_for_node) => Some(action_for_node(node)),
         Effect::Does(_) => None,
     })
 }
 
+/// Returns the action that is bound to exactly this key, by the user or by the table.
+fn find_bound_action(user_keys: &UserKeys, mode: Mode, key: Key) -> Option<Action> {
+    // The user's keys apply only on the main screen, where they replace the default keys.
+    let is_main_screen = mode == Mode::Main;
+    if is_main_screen && let Some(action) = user_keys.find_action(key) {
+        return Some(action);
+    }
+
+    let is_replaced = |binding: &Binding| is_main_screen && user_keys.is_rebound(binding.words);
+    let binding = bindings_in(mode)
+        .filter(|binding| !is_replaced(binding))
+        .chain(table::global_bindings())
+        .find(|binding| binding.keys.contains(&key))?;
+    binding.fixed_action()
+}
+
 /// Converts a key press into a key of the table. Returns `None` if no binding can contain it.
-fn normal(press: KeyPress) -> Option<Key> {
+fn to_table_key(press: KeyPress) -> Option<Key> {
     match (press.code, press.modifiers) {
-        (KeyCode::Char(letter), Modifiers::CONTROL) => Some(Key::Ctrl(letter.to_ascii_lowercase())),
-        (KeyCode::Char(letter), Modifiers::NONE | Modifiers::ALT_GR) => Some(Key::Char(letter)),
+        (KeyCode::Char(character), Modifiers::CONTROL) => Some(Key::Ctrl(character.to_ascii_lowercase())),
+        (KeyCode::Char(character), Modifiers::NONE | Modifiers::ALT_GR) => Some(Key::Char(character)),
         (code, Modifiers::NONE) => Some(Key::Named(code)),
         _ => None,
     }
 }
 
-fn digit(key: Key) -> Option<NodeId> {
-    match key {
-        Key::Char(letter @ '1'..='9') => letter.to_digit(10).map(|digit| NodeId::new(u64::from(digit))),
-        Key::Char(_) | Key::Ctrl(_) | Key::Named(_) | Key::Digit => None,
-    }
+/// Returns the server that one of the keys 1 to 9 stands for, or `None` for any other key.
+fn digit_to_node_id(key: Key) -> Option<NodeId> {
+    let Key::Char(digit @ '1'..='9') = key else {
+        return None;
+    };
+    let number = digit.to_digit(10)?;
+    Some(NodeId::new(u64::from(number)))
 }
 
 /// Returns the keys of all modes, for the manual.
@@ -167,110 +199,121 @@ pub fn help_for(servers: Servers) -> Vec<KeyHint> {
 
 /// Returns the keys of the main screen that work with these servers and their state machine.
 pub(crate) fn help_in(servers: Servers, vtable: &MachineVtable) -> Vec<KeyHint> {
-    let user = user::installed();
-    let main = rows().iter().filter(|row| row.mode == Mode::Main);
-    let main = main.filter(|row| {
-        row.bindings
-            .first()
-            .is_none_or(|first| first.works_with(servers, vtable))
-    });
-    let usual = main.map(|row| {
-        let (keys, what) = row
-            .real
-            .filter(|_| servers != Servers::Simulated)
-            .unwrap_or((row.keys, row.what));
-        hint(row, &shown_keys(user, row, keys), what)
-    });
-    let more = user.more().map(|line| KeyHint {
-        keys: labels(&line.keys),
-        what: line.words.clone(),
-        group: KeyGroup::Rest,
-    });
-    usual.filter(|hint| !hint.keys.is_empty()).chain(more).collect()
+    let user_keys = user::installed_keys();
+    let mut hints = Vec::new();
+
+    for row in rows_in(Mode::Main).filter(|row| row.works_with(servers, vtable)) {
+        let (default_label, description) = match row.real {
+            Some(real_server_help) if servers != Servers::Simulated => real_server_help,
+            Some(_) | None => (row.keys, row.what),
+        };
+        // The label is empty if the user has unbound the command.
+        let label = format_help_label(user_keys, row, default_label);
+        if !label.is_empty() {
+            hints.push(new_hint(row.group, &label, description));
+        }
+    }
+
+    for line in user_keys.extra_lines() {
+        hints.push(new_hint(KeyGroup::Rest, &join_labels(&line.keys), &line.words));
+    }
+    hints
 }
 
-/// Returns the keys of the course.
+/// Returns the help for the keys of the course.
 pub(crate) fn of_course() -> Vec<KeyHint> {
-    let own = rows().iter().filter(|row| row.mode == Mode::Course);
-    own.map(|row| hint(row, row.keys, row.what)).collect()
+    rows_in(Mode::Course)
+        .map(|row| new_hint(row.group, row.keys, row.what))
+        .collect()
 }
 
-/// Returns the ways to steer the lecture in a frame. Without a slide, there are none.
+/// Returns the help for navigating a lecture. It is empty if the frame shows no slide.
 pub(crate) fn of_lecture(frame: &FrameInput<'_>) -> Vec<KeyHint> {
     if frame.slide.is_none() {
         return Vec::new();
     }
 
-    let view = frame.pane_input.view;
-    let mut ways = vec![
-        ("PgDn", "go on, or skip to the end of a run"),
-        ("PgUp", "go back"),
-        (":notes 3.1", "go to slide 3.1"),
+    let hint = |label, description| new_hint(KeyGroup::Time, label, description);
+    let mut hints = vec![
+        hint("PgDn", "go on, or skip to the end of a run"),
+        hint("PgUp", "go back"),
+        hint(":notes 3.1", "go to slide 3.1"),
     ];
+
+    let view = frame.pane_input.view;
     if view.presents {
-        ways.push(match view.host {
-            Host::Terminal => ("raft-play notes", "show your speaker notes, in a second terminal"),
-            Host::Page => ("More", "open your speaker notes in a second window"),
+        hints.push(match view.host {
+            Host::Terminal => hint("raft-play notes", "show your speaker notes, in a second terminal"),
+            Host::Page => hint("More", "open your speaker notes in a second window"),
         });
     }
-
-    let hint = |(keys, what): (&str, &str)| KeyHint {
-        keys: keys.to_owned(),
-        what: what.to_owned(),
-        group: KeyGroup::Time,
-    };
-    ways.into_iter().map(hint).collect()
+    hints
 }
 
-/// True for the keys that a newcomer needs, which are those of the README.
+/// True if the hint is for one of the keys that a newcomer needs. The README lists the same keys.
 pub(crate) fn is_basic(hint: &KeyHint) -> bool {
-    const KEYS: [&str; 15] = [
+    const BEGINNER_KEYS: [&str; 15] = [
         "Space", "1-9", "n", "c", "r", "p", "h", "↓", "↑", "Enter", "u", "s", "o", "q", ":",
     ];
 
-    // The user can have chosen another key, so the row of the table decides.
-    let is_its_row =
-        |row: &&Row| row.what == hint.what || row.real.is_some_and(|(_, what)| what == hint.what);
-    let mut rows = rows()
+    // The user may have rebound the key. So find the hint's row by its description, and check the
+    // row's default key.
+    let has_same_description = |row: &Row| {
+        let real_server_description = row.real.map(|(_, description)| description);
+        row.what == hint.what || real_server_description == Some(hint.what.as_str())
+    };
+    let has_beginner_key = |row: &Row| {
+        let first_key = row.keys.split(' ').next();
+        first_key.is_some_and(|key| BEGINNER_KEYS.contains(&key))
+    };
+    rows_in(Mode::Main).any(|row| has_same_description(row) && has_beginner_key(row))
+}
+
+/// Returns the keys of a row as the help shows them, e.g. `↓ j`.
+///
+/// That is `default_label`, unless the user has rebound one of the row's commands.
+fn format_help_label(user_keys: &UserKeys, row: &Row, default_label: &str) -> String {
+    let is_rebound = |binding: &Binding| user_keys.is_rebound(binding.words);
+    if row.mode != Mode::Main || !row.bindings.iter().any(is_rebound) {
+        return default_label.to_owned();
+    }
+
+    let first_keys: Vec<Key> = row
+        .bindings
         .iter()
-        .filter(|row| row.mode == Mode::Main)
-        .filter(is_its_row);
-    rows.any(|row| row.keys.split(' ').next().is_some_and(|key| KEYS.contains(&key)))
+        .filter_map(|binding| user_keys.effective_keys(binding).first().copied())
+        .collect();
+    join_labels(&first_keys)
 }
 
-/// Returns the keys of a row for the help. Uses the default text unless the user has changed a key.
-fn shown_keys(user: &UserKeys, row: &Row, usual: &str) -> String {
-    let is_usual = |binding: &Binding| row.mode != Mode::Main || !user.moves(binding.words);
-    if row.bindings.iter().all(is_usual) {
-        return usual.to_owned();
+/// Returns the key that a key bar hint shows: `default_label`, unless the user has rebound it.
+///
+/// The result is empty if the user has unbound the command.
+fn format_bar_label(user_keys: &UserKeys, row: &Row, default_label: &str) -> String {
+    if row.mode != Mode::Main {
+        return default_label.to_owned();
     }
-    let firsts = row.bindings.iter().filter_map(|binding| {
-        let keys = user.of(binding.words).unwrap_or(binding.keys);
-        keys.first().copied()
-    });
-    labels(&firsts.collect::<Vec<_>>())
-}
 
-/// Returns the keys of a key bar hint. If the user has changed the key, returns the new one.
-fn bar_keys(user: &UserKeys, row: &Row, usual: &str) -> String {
-    let is_named = |binding: &&Binding| binding.keys.iter().any(|key| key.label() == usual);
-    let named = row.bindings.iter().find(is_named);
-    let moved = named
-        .filter(|_| row.mode == Mode::Main)
-        .and_then(|binding| user.of(binding.words));
-    match moved {
-        Some(keys) => keys.first().map_or_else(String::new, |key| key.label()),
-        None => usual.to_owned(),
+    let binding = row
+        .bindings
+        .iter()
+        .find(|binding| binding.has_key_labelled(default_label));
+    let custom_keys = binding.and_then(|binding| user_keys.custom_keys(binding.words));
+    match custom_keys {
+        None => default_label.to_owned(),
+        Some([]) => String::new(),
+        Some([first_key, ..]) => first_key.label(),
     }
 }
 
-fn labels(keys: &[Key]) -> String {
+/// Returns e.g. `Ctrl-P F5`.
+fn join_labels(keys: &[Key]) -> String {
     let labels: Vec<String> = keys.iter().map(|key| key.label()).collect();
     labels.join(" ")
 }
 
-/// The commands that the key bar of the main screen always has in this order, as far as they fit.
-const BAR: [&str; 10] = [
+/// The commands that the key bar of the main screen always shows, in this order, if they fit.
+const FIXED_BAR_COMMANDS: [&str; 10] = [
     "run",
     "propose",
     "crash",
@@ -285,139 +328,178 @@ const BAR: [&str; 10] = [
 
 /// Returns the hints for the key bar: the most important ones that fit into `width` columns.
 pub fn bar(input: &PaneInput<'_>, width: u16) -> Vec<KeyHint> {
-    fit(bar_hints(input), usize::from(width))
+    fit_hints_to_width(collect_bar_candidates(input), usize::from(width))
 }
 
-/// Returns the keys of the key bar that can do nothing now.
+/// Returns the labels of the key bar's keys that can do nothing at the moment.
 pub(crate) fn idle_keys(input: &PaneInput<'_>) -> Vec<String> {
-    let idle = bar_hints(input).into_iter().filter(|hint| !hint.applies);
-    idle.map(|hint| hint.hint.keys).collect()
+    collect_bar_candidates(input)
+        .into_iter()
+        .filter(|candidate| !candidate.is_active)
+        .map(|candidate| candidate.hint.keys)
+        .collect()
 }
 
 /// A hint that the key bar shows if it has room.
 struct KeyHintCandidate {
     hint: KeyHint,
+    /// The priority. 0 is the highest.
     rank: u8,
-    applies: bool,
+    /// False if the key can do nothing at the moment.
+    is_active: bool,
     is_permanent: bool,
+    /// True for the keys that restart a server or heal the network.
     ends_fault: bool,
 }
 
-fn bar_hints(input: &PaneInput<'_>) -> Vec<KeyHintCandidate> {
-    let user = user::installed();
-    let fixed = |row: &Row| {
-        BAR.iter()
-            .position(|words| row.bindings.iter().any(|own| own.words == *words))
-    };
-    let mode = input.view.mode();
-    let works = |row: &&Row| {
-        row.bindings
-            .first()
-            .is_none_or(|own| own.works_with(input.view.servers, input.story.machine_vtable()))
-    };
-    let mut rows: Vec<&Row> = rows()
-        .iter()
-        .filter(|row| row.mode == mode)
-        .filter(works)
-        .collect();
-    rows.sort_by_key(|row| fixed(row).unwrap_or(BAR.len()));
-    let candidate = |row: &Row| {
-        let applying = row.bars.iter().find(|bar| (bar.applies)(input));
-        let bar = applying.or(fixed(row).and(row.bars.last()))?;
-        let keys = Some(bar_keys(user, row, bar.keys)).filter(|keys| !keys.is_empty())?;
-        let hint = hint(row, &keys, bar.what);
-        Some(KeyHintCandidate {
-            is_permanent: is_permanent(&hint),
-            ends_fault: row
-                .bindings
-                .iter()
-                .any(|own| ["restart", "heal"].contains(&own.words)),
-            hint,
+impl KeyHintCandidate {
+    /// Returns the row's key bar hint, or `None` if the row has nothing to show at the moment.
+    fn from_row(row: &Row, input: &PaneInput<'_>) -> Option<Self> {
+        let active_bar = row.bars.iter().find(|bar| (bar.applies)(input));
+        let bar = match active_bar {
+            Some(bar) => bar,
+            // A fixed command keeps its place in the key bar even while it can do nothing.
+            None if find_fixed_bar_position(row).is_some() => row.bars.last()?,
+            None => return None,
+        };
+
+        // The label is empty if the user has unbound the command.
+        let label = format_bar_label(user::installed_keys(), row, bar.keys);
+        if label.is_empty() {
+            return None;
+        }
+
+        let hint = new_hint(row.group, &label, bar.what);
+        Some(Self {
             rank: bar.rank,
-            applies: applying.is_some(),
+            is_active: active_bar.is_some(),
+            is_permanent: is_permanent(&hint),
+            ends_fault: row.has_command("restart") || row.has_command("heal"),
+            hint,
         })
-    };
-    rows.into_iter().filter_map(candidate).collect()
-}
-
-fn hint(row: &Row, keys: &str, what: &str) -> KeyHint {
-    KeyHint {
-        keys: keys.to_owned(),
-        what: what.to_owned(),
-        group: row.group,
     }
 }
 
-/// True for the keys that the key bar never leaves out, because they lead to all the others or end the program.
-pub(crate) fn is_permanent(hint: &KeyHint) -> bool {
-    hint.group == KeyGroup::Rest
-        && ["quit", "palette", "help"]
-            .into_iter()
-            .filter_map(key_for)
-            .any(|key| key == hint.keys)
+/// Returns all hints that the key bar would show with unlimited room, in display order.
+fn collect_bar_candidates(input: &PaneInput<'_>) -> Vec<KeyHintCandidate> {
+    let vtable = input.story.machine_vtable();
+    let mut rows: Vec<&Row> = rows_in(input.view.mode())
+        .filter(|row| row.works_with(input.view.servers, vtable))
+        .collect();
+
+    // The fixed commands come first. The sort is stable, so the others keep the table's order.
+    rows.sort_by_key(|row| find_fixed_bar_position(row).unwrap_or(FIXED_BAR_COMMANDS.len()));
+
+    rows.into_iter()
+        .filter_map(|row| KeyHintCandidate::from_row(row, input))
+        .collect()
 }
 
-/// Removes hints until the rest fits. The least important hints are removed first. Among equals, one that
-/// can do nothing goes first, and one that ends a fault goes last.
-fn fit(mut hints: Vec<KeyHintCandidate>, width: usize) -> Vec<KeyHint> {
-    // A space before the first hint and within each, and two between them.
-    let columns = |hint: &KeyHintCandidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
-    while hints.iter().map(columns).sum::<usize>() > width + 1 {
-        let least = hints.iter().enumerate().max_by_key(|(place, hint)| {
-            (
-                !hint.is_permanent,
-                hint.rank,
-                !hint.applies,
-                !hint.ends_fault,
-                *place,
-            )
-        });
-        let Some((place, _)) = least else { break };
-        hints.remove(place);
-    }
-    hints.into_iter().map(|hint| hint.hint).collect()
-}
-
-/// Returns the action of the key that belongs to a palette command.
-pub fn action_for(words: &str) -> Option<Action> {
-    let binding = bindings(Mode::Main).find(|binding| !words.is_empty() && binding.words == words)?;
-    match &binding.effect {
-        Effect::Does(action) => Some(action.clone()),
-        Effect::WithNode(_) => None,
-    }
-}
-
-fn bindings(mode: Mode) -> impl Iterator<Item = &'static Binding> {
-    rows()
+/// Returns the index of the row's command in [`FIXED_BAR_COMMANDS`], if it is listed there.
+fn find_fixed_bar_position(row: &Row) -> Option<usize> {
+    FIXED_BAR_COMMANDS
         .iter()
-        .filter(move |row| row.mode == mode)
-        .flat_map(|row| &row.bindings)
+        .position(|command| row.has_command(command))
 }
 
-/// Returns the palette command of a key as notes name it, which is without the user's own bindings.
-pub(crate) fn command_for(label: &str) -> Option<&'static str> {
-    let mut named = bindings(Mode::Main).filter(|binding| !binding.words.is_empty());
-    let binding = named.find(|binding| binding.keys.iter().any(|key| key.label() == label))?;
+fn new_hint(group: KeyGroup, label: &str, description: &str) -> KeyHint {
+    KeyHint {
+        keys: label.to_owned(),
+        what: description.to_owned(),
+        group,
+    }
+}
+
+/// True if the key bar must keep this hint, because its key quits or leads to all other commands.
+pub(crate) fn is_permanent(hint: &KeyHint) -> bool {
+    const PERMANENT_COMMANDS: [&str; 3] = ["quit", "palette", "help"];
+
+    let mut permanent_keys = PERMANENT_COMMANDS.into_iter().filter_map(key_for);
+    hint.group == KeyGroup::Rest && permanent_keys.any(|key| key == hint.keys)
+}
+
+/// Drops the least important hints until the others fit into `width` columns.
+fn fit_hints_to_width(mut candidates: Vec<KeyHintCandidate>, width: usize) -> Vec<KeyHint> {
+    // Each hint has two spaces before it, and one between its key and its description.
+    const SPACES_PER_HINT: usize = 3;
+    let hint_width = |candidate: &KeyHintCandidate| {
+        candidate.hint.keys.width() + candidate.hint.what.width() + SPACES_PER_HINT
+    };
+    // The first hint has only one space before it, which saves a column.
+    let available_width = width + 1;
+
+    while candidates.iter().map(hint_width).sum::<usize>() > available_width {
+        let Some(index) = find_least_important_hint(&candidates) else {
+            break;
+        };
+        candidates.remove(index);
+    }
+    candidates.into_iter().map(|candidate| candidate.hint).collect()
+}
+
+/// Returns the index of the hint that the key bar drops next, or `None` if no hint is left.
+fn find_least_important_hint(candidates: &[KeyHintCandidate]) -> Option<usize> {
+    // The greatest tuple is dropped, and earlier fields weigh more. So permanent hints go last.
+    // Within a rank, inactive keys go first, and keys that end a fault go last.
+    (0..candidates.len()).max_by_key(|&index| {
+        let candidate = &candidates[index];
+        (
+            !candidate.is_permanent,
+            candidate.rank,
+            !candidate.is_active,
+            !candidate.ends_fault,
+            index,
+        )
+    })
+}
+
+/// Returns the action that the key table has for a palette command, e.g. `heal`.
+pub fn action_for(command: &str) -> Option<Action> {
+    find_default_binding(command)?.fixed_action()
+}
+
+fn rows_in(mode: Mode) -> impl Iterator<Item = &'static Row> {
+    rows().iter().filter(move |row| row.mode == mode)
+}
+
+fn bindings_in(mode: Mode) -> impl Iterator<Item = &'static Binding> {
+    rows_in(mode).flat_map(|row| &row.bindings)
+}
+
+/// Returns the bindings of the main screen that have a palette command with the same effect.
+fn command_bindings() -> impl Iterator<Item = &'static Binding> {
+    bindings_in(Mode::Main).filter(|binding| !binding.words.is_empty())
+}
+
+/// Returns the table's binding for a palette command, ignoring the user's keys.
+fn find_default_binding(command: &str) -> Option<&'static Binding> {
+    command_bindings().find(|binding| binding.words == command)
+}
+
+/// Returns the palette command of a key, e.g. `heal` for `h`.
+///
+/// Ignores the user's keys, because notes refer to the default keys.
+pub(crate) fn command_for(key_label: &str) -> Option<&'static str> {
+    let binding = command_bindings().find(|binding| binding.has_key_labelled(key_label))?;
     Some(binding.words)
 }
 
-/// Returns the key for a palette command, or `None` if it has no key.
-pub fn key_for(words: &str) -> Option<String> {
-    if let Some(keys) = user::installed().of(words) {
-        return keys.first().map(|key| key.label());
+/// Returns the label of the key for a palette command, e.g. `h` for `heal`, or `None` if it has no
+/// key. The user's keys take precedence over the default keys.
+pub fn key_for(command: &str) -> Option<String> {
+    if let Some(custom_keys) = user::installed_keys().custom_keys(command) {
+        return custom_keys.first().map(|key| key.label());
     }
-    bindings(Mode::Main)
-        .find(|binding| !words.is_empty() && binding.words == words)
-        .map(|binding| binding.keys[0].label())
+    find_default_binding(command).map(|binding| binding.keys[0].label())
 }
 
 impl Key {
-    /// Returns the key press, or `None` if this key stands for several.
+    /// Converts the key to a key press. Returns `None` for `Digit`, which stands for nine keys.
     pub fn press(self) -> Option<KeyPress> {
         Some(match self {
-            Self::Char(letter) => KeyPress::plain(KeyCode::Char(letter)),
-            Self::Ctrl(letter) => KeyPress {
-                code: KeyCode::Char(letter),
+            Self::Char(character) => KeyPress::plain(KeyCode::Char(character)),
+            Self::Ctrl(character) => KeyPress {
+                code: KeyCode::Char(character),
                 modifiers: Modifiers::CONTROL,
             },
             Self::Named(code) => KeyPress::plain(code),
@@ -425,18 +507,18 @@ impl Key {
         })
     }
 
-    /// Returns the name of the key for the user.
+    /// Returns the name of the key for the user, e.g. `c`, `Space` or `Ctrl-Z`.
     pub fn label(self) -> String {
         match self {
-            Self::Char(letter) => KeyCode::Char(letter).to_string(),
-            Self::Ctrl(letter) => format!("Ctrl-{}", letter.to_ascii_uppercase()),
+            Self::Char(character) => KeyCode::Char(character).to_string(),
+            Self::Ctrl(character) => format!("Ctrl-{}", character.to_ascii_uppercase()),
             Self::Digit => "1-9".to_owned(),
             Self::Named(code) => code.to_string(),
         }
     }
 }
 
-/// A key hint.
+/// Keys and their description, as the help or the key bar shows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyHint {
     /// The keys as text: `Space`, `c/C`.

@@ -2,8 +2,8 @@
 //! first.
 //!
 //! Enter runs exactly what was typed: a name, an alias, a unique prefix or a synonym, with all
-//! of its arguments. A fuzzy match runs only after the user has selected it. Each row shows the key that
-//! does the same.
+//! of its arguments. A fuzzy match runs only after the user has selected it. Each row shows the key
+//! that has the same effect.
 
 use nucleo_matcher::pattern::{CaseMatching, Normalization, Pattern};
 use nucleo_matcher::{Config, Matcher, Utf32Str};
@@ -23,9 +23,9 @@ pub(crate) use self::search::{all_commands, asks_for_commands, found, search_not
 use raft_play_files::__private::language::{CanonicalLine, command_in};
 use raft_simulator::__private::MachineVtable;
 
-use self::commands::{NOTE, PaletteCommand, words};
-use self::lookup::{find, understand, vocabulary, word};
-use self::scope::words_for;
+use self::commands::{NOTE, PaletteCommand, STORY_SUFFIX, iter_commands};
+use self::lookup::{build_vocabulary, find_command_by_name, find_command_by_prefix, identify_command};
+use self::scope::commands_for_machine;
 use super::keymap;
 use crate::cluster::story::Step;
 #[expect(deprecated, reason = "released paths stay")]
@@ -36,8 +36,8 @@ use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
 
-/// Reads a command. Its name may be an alias or a unique prefix; its arguments are taken as they
-/// are.
+/// Parses a typed line such as `crash 3` into an action. The command may be an alias or a unique
+/// prefix, but its arguments are never completed.
 ///
 /// # Errors
 ///
@@ -46,107 +46,138 @@ pub(crate) fn action_in(line: &str, scope: &CommandScope<'_>) -> Result<Action, 
     intent(line, scope).map(|intent| intent.into_action(line))
 }
 
-/// Like [`action_in`], for the application that executes the command.
+/// Parses a typed line such as `wait 300ms` into the intent that the application executes.
 pub(crate) fn intent(line: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
-    match understand(line, scope) {
-        Ok((command, ours)) => read(command, &ours.arguments, scope),
-        // Some names belong to a key only.
+    match identify_command(line, scope) {
+        Ok((command, canonical_line)) => parse_arguments(command, &canonical_line.arguments, scope),
+        // Some names, such as `palette`, exist only in the key table.
         Err(error) => keymap::action_for(line.trim())
             .map(PaletteIntent::Action)
             .ok_or(error),
     }
 }
 
-fn read(command: &PaletteCommand, rest: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
-    let lines = match command.name {
-        "logs" => rest.replace(LINE_END, "\n"),
-        "answer" | NOTE => rest.replace(LINE_END, " "),
-        _ if rest.contains(LINE_END) => return Err(SEVERAL_LINES.to_owned()),
-        _ => rest.to_owned(),
+/// Parses the text after a command's name, e.g. the `3` of `crash 3`.
+fn parse_arguments(
+    command: &PaletteCommand,
+    arguments: &str,
+    scope: &CommandScope<'_>,
+) -> Result<PaletteIntent, String> {
+    // `LINE_END` marks the line breaks of pasted text. Only a few commands accept them.
+    let text = match command.name {
+        "logs" => arguments.replace(LINE_END, "\n"),
+        "answer" | NOTE => arguments.replace(LINE_END, " "),
+        _ if arguments.contains(LINE_END) => return Err(SEVERAL_LINES.to_owned()),
+        _ => arguments.to_owned(),
     };
 
-    let intent = command.parse(&lines, scope);
-    // A key may do what the bare name alone does not say: `c` crashes the selected server.
-    intent.or_else(|error| match keymap::action_for(&joined(command.name, rest)) {
-        Some(action) => Ok(PaletteIntent::Action(action)),
-        None if rest.is_empty() && command.usage != command.name => Err(needs_more(command, scope)),
-        None => Err(error),
-    })
+    let error = match command.parse(&text, scope) {
+        Ok(intent) => return Ok(intent),
+        Err(error) => error,
+    };
+
+    // Fall back to the action of the command's key: a bare `crash` crashes the selected server.
+    if let Some(action) = keymap::action_for(&join_command_line(command.name, arguments)) {
+        return Ok(PaletteIntent::Action(action));
+    }
+
+    let needs_arguments = command.usage != command.name;
+    if needs_arguments && arguments.is_empty() {
+        return Err(command.format_missing_argument_error(scope.machine_vtable));
+    }
+    Err(error)
 }
 
 /// True if a line begins with the name, an alias or a synonym of a command.
 pub fn knows(line: &str) -> bool {
-    let is_synonym = || {
-        vocabulary(MachineVtable::key_value())
-            .read(line)
-            .is_ok_and(|line| line.is_translated)
-    };
-    word(command_in(line).0, MachineVtable::key_value()).is_some() || is_synonym()
+    let vtable = MachineVtable::key_value();
+    let (name, _) = command_in(line);
+    if find_command_by_name(name, vtable).is_some() {
+        return true;
+    }
+
+    // A line is translated if it uses a synonym.
+    let canonical_line = build_vocabulary(vtable).read(line);
+    canonical_line.is_ok_and(|line| line.is_translated)
 }
 
-/// Returns a line with the main name of its command in place of an alias.
-pub(crate) fn with_main_name(line: &str) -> String {
-    let (name, rest) = split(line.trim());
-    joined(
-        word(name, MachineVtable::key_value()).map_or(name, |command| command.name),
-        rest,
-    )
+/// Replaces an alias by the main name of its command, e.g. `kill 2` by `crash 2`.
+pub(crate) fn replace_alias_with_name(line: &str) -> String {
+    let (typed_name, arguments) = split_command_line(line.trim());
+    let command = find_command_by_name(typed_name, MachineVtable::key_value());
+    let main_name = command.map_or(typed_name, |command| command.name);
+    join_command_line(main_name, arguments)
 }
 
 /// Returns a palette with this text typed already.
-pub(crate) fn begun_with(prefix: &str, scope: &CommandScope<'_>) -> Palette {
+pub(crate) fn begun_with(text: &str, scope: &CommandScope<'_>) -> Palette {
     let mut palette = Palette {
-        input: Input::new(prefix.to_owned()),
+        input: Input::new(text.to_owned()),
         ..Palette::default()
     };
     list_candidates(&mut palette, scope);
     palette
 }
 
-/// Finds the candidates for the typed line. Nothing is selected afterwards.
+/// Recomputes the candidates for the typed line, and clears the selection and the error.
 pub(crate) fn list_candidates(palette: &mut Palette, scope: &CommandScope<'_>) {
     let line = palette.input.value();
-    // After a space the user wants to see what can follow.
-    let exact = match resolve(line, scope) {
-        ResolvedPaletteLine::Runs(row, _) | ResolvedPaletteLine::Incomplete(row)
-            if !line.ends_with(char::is_whitespace) =>
-        {
-            Some(row)
-        }
-        ResolvedPaletteLine::Runs(..)
-        | ResolvedPaletteLine::Incomplete(_)
-        | ResolvedPaletteLine::Wrong(_) => None,
+
+    // The typed command comes first, except after a space, where the user wants to see what can
+    // follow it.
+    let exact_row = match resolve_line(line, scope) {
+        _ if line.ends_with(char::is_whitespace) => None,
+        ResolvedPaletteLine::Runnable(row, _) | ResolvedPaletteLine::Incomplete(row) => Some(row),
+        ResolvedPaletteLine::Invalid(_) => None,
     };
-    palette.is_exact = exact.is_some();
-    palette.candidates = exact.into_iter().collect();
-    for row in candidates(line, scope) {
-        if palette.candidates.iter().all(|other| other.words != row.words) {
+    palette.is_exact = exact_row.is_some();
+    palette.candidates = exact_row.into_iter().collect();
+
+    for row in find_candidates(line, scope) {
+        let is_listed = palette
+            .candidates
+            .iter()
+            .any(|candidate| candidate.words == row.words);
+        if !is_listed {
             palette.candidates.push(row);
         }
     }
+
     palette.selected = None;
     palette.error = None;
 }
 
-/// Moves the selection. Returns false if it would leave the list at its top, where earlier input
-/// comes next.
+/// Moves the selection up or down by one candidate.
+///
+/// Returns false for a step up without a selection. The caller then recalls earlier input.
 pub fn select(palette: &mut Palette, step: Step) -> bool {
-    // The first candidate is highlighted without a selection if it is what was typed.
-    let first = usize::from(palette.is_exact);
-    let last = palette.candidates.len().checked_sub(1);
+    // An exact match in row 0 is highlighted without a selection, so selecting starts at row 1.
+    let first_selectable = usize::from(palette.is_exact);
+    let row_count = palette.candidates.len();
+
     palette.selected = match (palette.selected, step) {
         (None, Step::Back) => return false,
-        (Some(row), Step::Back) => (row > first).then(|| row - 1),
-        (None, Step::Forward) => last.filter(|last| *last >= first).map(|_| first),
-        (Some(row), Step::Forward) => last.map(|last| last.min(row + 1)),
+        (None, Step::Forward) if first_selectable < row_count => Some(first_selectable),
+        (Some(index), Step::Back) if index > first_selectable => Some(index - 1),
+        (Some(index), Step::Forward) if row_count > 0 => Some((index + 1).min(row_count - 1)),
+        // The selection has left the top of the list, or there is nothing to select.
+        _ => None,
     };
     true
 }
 
-/// Puts the highlighted candidate, or else the first, into the line, up to its first placeholder.
+fn selected_row(palette: &Palette) -> Option<&PaletteRow> {
+    palette.candidates.get(palette.selected?)
+}
+
+fn highlighted_or_first_row(palette: &Palette) -> Option<&PaletteRow> {
+    palette.candidates.get(palette.highlighted().unwrap_or(0))
+}
+
+/// Replaces the typed line by the highlighted candidate, or else the first, without placeholders.
 pub(crate) fn fill_in(palette: &mut Palette, scope: &CommandScope<'_>) {
-    if let Some(row) = palette.candidates.get(palette.highlighted().unwrap_or(0)) {
-        palette.input = Input::new(fixed_part(&row.words).to_owned());
+    if let Some(row) = highlighted_or_first_row(palette) {
+        palette.input = Input::new(strip_placeholders(&row.words).to_owned());
         list_candidates(palette, scope);
     }
 }
@@ -160,130 +191,205 @@ pub enum Entered {
     Stay,
 }
 
-/// Runs the selected candidate, or else the typed line. Never runs a guess.
+/// Handles Enter: runs the selected candidate, or else the typed line. Never runs a guess.
 pub(crate) fn confirm(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
-    let selected = palette.selected.and_then(|row| palette.candidates.get(row));
-    if let Some(words) = selected.map(|row| row.words.clone()) {
-        if fixed_part(&words) != words {
-            fill_in(palette, scope);
-            return Entered::Stay;
-        }
-        return match action_in(&words, scope) {
-            Ok(action) => Entered::Run(action),
-            Err(error) => stay(palette, error),
-        };
+    let Some(row) = selected_row(palette) else {
+        return confirm_typed_line(palette, scope);
+    };
+
+    // A usage text such as `read KEY` can't run. The user must type its arguments first.
+    let has_placeholders = strip_placeholders(&row.words) != row.words;
+    if has_placeholders {
+        fill_in(palette, scope);
+        return Entered::Stay;
     }
-    let typed = palette.input.value().to_owned();
-    match resolve(&typed, scope) {
-        // This would only ask once more for what is missing.
-        ResolvedPaletteLine::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
-            stay(palette, missing_argument(typed.trim(), scope))
+
+    match action_in(&row.words, scope) {
+        Ok(action) => Entered::Run(action),
+        Err(error) => stay_with_error(palette, error),
+    }
+}
+
+/// Handles Enter while no candidate is selected.
+fn confirm_typed_line(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
+    let line = palette.input.value().to_owned();
+    match resolve_line(&line, scope) {
+        // This action would only reopen the palette with the same text, e.g. `break `.
+        ResolvedPaletteLine::Runnable(_, Action::Ask(Question::Palette(prefix))) if prefix == line => {
+            stay_with_error(palette, missing_argument(line.trim(), scope))
         }
-        ResolvedPaletteLine::Runs(_, action) => Entered::Run(action),
-        ResolvedPaletteLine::Wrong(error) => stay(palette, error),
+        ResolvedPaletteLine::Runnable(_, action) => Entered::Run(action),
+        ResolvedPaletteLine::Invalid(error) => stay_with_error(palette, error),
         ResolvedPaletteLine::Incomplete(row) => {
-            let fixed = fixed_part(&row.words);
-            if typed.trim() != fixed.trim() {
-                palette.input = Input::new(fixed.to_owned());
+            // Expand an abbreviation first, e.g. `timeo` to `election-timeout `.
+            let expanded_line = strip_placeholders(&row.words);
+            if line.trim() != expanded_line.trim() {
+                palette.input = Input::new(expanded_line.to_owned());
                 list_candidates(palette, scope);
                 return Entered::Stay;
             }
-            let error = action_in(&typed, scope).err();
-            stay(palette, error.unwrap_or_default())
+
+            // The name is complete, so report what is missing.
+            let error = action_in(&line, scope).err();
+            stay_with_error(palette, error.unwrap_or_default())
         }
     }
 }
 
-fn stay(palette: &mut Palette, error: String) -> Entered {
+fn stay_with_error(palette: &mut Palette, error: String) -> Entered {
     palette.error = Some(error);
     Entered::Stay
 }
 
 /// The meaning of a typed line.
 enum ResolvedPaletteLine {
-    /// Exactly this command.
-    Runs(PaletteRow, Action),
-    /// This command, with its arguments missing.
+    /// A complete command, with the row that shows it.
+    Runnable(PaletteRow, Action),
+    /// A command whose arguments are missing.
     Incomplete(PaletteRow),
-    /// No command, or several.
-    Wrong(String),
+    /// An unknown or ambiguous command, or invalid arguments. Holds the error message.
+    Invalid(String),
 }
 
-fn resolve(line: &str, scope: &CommandScope<'_>) -> ResolvedPaletteLine {
-    let (command, CanonicalLine { arguments, .. }) = match understand(line, scope) {
-        Ok(understood) => understood,
-        Err(error) => return ResolvedPaletteLine::Wrong(error),
+/// Decides what Enter would do with a typed line. Unambiguous arguments are completed, so
+/// `theme li` resolves to `theme light`.
+fn resolve_line(line: &str, scope: &CommandScope<'_>) -> ResolvedPaletteLine {
+    let (command, CanonicalLine { arguments, .. }) = match identify_command(line, scope) {
+        Ok(identified) => identified,
+        Err(error) => return ResolvedPaletteLine::Invalid(error),
     };
-    let rest = arguments.as_str();
-    if rest.is_empty() {
-        let mut for_selected = commands::for_selected(scope).into_iter();
-        let row = for_selected.find(|row| split(&row.words).0 == command.name);
-        // A usage text is only shown.
-        let parsed = action_in(row.as_ref().map_or(command.name, |row| &row.words), scope);
-        let row = row.unwrap_or_else(|| usage(command, scope.machine_vtable));
-        return match parsed {
-            Ok(action) => ResolvedPaletteLine::Runs(row, action),
-            Err(_) => ResolvedPaletteLine::Incomplete(row),
-        };
+    if arguments.is_empty() {
+        return resolve_without_arguments(command, scope);
     }
-    let runs = |rest: &str, intent: PaletteIntent| {
-        let words = command
-            .reworded(rest, scope)
-            .unwrap_or_else(|| joined(command.name, rest));
-        let action = intent.into_action(&words);
-        let what = find(split(&words).0, scope.machine_vtable).map_or(command.what, |ours| ours.what);
-        ResolvedPaletteLine::Runs(row(words, what.to_owned()), action)
-    };
-    let error = match read(command, rest, scope) {
-        Ok(intent) => return runs(rest, intent),
+
+    let error = match resolve_with_arguments(command, &arguments, scope) {
+        Ok(resolved) => return resolved,
         Err(error) => error,
     };
-    // A number that lacks a digit is a wrong number, not the beginning of another one.
-    let is_number = rest.ends_with(|last: char| last.is_ascii_digit());
-    let completions = (command.complete)(scope);
-    let mut begun = completions
-        .iter()
-        .filter(|(argument, _)| !is_number && argument.starts_with(rest));
-    // A story replaces the cluster, so it is opened only if the user has asked for it.
-    if let (Some((argument, _)), None) = (begun.next(), begun.next())
-        && !argument.ends_with(commands::STORY)
-        && let Ok(intent) = read(command, argument, scope)
+
+    // The arguments may be the start of a completion. A rule's story is never chosen that way,
+    // because it replaces the cluster.
+    if let Some(completion) = find_unique_completion(command, &arguments, scope)
+        && !completion.ends_with(STORY_SUFFIX)
+        && let Ok(resolved) = resolve_with_arguments(command, &completion, scope)
     {
-        return runs(argument, intent);
+        return resolved;
     }
-    ResolvedPaletteLine::Wrong(error)
+    ResolvedPaletteLine::Invalid(error)
 }
 
-/// The candidates for a line, best first.
-fn candidates(line: &str, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
-    let (first, rest) = split(line.trim_start());
-    // After a space come the arguments.
-    let has_name = line.trim_start().len() > first.len();
-    match find(first, scope.machine_vtable) {
-        Ok(command) if has_name => {
-            let needle = if rest.trim().is_empty() {
-                String::new()
-            } else {
-                joined(command.name, rest.trim())
-            };
-            ranked(&needle, completions(command, scope))
+/// Resolves a bare command name. `crash` becomes `crash 3` if S3 is selected.
+fn resolve_without_arguments(command: &PaletteCommand, scope: &CommandScope<'_>) -> ResolvedPaletteLine {
+    let server_row = commands::rows_for_selected_server(scope)
+        .into_iter()
+        .find(|row| command_name(&row.words) == command.name);
+
+    let (action, row) = match server_row {
+        Some(row) => (action_in(&row.words, scope), row),
+        // The usage text has placeholders, so it is only shown. The name alone is parsed.
+        None => (
+            action_in(command.name, scope),
+            usage_row(command, scope.machine_vtable),
+        ),
+    };
+    match action {
+        Ok(action) => ResolvedPaletteLine::Runnable(row, action),
+        Err(_) => ResolvedPaletteLine::Incomplete(row),
+    }
+}
+
+/// Resolves a command with its arguments to a runnable line, or returns the parse error.
+fn resolve_with_arguments(
+    command: &PaletteCommand,
+    arguments: &str,
+    scope: &CommandScope<'_>,
+) -> Result<ResolvedPaletteLine, String> {
+    let intent = parse_arguments(command, arguments, scope)?;
+    let line = command
+        .reword_line(arguments, scope)
+        .unwrap_or_else(|| join_command_line(command.name, arguments));
+    let action = intent.into_action(&line);
+
+    // A reworded line can name another command. The row then describes that command.
+    let final_command = find_command_by_prefix(command_name(&line), scope.machine_vtable).unwrap_or(command);
+    let row = new_row(line, final_command.description.to_owned());
+    Ok(ResolvedPaletteLine::Runnable(row, action))
+}
+
+/// Returns the command's only completion that starts with `prefix`, e.g. `light` for `theme li`.
+fn find_unique_completion(
+    command: &PaletteCommand,
+    prefix: &str,
+    scope: &CommandScope<'_>,
+) -> Option<String> {
+    // Numbers are never completed: a `1` that is invalid must not run as `12`.
+    if prefix.ends_with(|character: char| character.is_ascii_digit()) {
+        return None;
+    }
+
+    let mut completions = (command.list_completions)(scope);
+    completions.retain(|completion| completion.argument.starts_with(prefix));
+    if completions.len() != 1 {
+        return None;
+    }
+    completions.pop().map(|completion| completion.argument)
+}
+
+/// Returns the rows to list for a typed line, best first.
+fn find_candidates(line: &str, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
+    let line = line.trim_start();
+    let (name, arguments) = split_command_line(line);
+    let has_space_after_name = line.len() > name.len();
+
+    match find_command_by_prefix(name, scope.machine_vtable) {
+        Ok(command) if has_space_after_name => find_argument_candidates(command, arguments.trim(), scope),
+        Ok(_) => rank_rows(line.trim_end(), list_command_rows(scope)),
+        Err(_) if name.is_empty() && scope.servers == Servers::Simulated => {
+            commands::rows_for_empty_palette(scope)
         }
-        Err(_) if first.is_empty() && scope.servers == Servers::Simulated => commands::common(scope),
-        Ok(_) => ranked(line.trim(), everything(scope)),
         Err(_) => {
-            // A synonym leads to our word, which the list then completes.
-            let meant = vocabulary(scope.machine_vtable).meant_by(first);
-            let all = everything(scope);
-            let row_of = |name: &&str| all.iter().find(|row| split(&row.words).0 == *name).cloned();
-            let mut rows: Vec<PaletteRow> = meant.iter().filter_map(row_of).collect();
-            rows.extend(ranked(line.trim(), all));
+            // The word may be part of a synonym. Its commands come before the fuzzy matches.
+            let command_rows = list_command_rows(scope);
+            let mut rows = Vec::new();
+            for meant_name in build_vocabulary(scope.machine_vtable).meant_by(name) {
+                if let Some(row) = command_rows
+                    .iter()
+                    .find(|row| command_name(&row.words) == meant_name)
+                {
+                    rows.push(row.clone());
+                }
+            }
+            rows.extend(rank_rows(line.trim_end(), command_rows));
             rows
         }
     }
 }
 
+/// Returns the command's completions and usage text that match the typed arguments, best first.
+fn find_argument_candidates(
+    command: &PaletteCommand,
+    arguments: &str,
+    scope: &CommandScope<'_>,
+) -> Vec<PaletteRow> {
+    let mut rows = Vec::new();
+    for completion in (command.list_completions)(scope) {
+        let line = format!("{} {}", command.name, completion.argument);
+        rows.push(new_row(line, completion.explanation));
+    }
+
+    // The list of rules is long enough without a usage text.
+    if command.name != "break" {
+        rows.push(usage_row(command, scope.machine_vtable));
+    }
+
+    if arguments.is_empty() {
+        return rows;
+    }
+    rank_rows(&join_command_line(command.name, arguments), rows)
+}
+
 /// The commands that do nothing at the prompt.
-const SCREEN_ONLY: [&str; 15] = [
+const FULL_SCREEN_COMMANDS: [&str; 15] = [
     "cut-one-way",
     "drill",
     "faster",
@@ -303,62 +409,73 @@ const SCREEN_ONLY: [&str; 15] = [
 
 /// True if a line begins with the main name of a command that needs the full screen.
 pub(crate) fn needs_screen(line: &str) -> bool {
-    SCREEN_ONLY.contains(&split(line.trim_start_matches(':')).0)
+    let name = command_name(line.trim_start_matches(':'));
+    FULL_SCREEN_COMMANDS.contains(&name)
 }
 
-/// Returns the lines that begin with a typed one, for the prompt.
-pub(crate) fn continuations(line: &str, scope: &CommandScope<'_>) -> Vec<String> {
-    let mut lines: Vec<String> = match line.split_once(' ') {
-        None => {
-            // The alias `write-done` would keep `write` from being completed with its space.
-            let commands = || words_for(scope.machine_vtable).filter(|command| !needs_screen(command.name));
-            let aliases = commands()
-                .flat_map(|command| command.aliases)
-                .filter(|alias| !alias.contains('-'));
-            let names = commands().map(|command| &command.name).chain(aliases);
-            names.map(|name| format!("{name} ")).collect()
-        }
+/// Returns the lines that Tab can complete a typed line to at the prompt, e.g. `crash 1` and
+/// `crash 2` for `crash `.
+pub(crate) fn continuations(typed: &str, scope: &CommandScope<'_>) -> Vec<String> {
+    let mut lines = match typed.split_once(' ') {
+        None => list_prompt_command_names(scope.machine_vtable),
         Some((name, _)) => {
-            let arguments = find(name, scope.machine_vtable)
-                .into_iter()
-                .flat_map(|command| (command.complete)(scope));
-            arguments.map(|(argument, _)| joined(name, &argument)).collect()
+            let Ok(command) = find_command_by_prefix(name, scope.machine_vtable) else {
+                return Vec::new();
+            };
+            (command.list_completions)(scope)
+                .iter()
+                .map(|completion| join_command_line(name, &completion.argument))
+                .collect()
         }
     };
-    lines.retain(|whole| whole.starts_with(line) && !whole.ends_with(commands::STORY));
+
+    lines.retain(|line| line.starts_with(typed) && !line.ends_with(STORY_SUFFIX));
     lines
 }
 
-/// Returns the error for a command whose argument is missing.
-pub(crate) fn missing_argument(name: &str, scope: &CommandScope<'_>) -> String {
-    find(name, scope.machine_vtable).map_or_else(|error| error, |command| needs_more(command, scope))
+/// Returns the names and aliases of the commands that work at the prompt, each followed by a space.
+fn list_prompt_command_names(vtable: &MachineVtable) -> Vec<String> {
+    let commands: Vec<&PaletteCommand> = commands_for_machine(vtable)
+        .filter(|command| !needs_screen(command.name))
+        .collect();
+    let names = commands.iter().map(|command| &command.name);
+
+    // Skip hyphenated aliases: `write-done` would keep `write` from being completed with its space.
+    let aliases = commands
+        .iter()
+        .flat_map(|command| command.aliases)
+        .filter(|alias| !alias.contains('-'));
+
+    names.chain(aliases).map(|name| format!("{name} ")).collect()
 }
 
-/// True if a command's argument is the user's own text, in which `#` begins no comment.
+/// Returns e.g. `` `speed` needs an argument. Usage: … ``, or the lookup error if `name` is no
+/// command.
+pub(crate) fn missing_argument(name: &str, scope: &CommandScope<'_>) -> String {
+    match find_command_by_prefix(name, scope.machine_vtable) {
+        Ok(command) => command.format_missing_argument_error(scope.machine_vtable),
+        Err(error) => error,
+    }
+}
+
+/// True if a command's argument is free text, in which `#` does not start a comment.
 pub(crate) fn has_prose(line: &CanonicalLine) -> bool {
     let is_question = line.name == "help" && !line.arguments.is_empty();
     is_question || ["answer", NOTE].contains(&line.name)
 }
 
-fn everything(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
+/// Returns a row for each available command. The commands for the selected server come first.
+fn list_command_rows(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
     if scope.servers != Servers::Simulated {
-        return commands::for_real_servers(scope.servers);
+        return commands::rows_for_real_servers(scope.servers);
     }
-    let mut rows = commands::for_selected(scope);
-    let offered = words_for(scope.machine_vtable)
-        .filter(|command| scope.host == Host::Terminal || command.name != "quit");
-    rows.extend(offered.map(|command| usage(command, scope.machine_vtable)));
-    rows
-}
 
-fn completions(command: &PaletteCommand, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
-    let mut rows: Vec<_> = (command.complete)(scope)
-        .into_iter()
-        .map(|(argument, what)| row(format!("{} {argument}", command.name), what))
-        .collect();
-    // The list of rules is long enough.
-    if command.name != "break" {
-        rows.push(usage(command, scope.machine_vtable));
+    let can_quit = scope.host == Host::Terminal;
+    let mut rows = commands::rows_for_selected_server(scope);
+    for command in commands_for_machine(scope.machine_vtable) {
+        if can_quit || command.name != "quit" {
+            rows.push(usage_row(command, scope.machine_vtable));
+        }
     }
     rows
 }
@@ -368,140 +485,150 @@ pub(crate) fn lists_rules(palette: &Palette) -> bool {
     palette.input.value().starts_with("break ") && !palette.candidates.is_empty()
 }
 
-/// Replaces the line by one that shows the harm of the selected rule. Returns false if no rule is selected.
+/// Replaces the typed line by `break RULE ?`, which shows what goes wrong without the selected
+/// rule. Returns false if no rule is selected.
 pub(crate) fn ask_for_harm(palette: &mut Palette) -> bool {
-    let selected = palette.selected.and_then(|row| palette.candidates.get(row));
-    let Some(rule) = selected
-        .filter(|_| lists_rules(palette))
-        .and_then(|row| row.words.split(' ').nth(1))
-    else {
+    if !lists_rules(palette) {
+        return false;
+    }
+    // The rule is the second word of a row such as `break one-vote-per-term`.
+    let Some(rule) = selected_row(palette).and_then(|row| row.words.split(' ').nth(1)) else {
         return false;
     };
-    palette.input = Input::new(format!("break {rule}{}", commands::STORY));
+
+    palette.input = Input::new(format!("break {rule}{STORY_SUFFIX}"));
     palette.selected = None;
     true
 }
 
-fn usage(command: &PaletteCommand, vtable: &MachineVtable) -> PaletteRow {
-    // The usual sentences are about the key-value store.
-    let what = match command.name {
-        _ if !vtable.is_custom_machine() => command.what,
+/// Returns the row that shows a command's usage text, e.g. `read KEY`, its description and its key.
+fn usage_row(command: &PaletteCommand, vtable: &MachineVtable) -> PaletteRow {
+    // Some default descriptions are about the key-value store, so a custom machine gets others.
+    let description = match command.name {
+        _ if !vtable.is_custom_machine() => command.description,
         "propose" => "send a command; a server's number can come first",
         "propose-in" => "send a command in the session with this number",
         "read" => "send a query; a server's number can come first",
         "save" => "save the cluster",
-        _ => command.what,
+        _ => command.description,
     };
+
     PaletteRow {
+        words: command.usage.to_owned(),
+        explanation: description.to_owned(),
         key: keymap::key_for(command.name),
-        ..row(command.usage.to_owned(), what.to_owned())
     }
 }
 
-fn row(words: String, explanation: String) -> PaletteRow {
+/// Returns a row for a command line, with the key that is bound to exactly that line, if any.
+fn new_row(line: String, explanation: String) -> PaletteRow {
     PaletteRow {
-        key: keymap::key_for(&words),
-        words,
+        key: keymap::key_for(&line),
+        words: line,
         explanation,
     }
 }
 
-/// Returns the rows whose name or explanation matches, best first.
-fn ranked(needle: &str, pool: Vec<PaletteRow>) -> Vec<PaletteRow> {
-    if needle.is_empty() {
-        return pool;
+/// Returns the rows whose command or explanation matches `query`, best first.
+fn rank_rows(query: &str, rows: Vec<PaletteRow>) -> Vec<PaletteRow> {
+    if query.is_empty() {
+        return rows;
     }
-    let by_words = best(needle, &pool, |row| &row.words);
-    let is_said = |row: &PaletteRow| row.words.contains(needle);
-    if by_words.first().is_some_and(is_said) {
-        return by_words;
+
+    let mut fuzzy_matches = find_fuzzy_matches(query, &rows);
+    let is_best_match_literal = fuzzy_matches.first().is_some_and(|row| row.words.contains(query));
+    if is_best_match_literal {
+        return fuzzy_matches;
     }
+
     // A word in the explanation is a better match than letters that are scattered over the name.
-    let is_explained = |row: &&PaletteRow| row.explanation.contains(needle);
-    let mut rows: Vec<_> = pool.iter().filter(is_explained).cloned().collect();
-    let others = by_words
-        .into_iter()
-        .filter(|row| !row.explanation.contains(needle));
-    rows.extend(others);
-    rows
+    let mut ranked_rows = rows;
+    ranked_rows.retain(|row| row.explanation.contains(query));
+    fuzzy_matches.retain(|row| !row.explanation.contains(query));
+    ranked_rows.extend(fuzzy_matches);
+    ranked_rows
 }
 
-fn best(needle: &str, pool: &[PaletteRow], text: fn(&PaletteRow) -> &str) -> Vec<PaletteRow> {
+/// Returns the rows whose command matches `query` fuzzily, as `cut-power` matches `ctpwr`, best
+/// first.
+fn find_fuzzy_matches(query: &str, rows: &[PaletteRow]) -> Vec<PaletteRow> {
     let mut matcher = Matcher::new(Config::DEFAULT);
-    let pattern = Pattern::parse(needle, CaseMatching::Ignore, Normalization::Smart);
-    let mut buffer = Vec::new();
-    let mut scored: Vec<_> = pool
-        .iter()
-        .filter_map(|row| {
-            let score = pattern.score(Utf32Str::new(text(row), &mut buffer), &mut matcher)?;
-            Some((score, row))
-        })
-        .collect();
+    let pattern = Pattern::parse(query, CaseMatching::Ignore, Normalization::Smart);
+
+    let mut char_buffer = Vec::new();
+    let mut scored_rows = Vec::new();
+    for row in rows {
+        let haystack = Utf32Str::new(&row.words, &mut char_buffer);
+        if let Some(score) = pattern.score(haystack, &mut matcher) {
+            scored_rows.push((score, row));
+        }
+    }
+
     // The sort is stable, so that commands for the selected server stay first among equal scores.
-    scored.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
-    scored.into_iter().map(|(_, row)| row.clone()).collect()
+    scored_rows.sort_by_key(|(score, _)| std::cmp::Reverse(*score));
+    scored_rows.into_iter().map(|(_, row)| row.clone()).collect()
 }
 
-/// Returns the part of a row that can be typed as it is. Of a usage text, that is only the name.
-fn fixed_part(row: &str) -> &str {
-    match words().find(|command| command.usage == row && command.name != row) {
-        Some(command) => &row[..=command.name.len()],
-        None => row,
+/// Cuts a usage text after its name and the space: `read KEY` becomes `read `. Any other line is
+/// returned unchanged.
+fn strip_placeholders(line: &str) -> &str {
+    match iter_commands().find(|command| command.usage == line && command.name != line) {
+        Some(command) => &line[..=command.name.len()],
+        None => line,
     }
 }
 
-fn split(line: &str) -> (&str, &str) {
+/// Splits a line into its command and its arguments, e.g. `crash 3` into `crash` and `3`.
+fn split_command_line(line: &str) -> (&str, &str) {
     line.split_once(char::is_whitespace).unwrap_or((line, ""))
 }
 
-fn joined(name: &str, rest: &str) -> String {
-    if rest.is_empty() {
+/// Returns the first word of a line, e.g. `crash` for `crash 3`.
+fn command_name(line: &str) -> &str {
+    let (name, _) = split_command_line(line);
+    name
+}
+
+/// Returns e.g. `crash 3`, or only the name if there are no arguments.
+fn join_command_line(name: &str, arguments: &str) -> String {
+    if arguments.is_empty() {
         name.to_owned()
     } else {
-        format!("{name} {rest}")
+        format!("{name} {arguments}")
     }
 }
 
-fn needs_more(command: &PaletteCommand, scope: &CommandScope<'_>) -> String {
-    format!(
-        "`{}` needs an argument. {}",
-        command.name,
-        command.instructions(scope.machine_vtable)
-    )
-}
-
-/// Says how to type the highlighted command, or else the first one. `None` if it takes no argument.
+/// Returns the usage of the highlighted command, or else of the first, e.g.
+/// `Usage: save NAME. Example: save monday`. Returns `None` if the command takes no argument.
 pub(crate) fn instructions(palette: &Palette, vtable: &'static MachineVtable) -> Option<String> {
-    let row = palette.candidates.get(palette.highlighted().unwrap_or(0));
-    let line = row.map_or(palette.input.value(), |row| &row.words);
-    let command = word(split(line).0, vtable)?;
-    (command.syntax != command.name).then(|| command.instructions(vtable))
+    let line = match highlighted_or_first_row(palette) {
+        Some(row) => row.words.as_str(),
+        None => palette.input.value(),
+    };
+
+    let command = find_command_by_name(command_name(line), vtable)?;
+    let takes_arguments = command.syntax != command.name;
+    takes_arguments.then(|| command.format_usage(vtable))
 }
 
-/// Returns all commands by topic, for the manual: usage, explanation, key and other names.
+/// Returns all commands by topic, for the manual: usage, explanation, key and aliases.
 #[doc(hidden)]
 pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
-    let row = |command: &PaletteCommand| {
-        let PaletteRow {
-            words,
-            explanation,
-            key,
-        } = usage(command, MachineVtable::key_value());
-        [
-            words,
-            explanation,
-            key.unwrap_or_default(),
-            command.aliases.join(" "),
-        ]
+    let to_columns = |command: &PaletteCommand| {
+        let row = usage_row(command, MachineVtable::key_value());
+        let key = row.key.unwrap_or_default();
+        [row.words, row.explanation, key, command.aliases.join(" ")]
     };
+
     commands::TOPICS
         .iter()
-        .map(move |(topic, commands)| (*topic, commands.iter().map(row).collect()))
+        .map(move |(topic, commands)| (*topic, commands.iter().map(to_columns).collect()))
 }
 
 /// Returns the syntax and the example of the command with this name.
 pub(crate) fn syntax_of(name: &str) -> Option<[&'static str; 2]> {
-    word(name, MachineVtable::key_value()).map(|command| [command.syntax, command.example])
+    let command = find_command_by_name(name, MachineVtable::key_value())?;
+    Some([command.syntax, command.example])
 }
 
 #[cfg(test)]

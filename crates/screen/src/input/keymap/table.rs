@@ -34,113 +34,121 @@ const PAGE_UP: Key = Key::Named(KeyCode::PageUp);
 const PAGE_DOWN: Key = Key::Named(KeyCode::PageDown);
 
 /// Returns the keys that work in every mode.
-pub(super) fn everywhere() -> &'static [Binding] {
-    static EVERYWHERE: LazyLock<Vec<Binding>> = LazyLock::new(|| {
+pub(super) fn global_bindings() -> &'static [Binding] {
+    static BINDINGS: LazyLock<Vec<Binding>> = LazyLock::new(|| {
         vec![
-            does(&[Key::Ctrl('c')], Action::Leave(Exit::Interrupt), ""),
-            does(&[Key::Ctrl('z')], Action::Suspend, ""),
-            does(&[Key::Ctrl('l')], Action::Repaint, ""),
+            new_binding(&[Key::Ctrl('c')], Action::Leave(Exit::Interrupt), ""),
+            new_binding(&[Key::Ctrl('z')], Action::Suspend, ""),
+            new_binding(&[Key::Ctrl('l')], Action::Repaint, ""),
         ]
     });
-    &EVERYWHERE
+    &BINDINGS
 }
 
 /// Returns all rows of the table.
 pub(super) fn rows() -> &'static [Row] {
     static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
         let mut rows = Vec::new();
-        rows.extend(time());
-        rows.extend(pick());
-        rows.extend(node());
-        rows.extend(timers_and_network());
-        rows.extend(look());
-        rows.extend(rest());
+        rows.extend(time_rows());
+        rows.extend(selection_rows());
+        rows.extend(server_rows());
+        rows.extend(timer_and_network_rows());
+        rows.extend(view_rows());
+        rows.extend(file_and_program_rows());
         rows.extend(windows::rows());
         rows.extend(messages::rows());
         rows.extend(course::rows());
         rows.extend(logs::rows());
-        rows.extend(windows::ways_out());
+        rows.extend(windows::palette_and_help_rows());
         rows
     });
     &ROWS
 }
 
-fn time() -> Vec<Row> {
-    let key = |name, what, keys, action, words| row(KeyGroup::Time, name, what).key(keys, action, words);
+fn time_rows() -> Vec<Row> {
+    let key_row = |label, description, keys, action, command| {
+        main_row(KeyGroup::Time, label, description).bind(keys, action, command)
+    };
+
     vec![
-        key(
+        key_row(
             "Space",
             "run or pause",
             &[Key::Char(' ')],
             Action::ToggleRun,
             "run",
         )
-        .bar(0, "Space", "pause", runs)
-        .bar(0, "Space", "run", stands),
-        key(
+        .with_bar_hint(0, "Space", "pause", is_running)
+        .with_bar_hint(0, "Space", "run", is_paused),
+        key_row(
             "↓ j",
             "next row of the Story",
             &[DOWN, Key::Char('j')],
-            words_of("next-row"),
+            typed_command_action("next-row"),
             "next-row",
         )
-        .bar(5, "↑↓", "events", steps_by_events)
-        .bar(5, "↑↓", "rows", steps_by_rows),
-        key(
+        .with_bar_hint(5, "↑↓", "events", is_stepping_by_events)
+        .with_bar_hint(5, "↑↓", "rows", is_stepping_by_rows),
+        key_row(
             "↑ k",
             "previous row",
             &[UP, Key::Char('k')],
-            words_of("previous-row"),
+            typed_command_action("previous-row"),
             "previous-row",
         ),
-        key(".", "next event", &[Key::Char('.')], Action::NextLine, "next"),
-        key(
+        key_row(".", "next event", &[Key::Char('.')], Action::NextLine, "next"),
+        key_row(
             ",",
             "previous event",
             &[Key::Char(',')],
             Action::PreviousLine,
             "previous",
         ),
-        key(
+        key_row(
             ">",
             "next mark on the timeline",
             &[Key::Char('>')],
             Action::ToMark(Step::Forward),
             "next-mark",
         ),
-        key(
+        key_row(
             "<",
             "previous mark",
             &[Key::Char('<')],
             Action::ToMark(Step::Back),
             "previous-mark",
         ),
-        key("Home", "go to the beginning", &[HOME], Action::Home, "home"),
-        key("End", "go to the end", &[END], Action::End, "end"),
-        key(
+        key_row("Home", "go to the beginning", &[HOME], Action::Home, "home"),
+        key_row("End", "go to the end", &[END], Action::End, "end"),
+        key_row(
             "u",
             "undo your last action",
             &[Key::Char('u')],
             Action::Undo,
             "undo",
         )
-        .bar(3, "u", "undo", always),
-        key(
+        .with_bar_hint(3, "u", "undo", always_applies),
+        key_row(
             "U",
             "redo the undone action",
             &[Key::Char('U')],
             Action::Redo,
             "redo",
         ),
-        key("-", "slower", &[Key::Char('-')], Action::Slower, "slower").bar(7, "-+", "speed", always),
-        key(
+        key_row("-", "slower", &[Key::Char('-')], Action::Slower, "slower").with_bar_hint(
+            7,
+            "-+",
+            "speed",
+            always_applies,
+        ),
+        key_row(
             "+",
             "faster",
             &[Key::Char('+'), Key::Char('=')],
             Action::Faster,
             "faster",
         ),
-        key(
+        key_row(
             "a",
             "choose the speed automatically",
             &[Key::Char('a')],
@@ -150,382 +158,422 @@ fn time() -> Vec<Row> {
     ]
 }
 
-fn pick() -> Vec<Row> {
-    let key = |name, what, keys, action, words| row(KeyGroup::Look, name, what).key(keys, action, words);
+fn selection_rows() -> Vec<Row> {
+    let key_row = |label, description, keys, action, command| {
+        main_row(KeyGroup::Look, label, description).bind(keys, action, command)
+    };
+
     vec![
-        row(KeyGroup::Look, "1-9", "select a server").node(Action::Pick),
-        key(
+        main_row(KeyGroup::Look, "1-9", "select a server").bind_digits(Action::Pick),
+        key_row(
             "→",
             "select the next server",
             &[RIGHT],
             Action::PickNeighbour(Step::Forward),
             "next-node",
         ),
-        key(
+        key_row(
             "←",
             "select the previous server",
             &[LEFT],
             Action::PickNeighbour(Step::Back),
             "previous-node",
         ),
-        key(
+        key_row(
             "0",
             "select the leader",
             &[Key::Char('0')],
             Action::PickLeader,
             "leader",
         )
-        .bar(7, "0-9", "select", always),
-        key("Esc", "hide notes, or deselect", &[ESC], Action::Back, "")
-            .real("Esc", "follow the leader")
-            .bar(0, "Esc", "all events", is_filtered)
-            .bar(0, "Esc", "all views", is_zoomed),
+        .with_bar_hint(7, "0-9", "select", always_applies),
+        key_row("Esc", "hide notes, or deselect", &[ESC], Action::Back, "")
+            .with_real_server_help("Esc", "follow the leader")
+            .with_bar_hint(0, "Esc", "all events", is_story_filtered)
+            .with_bar_hint(0, "Esc", "all views", is_zoomed_without_filter),
     ]
 }
 
-fn node() -> Vec<Row> {
-    let key = |name, what, keys, action, words| row(KeyGroup::Node, name, what).key(keys, action, words);
-    let on = Action::OnSelected;
+/// Returns the keys that act on the selected server.
+fn server_rows() -> Vec<Row> {
+    let key_row = |label, description, keys, action, command| {
+        main_row(KeyGroup::Node, label, description).bind(keys, action, command)
+    };
+
     vec![
-        key(
+        key_row(
             "n",
             "write the next value",
             &[Key::Char('n')],
             Action::ProposeNext,
             "propose",
         )
-        .bar(1, "n", "write", may_propose),
-        key(
+        .with_bar_hint(1, "n", "write", may_propose),
+        key_row(
             "N",
             "type a value to write",
             &[Key::Char('N')],
             Action::Ask(Question::Propose),
             "type-proposal",
         ),
-        key(
+        key_row(
             "w",
             "start or stop a workload",
             &[Key::Char('w')],
             Action::ToggleWorkload,
             "workload",
         ),
-        key("c", "crash it", &[Key::Char('c')], on(Verb::Crash), "crash").bar(1, "c", "crash", may_crash),
-        key(
+        key_row(
+            "c",
+            "crash it",
+            &[Key::Char('c')],
+            Action::OnSelected(Verb::Crash),
+            "crash",
+        )
+        .with_bar_hint(1, "c", "crash", may_crash),
+        key_row(
             "C",
             "cut its power",
             &[Key::Char('C')],
-            on(Verb::CutPower),
+            Action::OnSelected(Verb::CutPower),
             "cut-power",
         ),
-        key("f", "freeze it", &[Key::Char('f')], on(Verb::Freeze), "freeze"),
-        key(
+        key_row(
+            "f",
+            "freeze it",
+            &[Key::Char('f')],
+            Action::OnSelected(Verb::Freeze),
+            "freeze",
+        ),
+        key_row(
             "r",
             "restart or thaw it",
             &[Key::Char('r')],
-            on(Verb::Restart),
+            Action::OnSelected(Verb::Restart),
             "restart",
         )
-        .bar(1, "r", "thaw", may_thaw)
-        .bar(1, "r", "restart", may_restart),
-        key(
+        .with_bar_hint(1, "r", "thaw", may_thaw)
+        .with_bar_hint(1, "r", "restart", may_restart),
+        key_row(
             "g",
             "make its timer expire now",
             &[Key::Char('g')],
-            on(Verb::FireTimer),
+            Action::OnSelected(Verb::FireTimer),
             "fire-timer",
         )
-        .bar(4, "g", "timer", may_time_out),
+        .with_bar_hint(4, "g", "timer", may_fire_timer),
     ]
 }
 
-fn timers_and_network() -> Vec<Row> {
-    let timers = |name, what, keys, command, words| {
-        row(KeyGroup::Timers, name, what).key(keys, Action::Do(command), words)
+fn timer_and_network_rows() -> Vec<Row> {
+    let timer_row = |label, description, keys, cluster_command, command| {
+        main_row(KeyGroup::Timers, label, description).bind(keys, Action::Do(cluster_command), command)
     };
-    let key = |name, what, keys, action, words| row(KeyGroup::Network, name, what).key(keys, action, words);
-    let link = |one_way| Action::Ask(Question::Link { one_way });
+    let key_row = |label, description, keys, action, command| {
+        main_row(KeyGroup::Network, label, description).bind(keys, action, command)
+    };
+    let ask_for_link = |one_way| Action::Ask(Question::Link { one_way });
+
     vec![
-        timers(
+        timer_row(
             "t",
             "expire all timers at once",
             &[Key::Char('t')],
             Command::TieTimers(Vec::new()),
             "tie-timers",
         ),
-        timers(
+        timer_row(
             "T",
             "spread the timers evenly",
             &[Key::Char('T')],
             Command::SpreadTimers,
             "spread-timers",
         ),
-        key(
+        key_row(
             "p",
             "choose a partition",
             &[Key::Char('p')],
             Action::Ask(Question::Partition),
             "partition",
         )
-        .bar(1, "p", "partition", may_part),
-        key(
+        .with_bar_hint(1, "p", "partition", may_partition),
+        key_row(
             "h",
             "heal the network",
             &[Key::Char('h')],
             Action::Do(Command::Heal),
             "heal",
         )
-        .bar(1, "h", "heal", may_heal),
-        key(
+        .with_bar_hint(1, "h", "heal", may_heal),
+        key_row(
             "x",
             "cut or restore a link",
             &[Key::Char('x')],
-            link(false),
+            ask_for_link(false),
             "cut",
         ),
-        key(
+        key_row(
             "X",
             "cut a link in one direction",
             &[Key::Char('X')],
-            link(true),
+            ask_for_link(true),
             "cut-one-way",
         ),
-        key(
+        key_row(
             "l",
             "show a table of all links",
             &[Key::Char('l')],
             Action::Ask(Question::Links),
             "links",
         ),
-        key(
+        key_row(
             "L",
             "adjust delay and loss",
             &[Key::Char('L')],
             Action::Ask(Question::Sliders),
             "sliders",
         ),
-        key(
+        key_row(
             "m",
             "list the messages",
             &[Key::Char('m')],
             Action::Ask(Question::Messages),
             "messages",
         )
-        .bar(0, "m", "choose event", is_manual),
-        key(
+        .with_bar_hint(0, "m", "choose event", is_in_manual_mode),
+        key_row(
             "M",
             "choose each event by hand",
             &[Key::Char('M')],
             Action::ToggleManual,
             "manual",
         )
-        .bar(0, "M", "end manual mode", is_manual),
+        .with_bar_hint(0, "M", "end manual mode", is_in_manual_mode),
     ]
 }
 
-fn look() -> Vec<Row> {
-    let key = |name, what, keys, action, words| row(KeyGroup::Look, name, what).key(keys, action, words);
+fn view_rows() -> Vec<Row> {
+    let key_row = |label, description, keys, action, command| {
+        main_row(KeyGroup::Look, label, description).bind(keys, action, command)
+    };
+
     vec![
-        key("Enter", "why did this happen?", &[ENTER], Action::Why, "why"),
-        key(
+        key_row("Enter", "why did this happen?", &[ENTER], Action::Why, "why"),
+        key_row(
             "e",
             "explain or edit an entry",
             &[Key::Char('e')],
             Action::Ask(Question::Point),
             "point",
         ),
-        key(
+        key_row(
             "Tab",
             "next tab: details, disk, …",
             &[TAB],
             Action::NextTab,
             "tab",
         )
-        .real("Tab", "next tab"),
-        key(
+        .with_real_server_help("Tab", "next tab"),
+        key_row(
             "z",
             "enlarge one pane, or the next",
             &[Key::Char('z')],
             Action::CycleZoom,
             "zoom",
         ),
-        key(
+        key_row(
             "/",
             "filter the Story",
             &[Key::Char('/')],
             Action::Ask(Question::Filter),
             "filter",
         ),
-        key(
+        key_row(
             "i",
             "show the fields of Figure 2",
             &[Key::Char('i')],
             Action::ToggleFields,
             "fields",
         )
-        .bar(0, "i", "logs", shows_fields),
-        key(
+        .with_bar_hint(0, "i", "logs", is_showing_figure_2_fields),
+        key_row(
             "[",
             "unfold the logs, scroll back",
             &[Key::Char('[')],
             Action::Scroll(Step::Back),
             "scroll back",
         ),
-        key(
+        key_row(
             "]",
             "scroll forward",
             &[Key::Char(']')],
             Action::Scroll(Step::Forward),
             "scroll on",
         ),
-        key(
+        key_row(
             "PgDn",
             "next note",
             &[PAGE_DOWN],
             Action::TurnNotes(Step::Forward),
             "notes on",
         )
-        .bar(0, "PgDn", "next", presents_notes),
-        key(
+        .with_bar_hint(0, "PgDn", "next", is_presenting_notes),
+        key_row(
             "PgUp",
             "previous note",
             &[PAGE_UP],
             Action::TurnNotes(Step::Back),
             "notes back",
         ),
-        key(
+        key_row(
             "F5",
             "presenter mode",
             &[F5],
             Action::TogglePresenter,
             "presenter",
         )
-        .bar(0, "F5", "exit", presents),
+        .with_bar_hint(0, "F5", "exit", is_presenting),
     ]
 }
 
-fn rest() -> Vec<Row> {
-    let key = |name, what, keys, action, words| row(KeyGroup::Rest, name, what).key(keys, action, words);
+fn file_and_program_rows() -> Vec<Row> {
+    let key_row = |label, description, keys, action, command| {
+        main_row(KeyGroup::Rest, label, description).bind(keys, action, command)
+    };
+
     vec![
-        key(
+        key_row(
             "b",
             "break a rule",
             &[Key::Char('b')],
             Action::Ask(Question::Palette("break ")),
             "break",
         ),
-        key(
+        key_row(
             "s",
             "save",
             &[Key::Char('s')],
             Action::Ask(Question::Save),
             "save",
         )
-        .real("s", "save the recording")
-        .bar(2, "s", "save", always),
-        key(
+        .with_real_server_help("s", "save the recording")
+        .with_bar_hint(2, "s", "save", always_applies),
+        key_row(
             "o",
             "open a scene or a save",
             &[Key::Char('o')],
             Action::Ask(Question::Open),
             "open",
         )
-        .bar(3, "o", "open", always),
-        key(
+        .with_bar_hint(3, "o", "open", always_applies),
+        key_row(
             "G",
             "show your homework task",
             &[Key::Char('G')],
             Action::Grade,
             "grade",
         ),
-        key(
+        key_row(
             "y",
             "copy a share code",
             &[Key::Char('y')],
             Action::Share(None),
             "share",
         ),
-        key(
+        key_row(
             "H",
             "open the course",
             &[Key::Char('H')],
             Action::Learn(Learn::Begin(None)),
             "learn",
         ),
-        key(
+        key_row(
             "q",
             "quit (saved as `last`)",
             &[Key::Char('q')],
             Action::Leave(Exit::Quit),
             "quit",
         )
-        .real("q", "quit")
-        .bar(0, "q", "quit", always),
-        key(
+        .with_real_server_help("q", "quit")
+        .with_bar_hint(0, "q", "quit", always_applies),
+        key_row(
             ":",
             "type a command",
             &[Key::Char(':')],
             Action::Ask(Question::Palette("")),
             "palette",
         )
-        .bar(0, ":", "type", always),
-        key("?", "list the keys", &[Key::Char('?')], Action::Help, "help").bar(0, "?", "help", always),
+        .with_bar_hint(0, ":", "type", always_applies),
+        key_row("?", "list the keys", &[Key::Char('?')], Action::Help, "help").with_bar_hint(
+            0,
+            "?",
+            "help",
+            always_applies,
+        ),
     ]
 }
 
-/// Returns the typed digit, in modes in which it does not mean a server.
-fn number_of(digit: NodeId) -> usize {
+/// Converts a typed digit, which arrives as a server ID, to a number such as that of a question.
+fn digit_to_number(digit: NodeId) -> usize {
     usize::try_from(digit.number()).unwrap_or(usize::MAX)
 }
 
-/// Returns the action for a typed command that no released action can name.
-fn words_of(command: &str) -> Action {
+/// Returns an action that runs a palette command, for commands that have no `Action` variant.
+fn typed_command_action(command: &str) -> Action {
     Action::Words(command.to_owned())
 }
 
-fn does(keys: &'static [Key], action: Action, words: &'static str) -> Binding {
+/// `command` is the palette command with the same effect, or empty if there is none.
+fn new_binding(keys: &'static [Key], action: Action, command: &'static str) -> Binding {
     Binding {
         keys,
         effect: Effect::Does(action),
-        words,
+        words: command,
     }
 }
 
-fn row(group: KeyGroup, keys: &'static str, what: &'static str) -> Row {
+/// Returns a row for the main screen, without bindings or key bar hints.
+fn main_row(group: KeyGroup, label: &'static str, description: &'static str) -> Row {
     Row {
         mode: Mode::Main,
         group,
         bindings: Vec::new(),
-        keys,
-        what,
+        keys: label,
+        what: description,
         real: None,
         bars: Vec::new(),
     }
 }
 
-fn over(mode: Mode, keys: &'static str, what: &'static str) -> Row {
+/// Returns a row for `mode`, without bindings. Its key bar hint has the highest priority.
+fn mode_row(mode: Mode, label: &'static str, description: &'static str) -> Row {
     let row = Row {
         mode,
-        ..row(KeyGroup::Rest, keys, what)
+        ..main_row(KeyGroup::Rest, label, description)
     };
-    row.bar(0, keys, what, always)
+    row.with_bar_hint(0, label, description, always_applies)
 }
 
-/// Makes the key bar drop a row first.
-fn rare(mut row: Row) -> Row {
-    row.bars.iter_mut().for_each(|bar| bar.rank = 9);
+/// Makes the row's hints the first that the key bar drops when it runs out of room.
+fn with_lowest_priority(mut row: Row) -> Row {
+    const LOWEST_PRIORITY: u8 = 9;
+
+    for bar in &mut row.bars {
+        bar.rank = LOWEST_PRIORITY;
+    }
     row
 }
 
 /// Returns a row with the keys that select the previous and the next line. They are the same as on
 /// the main screen.
-fn walked(mode: Mode, what: &'static str) -> Row {
-    over(mode, "↑↓", what)
-        .key(
+fn up_down_row(mode: Mode, description: &'static str) -> Row {
+    mode_row(mode, "↑↓", description)
+        .bind(
             &[UP, Key::Char('k'), Key::Char(',')],
             Action::Choose(Step::Back),
             "",
         )
-        .key(
+        .bind(
             &[DOWN, Key::Char('j'), Key::Char('.')],
             Action::Choose(Step::Forward),
             "",
@@ -533,23 +581,26 @@ fn walked(mode: Mode, what: &'static str) -> Row {
 }
 
 impl Row {
-    fn key(mut self, keys: &'static [Key], action: Action, words: &'static str) -> Self {
-        self.bindings.push(does(keys, action, words));
+    /// Binds `keys` to `action`. `command` is the palette command with the same effect, or empty.
+    fn bind(mut self, keys: &'static [Key], action: Action, command: &'static str) -> Self {
+        self.bindings.push(new_binding(keys, action, command));
         self
     }
 
     /// Sets the text for the manual, where there is more room than in the key bar.
-    fn means(self, what: &'static str) -> Self {
-        Self { what, ..self }
+    fn with_description(mut self, description: &'static str) -> Self {
+        self.what = description;
+        self
     }
 
     /// Sets the text for real servers, if some of the keys do not work with them.
-    fn real(self, keys: &'static str, what: &'static str) -> Self {
-        let real = Some((keys, what));
-        Self { real, ..self }
+    fn with_real_server_help(mut self, label: &'static str, description: &'static str) -> Self {
+        self.real = Some((label, description));
+        self
     }
 
-    fn node(mut self, action: fn(NodeId) -> Action) -> Self {
+    /// Binds the digits 1 to 9. `action` receives the typed digit as a server ID.
+    fn bind_digits(mut self, action: fn(NodeId) -> Action) -> Self {
         self.bindings.push(Binding {
             keys: &[Key::Digit],
             effect: Effect::WithNode(action),
@@ -558,16 +609,17 @@ impl Row {
         self
     }
 
-    fn bar(
+    /// Adds a key bar hint that is useful while `applies` is true. Rank 0 is the highest priority.
+    fn with_bar_hint(
         mut self,
         rank: u8,
-        keys: &'static str,
-        what: &'static str,
+        label: &'static str,
+        description: &'static str,
         applies: fn(&PaneInput<'_>) -> bool,
     ) -> Self {
         self.bars.push(Bar {
-            keys,
-            what,
+            keys: label,
+            what: description,
             rank,
             applies,
         });
@@ -575,87 +627,89 @@ impl Row {
     }
 }
 
-fn is_filtered(input: &PaneInput<'_>) -> bool {
+fn is_story_filtered(input: &PaneInput<'_>) -> bool {
     input.story.filter().is_some()
 }
 
-fn steps_by_events(input: &PaneInput<'_>) -> bool {
+fn is_stepping_by_events(input: &PaneInput<'_>) -> bool {
     !input.steps_by_rows()
 }
 
-fn steps_by_rows(input: &PaneInput<'_>) -> bool {
+fn is_stepping_by_rows(input: &PaneInput<'_>) -> bool {
     input.steps_by_rows()
 }
 
-fn is_zoomed(input: &PaneInput<'_>) -> bool {
-    input.view.zoom.is_some() && !is_filtered(input)
+fn is_zoomed_without_filter(input: &PaneInput<'_>) -> bool {
+    input.view.zoom.is_some() && !is_story_filtered(input)
 }
 
-fn presents_notes(input: &PaneInput<'_>) -> bool {
+fn is_presenting_notes(input: &PaneInput<'_>) -> bool {
     input.view.presents && !input.view.notes.steps.is_empty()
 }
 
-fn presents(input: &PaneInput<'_>) -> bool {
+fn is_presenting(input: &PaneInput<'_>) -> bool {
     input.view.presents
 }
 
-fn shows_fields(input: &PaneInput<'_>) -> bool {
+fn is_showing_figure_2_fields(input: &PaneInput<'_>) -> bool {
     input.view.shows_fields
 }
 
-fn is_manual(input: &PaneInput<'_>) -> bool {
+fn is_in_manual_mode(input: &PaneInput<'_>) -> bool {
     input.snapshot.settings.manual
 }
 
-fn always(_: &PaneInput<'_>) -> bool {
+fn always_applies(_: &PaneInput<'_>) -> bool {
     true
 }
 
-fn stands(input: &PaneInput<'_>) -> bool {
-    !runs(input) && !is_manual(input)
+/// True if time is stopped, other than by manual mode.
+fn is_paused(input: &PaneInput<'_>) -> bool {
+    !is_running(input) && !is_in_manual_mode(input)
 }
 
-fn runs(input: &PaneInput<'_>) -> bool {
+fn is_running(input: &PaneInput<'_>) -> bool {
     input.view.pace == Pace::Running
 }
 
-fn selected_is(input: &PaneInput<'_>, condition: Condition) -> bool {
-    let selected = input.view.selected(input.snapshot);
-    selected
-        .and_then(|id| input.snapshot.node(id))
-        .is_some_and(|node| node.condition == condition)
+fn is_selected_server_in(input: &PaneInput<'_>, condition: Condition) -> bool {
+    let selected_id = input.view.selected(input.snapshot);
+    let selected_node = selected_id.and_then(|id| input.snapshot.node(id));
+    selected_node.is_some_and(|node| node.condition == condition)
 }
 
 fn may_crash(input: &PaneInput<'_>) -> bool {
-    selected_is(input, Condition::Up) && input.view.permits(CommandKind::Crash)
+    is_selected_server_in(input, Condition::Up) && input.view.permits(CommandKind::Crash)
 }
 
-fn may_time_out(input: &PaneInput<'_>) -> bool {
-    selected_is(input, Condition::Up) && input.view.permits(CommandKind::Time)
+fn may_fire_timer(input: &PaneInput<'_>) -> bool {
+    is_selected_server_in(input, Condition::Up) && input.view.permits(CommandKind::Time)
 }
 
 fn may_restart(input: &PaneInput<'_>) -> bool {
-    continues(input, Condition::Down) && input.view.permits(CommandKind::Restart)
+    is_last_stopped_server_in(input, Condition::Down) && input.view.permits(CommandKind::Restart)
 }
 
 fn may_thaw(input: &PaneInput<'_>) -> bool {
-    continues(input, Condition::Frozen) && input.view.permits(CommandKind::Thaw)
+    is_last_stopped_server_in(input, Condition::Frozen) && input.view.permits(CommandKind::Thaw)
 }
 
-/// Returns true if `r` lets a server in this condition continue.
-fn continues(input: &PaneInput<'_>, condition: Condition) -> bool {
-    let stopped = input.view.stopped_last.and_then(|id| input.snapshot.node(id));
-    stopped.is_some_and(|node| node.condition == condition)
+/// True if the server that `r` would restart or thaw is in this condition.
+fn is_last_stopped_server_in(input: &PaneInput<'_>, condition: Condition) -> bool {
+    let stopped_node = input.view.stopped_last.and_then(|id| input.snapshot.node(id));
+    stopped_node.is_some_and(|node| node.condition == condition)
 }
 
 fn may_propose(input: &PaneInput<'_>) -> bool {
-    !input.snapshot.leaders().is_empty() && input.view.permits(CommandKind::Propose)
+    let has_leader = !input.snapshot.leaders().is_empty();
+    has_leader && input.view.permits(CommandKind::Propose)
 }
 
-fn may_part(input: &PaneInput<'_>) -> bool {
+fn may_partition(input: &PaneInput<'_>) -> bool {
     input.view.permits(CommandKind::Partition)
 }
 
 fn may_heal(input: &PaneInput<'_>) -> bool {
-    !input.snapshot.cut.is_empty() && input.view.permits(CommandKind::Heal)
+    let has_cut_links = !input.snapshot.cut.is_empty();
+    has_cut_links && input.view.permits(CommandKind::Heal)
 }

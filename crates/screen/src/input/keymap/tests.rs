@@ -26,18 +26,25 @@ const MODES: [Mode; 16] = [
 ];
 
 #[test]
-fn no_key_stands_twice() {
+fn no_key_is_bound_twice_in_a_mode() {
     for mode in MODES {
-        let mut seen = BTreeSet::new();
-        let everywhere = table::everywhere().iter();
-        for key in bindings(mode).chain(everywhere).flat_map(|binding| binding.keys) {
-            assert!(seen.insert(key.label()), "{mode:?}: {} stands twice", key.label());
+        let mut key_labels = BTreeSet::new();
+        let global_bindings = table::global_bindings().iter();
+        for key in bindings_in(mode)
+            .chain(global_bindings)
+            .flat_map(|binding| binding.keys)
+        {
+            assert!(
+                key_labels.insert(key.label()),
+                "{mode:?}: {} stands twice",
+                key.label()
+            );
         }
     }
 }
 
 #[test]
-fn every_row_does_something_and_every_mode_has_a_way_out() {
+fn every_row_has_a_binding_and_esc_leaves_every_mode() {
     for row in rows() {
         assert!(!row.bindings.is_empty(), "{}", row.what);
     }
@@ -47,55 +54,59 @@ fn every_row_does_something_and_every_mode_has_a_way_out() {
 }
 
 #[test]
-fn every_key_of_the_main_screen_is_reached_by_its_words() {
+fn every_main_screen_key_has_an_equivalent_palette_command() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("1");
-    let context = keyboard.app.scope();
-    let mut without = Vec::new();
-    for binding in bindings(Mode::Main) {
+    let scope = keyboard.app.scope();
+    let mut keys_without_command = Vec::new();
+    for binding in bindings_in(Mode::Main) {
         match &binding.effect {
             // Space is a toggle, so it corresponds to two commands.
             Effect::Does(Action::ToggleRun) => {
-                assert_eq!(action_in("run", &context), Ok(Action::Run));
-                assert_eq!(action_in("pause", &context), Ok(Action::Pause));
+                assert_eq!(action_in("run", &scope), Ok(Action::Run));
+                assert_eq!(action_in("pause", &scope), Ok(Action::Pause));
             }
             Effect::Does(expected) if !binding.words.is_empty() => {
                 assert_eq!(
-                    action_in(binding.words, &context).as_ref(),
+                    action_in(binding.words, &scope).as_ref(),
                     Ok(expected),
                     "{}",
                     binding.words
                 );
             }
-            Effect::Does(_) | Effect::WithNode(_) => without.push(binding.keys[0].label()),
+            Effect::Does(_) | Effect::WithNode(_) => keys_without_command.push(binding.keys[0].label()),
         }
     }
-    assert_eq!(without, ["1-9", "Esc"], "only these mean nothing in words");
+    assert_eq!(
+        keys_without_command,
+        ["1-9", "Esc"],
+        "only these mean nothing in words"
+    );
 }
 
 #[test]
-fn words_name_one_key_each() {
-    let mut seen = BTreeSet::new();
-    for binding in bindings(Mode::Main).filter(|binding| !binding.words.is_empty()) {
-        assert!(seen.insert(binding.words), "{}", binding.words);
+fn each_command_has_only_one_binding() {
+    let mut commands = BTreeSet::new();
+    for binding in bindings_in(Mode::Main).filter(|binding| !binding.words.is_empty()) {
+        assert!(commands.insert(binding.words), "{}", binding.words);
     }
 }
 
 #[test]
-fn the_help_shows_every_key_it_stands_for() {
+fn each_help_row_shows_the_first_key_of_its_bindings() {
     for row in rows().iter().filter(|row| row.mode == Mode::Main) {
-        let shown: BTreeSet<_> = row.keys.split(' ').collect();
-        let first = |binding: &Binding| binding.keys[0].label();
+        let help_labels: BTreeSet<_> = row.keys.split(' ').collect();
         for binding in &row.bindings {
-            let label = first(binding);
-            let is_shown = shown.contains(label.as_str()) || shown.contains(format!("{label}4").as_str());
+            let label = binding.keys[0].label();
+            let is_shown =
+                help_labels.contains(label.as_str()) || help_labels.contains(format!("{label}4").as_str());
             assert!(is_shown, "{label} is missing in `{}`", row.keys);
         }
     }
 }
 
 #[test]
-fn the_help_has_one_key_in_a_row_that_fits_a_small_screen() {
+fn each_help_row_has_one_binding_and_fits_a_small_screen() {
     for row in rows().iter().filter(|row| row.mode == Mode::Main) {
         assert_eq!(row.bindings.len(), 1, "{}", row.keys);
         assert!(row.what.width() <= 30, "{} {}", row.keys, row.what);
@@ -103,25 +114,25 @@ fn the_help_has_one_key_in_a_row_that_fits_a_small_screen() {
 }
 
 #[test]
-fn alt_gr_is_in_the_character_already() {
-    let event = |code, modifiers| KeyPress { code, modifiers };
-    let alt_gr = event(KeyCode::Char('|'), Modifiers::ALT_GR);
+fn ignores_alt_gr_but_not_alt_or_ctrl() {
+    let key_press = |code, modifiers| KeyPress { code, modifiers };
+    let alt_gr = key_press(KeyCode::Char('|'), Modifiers::ALT_GR);
     assert_eq!(action(Mode::Partition, alt_gr), Some(Action::NewGroup));
-    let alt = event(KeyCode::Char('c'), Modifiers::ALT);
+    let alt = key_press(KeyCode::Char('c'), Modifiers::ALT);
     assert_eq!(action(Mode::Main, alt), None, "Alt-C crashes nobody");
-    let control = event(KeyCode::Char('r'), Modifiers::CONTROL);
+    let control = key_press(KeyCode::Char('r'), Modifiers::CONTROL);
     assert_eq!(action(Mode::Main, control), None);
 }
 
 #[test]
-fn letters_are_typed_where_one_types() {
+fn letters_edit_text_only_in_modes_with_a_text_input() {
     for mode in MODES {
         let is_typed = matches!(action(mode, key("e")), Some(Action::Edit(_)));
         assert_eq!(is_typed, mode.types(), "{mode:?}");
     }
 }
 
-fn words(hints: &[KeyHint]) -> Vec<String> {
+fn format_hints(hints: &[KeyHint]) -> Vec<String> {
     hints
         .iter()
         .map(|hint| format!("{} {}", hint.keys, hint.what))
@@ -131,11 +142,15 @@ fn words(hints: &[KeyHint]) -> Vec<String> {
 #[test]
 fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
-    let first = words(&bar(&keyboard.app.scene(), 120));
+    let initial_hints = format_hints(&bar(&keyboard.app.scene(), 120));
     let expected =
         "Space run, n write, c crash, r restart, g timer, p partition, h heal, u undo, s save, o open";
-    assert!(first.join(", ").starts_with(expected), "{first:?}");
+    assert!(
+        initial_hints.join(", ").starts_with(expected),
+        "{initial_hints:?}"
+    );
     assert_eq!(idle_keys(&keyboard.app.scene()), ["n", "r", "h"]);
+
     keyboard = Keyboard::with_leader(5, 1);
     for (keys, idle) in [
         ("2", "r h"),
@@ -146,30 +161,30 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
     ] {
         let input = keyboard.press(keys).app.scene();
         assert_eq!(idle_keys(&input).join(" "), idle, "{keys}");
-        assert_eq!(words(&bar(&input, 120)), first, "{keys}");
+        assert_eq!(format_hints(&bar(&input, 120)), initial_hints, "{keys}");
     }
 }
 
 #[test]
 fn the_bar_fits_and_keeps_what_matters_most() {
     let keyboard = Keyboard::with_leader(5, 1);
-    for (width, wanted) in [
+    for (width, extra_hint) in [
         (50, "n write"),
         (80, "p partition"),
         (100, "h heal"),
         (100, "s save"),
         (120, "o open"),
     ] {
-        let words = words(&bar(&keyboard.app.scene(), width));
-        assert!(words.join("  ").width() < usize::from(width), "{width}");
-        for wanted in ["Space run", wanted, "q quit", ": type", "? help"] {
-            assert!(words.contains(&wanted.to_owned()), "{width}: {words:?}");
+        let hints = format_hints(&bar(&keyboard.app.scene(), width));
+        assert!(hints.join("  ").width() < usize::from(width), "{width}");
+        for expected_hint in ["Space run", extra_hint, "q quit", ": type", "? help"] {
+            assert!(hints.contains(&expected_hint.to_owned()), "{width}: {hints:?}");
         }
     }
 }
 
 #[test]
-fn commands_of_the_table_are_what_scripts_write() {
+fn heal_key_gives_the_same_command_as_a_script() {
     assert_eq!(action(Mode::Main, key("h")), Some(Action::Do(Command::Heal)));
 }
 

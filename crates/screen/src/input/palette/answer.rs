@@ -1,54 +1,65 @@
-//! Answers a typed line with our own words for it, or with the command that a newcomer may have meant.
+//! Feedback on a typed line: its canonical form, or the command that a newcomer may have meant.
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::{CanonicalLine, command_in};
 use raft_play_syntax::__private::plain;
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::NodeView;
 
-use super::lookup::understand;
-use super::{CommandScope, ResolvedPaletteLine, needs_screen, resolve, split};
+use super::commands::PaletteCommand;
+use super::lookup::identify_command;
+use super::{CommandScope, ResolvedPaletteLine, needs_screen, resolve_line, split_command_line};
+use crate::state::view::PaletteRow;
 
-/// The sentences for both outcomes of a line.
+/// The remarks to show after a typed line has run, depending on its outcome.
 #[derive(Debug, Default)]
 pub(crate) struct CommandFeedback {
+    /// The remark if the command succeeds.
     pub(crate) done: Option<String>,
+    /// The remark if the command is refused.
     pub(crate) refused: Option<String>,
 }
 
-/// Returns the answer to a line that is about to run.
+/// Returns the feedback for a line that is about to run, e.g. `That was :restart 2` for `revive 2`.
 pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> CommandFeedback {
-    let (Ok((command, line)), ResolvedPaletteLine::Runs(row, _)) =
-        (understand(typed, scope), resolve(typed, scope))
-    else {
+    let Ok((command, line)) = identify_command(typed, scope) else {
+        return CommandFeedback::default();
+    };
+    let ResolvedPaletteLine::Runnable(row, _) = resolve_line(typed, scope) else {
         return CommandFeedback::default();
     };
 
-    let is_foreign = line.is_translated || command.reworded(&line.arguments, scope).is_some();
-    let done = if is_foreign {
-        // Without arguments, the row can be a usage text.
-        let ours = if row.words == command.usage {
-            command.name
-        } else {
-            &row.words
-        };
-        Some(format!("That was :{ours}"))
+    let success_remark = if is_reworded(command, &line, scope) {
+        Some(format!("That was :{}", line_to_show(command, &row)))
     } else {
-        surprise(&plain(command_in(typed).0), &line, scope)
+        explain_surprising_effect(&normalize_first_word(typed), &line, scope)
     };
 
-    // Elsewhere, a restart first stops a running server.
-    let running = scope.node(&line.arguments).ok();
-    let running = running.filter(|id| scope.cluster.node(*id).is_some_and(NodeView::is_up));
-    let refused = running
-        .filter(|_| line.name == "restart")
-        .map(|id| format!(":crash {} stops it first", scope.argument(id)));
-    CommandFeedback { done, refused }
+    CommandFeedback {
+        done: success_remark,
+        refused: suggest_crash_before_restart(&line, scope),
+    }
 }
 
-/// Says what `Enter` would do at the prompt, unless the typed line says so itself.
+/// Returns e.g. `:crash 2 stops it first` if the line restarts a server that is running.
+///
+/// In other programs, a restart stops a running server first. Here it is refused.
+fn suggest_crash_before_restart(line: &CanonicalLine, scope: &CommandScope<'_>) -> Option<String> {
+    if line.name != "restart" {
+        return None;
+    }
+
+    let id = scope.parse_server(&line.arguments).ok()?;
+    let is_running = scope.cluster.node(id).is_some_and(NodeView::is_up);
+    is_running.then(|| format!(":crash {} stops it first", scope.format_server_argument(id)))
+}
+
+/// Describes what Enter would do at the prompt, e.g. `run: let time run` for the synonym `play`.
+///
+/// Returns `None` if the line is invalid, or if it does exactly what it says.
 pub(crate) fn preview_surprise(typed: &str, scope: &CommandScope<'_>) -> Option<String> {
-    let (command, line) = understand(typed, scope).ok()?;
-    let ResolvedPaletteLine::Runs(row, _) = resolve(typed, scope) else {
+    let (command, line) = identify_command(typed, scope).ok()?;
+    let ResolvedPaletteLine::Runnable(row, _) = resolve_line(typed, scope) else {
         return None;
     };
 
@@ -59,64 +70,120 @@ pub(crate) fn preview_surprise(typed: &str, scope: &CommandScope<'_>) -> Option<
         return Some("this is one write, because ; does not end a command".to_owned());
     }
 
-    let first_word = plain(command_in(typed).0);
-    let is_named = first_word == command.name || command.aliases.contains(&first_word.as_str());
-    let is_reworded = line.is_translated || command.reworded(&line.arguments, scope).is_some();
-    let has_chosen_server = line.arguments.is_empty() && scope.node(split(&row.words).1).is_ok();
-    let is_surprising =
-        !is_named || is_reworded || has_chosen_server || surprise(&first_word, &line, scope).is_some();
+    let first_word = normalize_first_word(typed);
+    let is_name_or_alias = first_word == command.name || command.aliases.contains(&first_word.as_str());
+    let (_, resolved_arguments) = split_command_line(&row.words);
+    let has_implicit_server = line.arguments.is_empty() && scope.parse_server(resolved_arguments).is_ok();
+    let is_surprising = !is_name_or_alias
+        || is_reworded(command, &line, scope)
+        || has_implicit_server
+        || explain_surprising_effect(&first_word, &line, scope).is_some();
 
-    // Without arguments, the row can be a usage text.
-    let words = if row.words == command.usage {
+    is_surprising.then(|| format!("{}: {}", line_to_show(command, &row), row.explanation))
+}
+
+/// Returns the first word of a line in lower case and without hyphens.
+fn normalize_first_word(typed: &str) -> String {
+    let (first_word, _) = command_in(typed);
+    plain(first_word)
+}
+
+/// True if the user has typed a synonym, or arguments that are not in their canonical form.
+fn is_reworded(command: &PaletteCommand, line: &CanonicalLine, scope: &CommandScope<'_>) -> bool {
+    line.is_translated || command.reword_line(&line.arguments, scope).is_some()
+}
+
+/// Returns the row's command line. If that is a usage text with placeholders, returns the name.
+fn line_to_show<'a>(command: &PaletteCommand, row: &'a PaletteRow) -> &'a str {
+    if row.words == command.usage {
         command.name
     } else {
         &row.words
-    };
-    is_surprising.then(|| format!("{words}: {}", row.explanation))
+    }
 }
 
-/// Says what a line has done, if it means something else in other programs. `first` is its first word.
-fn surprise(first: &str, line: &CanonicalLine, scope: &CommandScope<'_>) -> Option<String> {
-    let text = line.arguments.as_str();
-    let server = scope.context().node(text).ok();
-    let server = server.map(|id| (scope.names.of(id).to_string(), scope.argument(id)));
+/// Explains what a line has done if it means something else in other programs.
+///
+/// Returns e.g. `That crashed the selected server. :pause stops time` for `stop`.
+fn explain_surprising_effect(
+    first_word: &str,
+    line: &CanonicalLine,
+    scope: &CommandScope<'_>,
+) -> Option<String> {
+    let arguments = line.arguments.as_str();
+    if let Ok(server) = scope.parse_server(arguments)
+        && let Some(explanation) = explain_surprising_server_argument(first_word, line, server, scope)
+    {
+        return Some(explanation);
+    }
 
-    Some(match (line.name, server) {
-        ("election-timeout", Some((name, server))) => format!(
-            "That set all election timeouts to {text} ms. To let {name} time out, type :undo and :elect {server}"
+    match line.name {
+        "crash" if first_word == "stop" && arguments.is_empty() => {
+            Some("That crashed the selected server. :pause stops time".to_owned())
+        }
+        "home" if first_word == "reset" => {
+            Some("That went back to the beginning. :nodes 5 begins a new cluster".to_owned())
+        }
+        "loss" if arguments.starts_with("0.") && !arguments.ends_with('%') => Some(format!(
+            "That set the loss to {arguments}%. For a tenth of all messages, type :loss 10%"
+        )),
+        "propose" if !scope.machine_vtable.is_custom_machine() => suggest_assignment(arguments, scope),
+        _ => None,
+    }
+}
+
+/// Explains a line whose argument can be read as `server`, if the user probably meant another
+/// command for that server.
+///
+/// Returns e.g. `That began a new cluster. To select S2, type :undo and :node 2` for `server 2`.
+fn explain_surprising_server_argument(
+    first_word: &str,
+    line: &CanonicalLine,
+    server: NodeId,
+    scope: &CommandScope<'_>,
+) -> Option<String> {
+    let typed_argument = &line.arguments;
+    let name = scope.names.of(server);
+    let server_argument = scope.format_server_argument(server);
+
+    let explanation = match line.name {
+        "election-timeout" => format!(
+            "That set all election timeouts to {typed_argument} ms. \
+             To let {name} time out, type :undo and :elect {server_argument}"
         ),
-        ("nodes", Some((name, server))) if first == "server" => {
-            format!("That began a new cluster. To select {name}, type :undo and :node {server}")
+        "nodes" if first_word == "server" => {
+            format!("That began a new cluster. To select {name}, type :undo and :node {server_argument}")
         }
-        ("join", Some((name, server))) if !text.is_empty() => {
-            format!("That added a new server through {name}. To reconnect {name}, type :heal {server}")
+        "join" if !typed_argument.is_empty() => {
+            format!(
+                "That added a new server through {name}. To reconnect {name}, type :heal {server_argument}"
+            )
         }
-        ("readdress", Some((name, _))) if first == "move" => {
+        "readdress" if first_word == "move" => {
             format!("That gave {name} a new address. :transfer moves the leadership")
         }
-        ("crash", _) if first == "stop" && text.is_empty() => {
-            "That crashed the selected server. :pause stops time".to_owned()
-        }
-        ("home", _) if first == "reset" => {
-            "That went back to the beginning. :nodes 5 begins a new cluster".to_owned()
-        }
-        ("loss", _) if text.starts_with("0.") && !text.ends_with('%') => {
-            format!("That set the loss to {text}%. For a tenth of all messages, type :loss 10%")
-        }
-        ("propose", _) if !scope.machine_vtable.is_custom_machine() => return not_an_assignment(text, scope),
         _ => return None,
-    })
+    };
+    Some(explanation)
 }
 
-/// The log takes any text, but `x 5` sets no key.
-fn not_an_assignment(text: &str, scope: &CommandScope<'_>) -> Option<String> {
-    let words: Vec<&str> = text.split([' ', '=']).filter(|word| !word.is_empty()).collect();
+/// Suggests `x=5` if the user has proposed `x 5`. The log accepts any text, but that sets no key.
+fn suggest_assignment(proposal: &str, scope: &CommandScope<'_>) -> Option<String> {
+    let words: Vec<&str> = proposal
+        .split([' ', '='])
+        .filter(|word| !word.is_empty())
+        .collect();
     let [key, value] = words[..] else {
         return None;
     };
 
-    let is_understood = KeyValueCommand::parse(text.as_bytes()).is_ok() || scope.context().node(key).is_ok();
-    (!is_understood).then(|| {
-        format!("That wrote the text `{text}`, which sets no key. To set {key}, type :{key}={value}")
-    })
+    // The proposal is fine if the store understands it, or if its first word is the receiver.
+    let is_store_command = KeyValueCommand::parse(proposal.as_bytes()).is_ok();
+    if is_store_command || scope.parse_server(key).is_ok() {
+        return None;
+    }
+
+    Some(format!(
+        "That wrote the text `{proposal}`, which sets no key. To set {key}, type :{key}={value}"
+    ))
 }

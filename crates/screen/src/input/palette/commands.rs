@@ -13,89 +13,114 @@ use raft_play_files::__private::language::{ClusterCommandSpec, CommandLookupEntr
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Command, Condition};
 
-pub(super) use self::complete::STORY;
-use self::complete::nothing;
-pub(super) use self::table::{TOPICS, words};
-use super::CommandScope;
+pub(super) use self::complete::STORY_SUFFIX;
+use self::complete::suggest_nothing;
+pub(super) use self::table::{TOPICS, iter_commands};
+use super::search::ALL_COMMANDS_QUERY;
+use super::{CommandScope, command_name, usage_row};
+use crate::input::keymap;
 use crate::state::action::Action;
 use crate::state::intent::PaletteIntent;
 use crate::state::servers::Servers;
 use crate::state::view::PaletteRow;
 
-/// The command for a slide. Its beginnings mean `notes`, as they did before it existed.
+/// The command that writes a slide. It can't be abbreviated, because its prefixes are released as
+/// abbreviations of `notes`.
 pub(super) const NOTE: &str = "note";
 
-/// The command for the state of the cluster. Its beginnings mean `start`.
+/// The command that shows the state of the cluster. Abbreviations of `status` resolve to `start`.
 pub(super) const STATUS: &str = "status";
-/// The commands for the screen whose argument is the user's own text.
-const WITH_TEXT: &str = "answer bookmark branch compare export filter go help lamport learn lecture \
-                                    logs note open possible quiz record save script share student until";
+
+/// The screen's commands whose argument is free text, which is never reworded or lowercased.
+const FREE_TEXT_COMMANDS: &str = "answer bookmark branch compare export filter go help lamport learn lecture \
+                                  logs note open possible quiz record save script share student until";
 
 type ParseActionFn<T> = fn(&str, &CommandScope<'_>) -> Result<T, String>;
 type ParseScreenArgumentsFn = fn(&str) -> Option<Result<PaletteIntent, String>>;
-type ArgumentCompletionFn = fn(&CommandScope<'_>) -> Vec<(String, String)>;
+type ArgumentCompletionFn = fn(&CommandScope<'_>) -> Vec<Completion>;
+
+/// A possible argument of a command.
+pub(super) struct Completion {
+    /// The text after the command's name, e.g. `3` for `crash`.
+    pub(super) argument: String,
+    /// The text that the palette shows beside it, e.g. `S3, up, term 2`.
+    pub(super) explanation: String,
+}
+
+impl Completion {
+    fn new(argument: impl Into<String>, explanation: impl Into<String>) -> Self {
+        Self {
+            argument: argument.into(),
+            explanation: explanation.into(),
+        }
+    }
+}
 
 /// Parses the arguments of a command.
 enum CommandParser {
     Action(ParseActionFn<Action>),
     Intent(ParseActionFn<PaletteIntent>),
     /// A command for the cluster, which files can contain, too.
-    Verb(&'static ClusterCommandSpec),
+    Cluster(&'static ClusterCommandSpec),
 }
 
 /// A command of the palette.
 pub(super) struct PaletteCommand {
-    /// The name.
     pub(super) name: &'static str,
-    /// Other words for it.
     pub(super) aliases: &'static [&'static str],
-    /// The name with the arguments that it needs. Placeholders are in capitals.
+    /// The name with placeholders for the required arguments, e.g. `go TIME`.
     pub(super) usage: &'static str,
-    /// The same with alternatives, and with optional arguments in brackets.
+    /// The usage with all alternatives and optional arguments, e.g. `go [back] TIME|BOOKMARK`.
     pub(super) syntax: &'static str,
-    /// Its effect, in one sentence.
-    pub(super) what: &'static str,
-    /// A whole line.
+    /// The command's effect, in one sentence.
+    pub(super) description: &'static str,
+    /// A complete line, e.g. `go back 2s`.
     pub(super) example: &'static str,
     parser: CommandParser,
-    /// Parses arguments that only the screen knows. Returns `None` for all others.
-    exception: ParseScreenArgumentsFn,
+    /// Parses arguments that only the screen supports, such as the `all` of `heal all`. Returns
+    /// `None` for all others.
+    screen_parser: ParseScreenArgumentsFn,
     /// Returns possible arguments, with explanations.
-    pub(super) complete: ArgumentCompletionFn,
+    pub(super) list_completions: ArgumentCompletionFn,
 }
 
-const fn word(
+/// Defines a command whose arguments are parsed into an [`Action`].
+const fn action_command(
     name: &'static str,
     usage: &'static str,
-    what: &'static str,
+    description: &'static str,
     parse: ParseActionFn<Action>,
 ) -> PaletteCommand {
-    PaletteCommand::new(name, usage, what, CommandParser::Action(parse))
+    PaletteCommand::new(name, usage, description, CommandParser::Action(parse))
 }
 
-/// Like [`word`], for a command that no [`Action`] can express.
+/// Defines a command that no [`Action`] can express, so that it needs a [`PaletteIntent`].
 const fn intent(
     name: &'static str,
     usage: &'static str,
-    what: &'static str,
+    description: &'static str,
     parse: ParseActionFn<PaletteIntent>,
 ) -> PaletteCommand {
-    PaletteCommand::new(name, usage, what, CommandParser::Intent(parse))
+    PaletteCommand::new(name, usage, description, CommandParser::Intent(parse))
 }
 
-/// Returns the command for the cluster with this name.
-fn verb(name: &str) -> PaletteCommand {
-    let verb = language::verbs().find(|verb| verb.name == name);
-    let verb = verb.expect("the palette lists only verbs that exist");
-    PaletteCommand::new(verb.name, verb.usage, verb.what, CommandParser::Verb(verb))
-        .or(verb.aliases)
-        .in_full(verb.syntax)
-        .like(verb.example)
+/// Defines a palette command for the cluster command with this name, e.g. `crash`. Its texts and
+/// its parser come from the command language that files use too.
+fn cluster_command(name: &str) -> PaletteCommand {
+    let spec = language::verbs()
+        .find(|spec| spec.name == name)
+        .expect("the palette lists only verbs that exist");
+
+    PaletteCommand::new(spec.name, spec.usage, spec.what, CommandParser::Cluster(spec))
+        .with_aliases(spec.aliases)
+        .with_syntax(spec.syntax)
+        .with_example(spec.example)
 }
 
-fn intent_of(commands: Vec<Command>) -> PaletteIntent {
+/// Wraps the cluster commands that one line was parsed into. A single command becomes an action.
+fn commands_to_intent(commands: Vec<Command>) -> PaletteIntent {
     match <[Command; 1]>::try_from(commands) {
-        // The application chooses the receiver, and tells the user.
+        // A proposal has a separate action: the application chooses its receiver, and tells the user.
         Ok([Command::Propose { to, command }]) => PaletteIntent::Action(Action::Propose { to, command }),
         Ok([command]) => PaletteIntent::Action(Action::Do(command)),
         Err(commands) => PaletteIntent::Each(commands),
@@ -103,107 +128,153 @@ fn intent_of(commands: Vec<Command>) -> PaletteIntent {
 }
 
 impl PaletteCommand {
-    const fn new(name: &'static str, usage: &'static str, what: &'static str, parser: CommandParser) -> Self {
+    const fn new(
+        name: &'static str,
+        usage: &'static str,
+        description: &'static str,
+        parser: CommandParser,
+    ) -> Self {
         Self {
             name,
             aliases: &[],
             usage,
             syntax: usage,
-            what,
+            description,
             example: name,
             parser,
-            exception: |_| None,
-            complete: nothing,
+            screen_parser: |_| None,
+            list_completions: suggest_nothing,
         }
     }
 
-    /// Parses the arguments.
-    pub(super) fn parse(&self, text: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
-        if let Some(intent) = (self.exception)(text) {
-            return intent;
+    /// Parses the text after the command's name, e.g. the `light` of `theme light`.
+    pub(super) fn parse(&self, arguments: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+        if let Some(result) = (self.screen_parser)(arguments) {
+            return result;
         }
 
-        let parse = |text: &str| match self.parser {
-            CommandParser::Verb(verb) => {
-                let parsed = verb.read(text, &scope.context())?;
-                // `heal everything` is `heal all`.
-                let ours = parsed
-                    .reworded
-                    .as_deref()
-                    .and_then(|line| line.strip_prefix(self.name));
-                let exception = ours.and_then(|text| (self.exception)(text.trim()));
-                exception.unwrap_or_else(|| Ok(intent_of(parsed.commands)))
-            }
-            CommandParser::Action(parse) => parse(text, scope).map(PaletteIntent::Action),
-            CommandParser::Intent(parse) => parse(text, scope),
+        let error = match self.run_parser(arguments, scope) {
+            Ok(intent) => return Ok(intent),
+            Err(error) => error,
         };
-        parse(text).or_else(|error| match self.parser {
-            CommandParser::Action(_) | CommandParser::Intent(_) if !self.lookup_entry().takes_text => {
-                parse(&text.to_lowercase()).map_err(|_| error)
-            }
-            CommandParser::Action(_) | CommandParser::Intent(_) | CommandParser::Verb(_) => Err(error),
-        })
+
+        // The screen's keywords are not case-sensitive, so retry in lower case: `theme DARK`.
+        // Keep the first error, which quotes what was typed.
+        let is_cluster_command = matches!(self.parser, CommandParser::Cluster(_));
+        if is_cluster_command || self.takes_free_text() {
+            return Err(error);
+        }
+        self.run_parser(&arguments.to_lowercase(), scope)
+            .map_err(|_| error)
     }
 
-    /// Returns the whole line in our own words, if these arguments are in others.
-    pub(super) fn reworded(&self, text: &str, scope: &CommandScope<'_>) -> Option<String> {
+    /// Passes the arguments to the command's parser as they are.
+    fn run_parser(&self, arguments: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
         match self.parser {
-            CommandParser::Verb(verb) => verb.read(text, &scope.context()).ok()?.reworded,
+            CommandParser::Action(parse) => parse(arguments, scope).map(PaletteIntent::Action),
+            CommandParser::Intent(parse) => parse(arguments, scope),
+            CommandParser::Cluster(spec) => {
+                let parsed = spec.read(arguments, &scope.context())?;
+
+                // Rewording can yield arguments for the screen: `heal everything` is `heal all`.
+                if let Some(reworded_line) = &parsed.reworded
+                    && let Some(reworded_arguments) = reworded_line.strip_prefix(self.name)
+                    && let Some(result) = (self.screen_parser)(reworded_arguments.trim())
+                {
+                    return result;
+                }
+                Ok(commands_to_intent(parsed.commands))
+            }
+        }
+    }
+
+    /// Returns the whole line in its canonical form, e.g. `crash 2,3` for the arguments
+    /// `nodes 2 and 3`. Returns `None` if the arguments are canonical already, or invalid.
+    pub(super) fn reword_line(&self, arguments: &str, scope: &CommandScope<'_>) -> Option<String> {
+        match self.parser {
+            CommandParser::Cluster(spec) => spec.read(arguments, &scope.context()).ok()?.reworded,
             CommandParser::Action(_) | CommandParser::Intent(_) => None,
         }
     }
 
     /// Returns the example, unless it is only the name, or needs another state machine.
     pub(super) fn example_for(&self, vtable: &MachineVtable) -> Option<&'static str> {
-        let needs_key_value = ["propose", "propose-in", "read", "until"].contains(&self.name);
-        let fits = !(needs_key_value && vtable.is_custom_machine());
-        (fits && self.example != self.name).then_some(self.example)
+        let needs_key_value_store = ["propose", "propose-in", "read", "until"].contains(&self.name);
+        if needs_key_value_store && vtable.is_custom_machine() {
+            return None;
+        }
+
+        let has_arguments = self.example != self.name;
+        has_arguments.then_some(self.example)
     }
 
-    /// Says how to type it.
-    pub(super) fn instructions(&self, vtable: &MachineVtable) -> String {
+    /// Returns e.g. `Usage: save NAME. Example: save monday`.
+    pub(super) fn format_usage(&self, vtable: &MachineVtable) -> String {
         match self.example_for(vtable) {
             Some(example) => format!("Usage: {}. Example: {example}", self.syntax),
             None => format!("Usage: {}", self.syntax),
         }
     }
 
-    /// Returns what the lookup must know about it.
-    pub(super) fn lookup_entry(&self) -> CommandLookupEntry {
+    /// Returns e.g. `` `speed` needs an argument. Usage: … ``.
+    pub(super) fn format_missing_argument_error(&self, vtable: &MachineVtable) -> String {
+        format!("`{}` needs an argument. {}", self.name, self.format_usage(vtable))
+    }
+
+    /// Returns the entry by which a vocabulary finds this command.
+    pub(super) fn to_lookup_entry(&self) -> CommandLookupEntry {
         match self.parser {
-            CommandParser::Verb(verb) => verb.lookup_entry(),
+            CommandParser::Cluster(spec) => spec.lookup_entry(),
             CommandParser::Action(_) | CommandParser::Intent(_) => CommandLookupEntry {
                 name: self.name,
                 aliases: self.aliases,
-                takes_text: WITH_TEXT.split(' ').any(|name| name == self.name),
+                takes_text: self.takes_free_text(),
                 has_prefixes: ![NOTE, STATUS].contains(&self.name),
             },
         }
     }
 
-    const fn or(self, aliases: &'static [&'static str]) -> Self {
+    /// True if this is one of the [`FREE_TEXT_COMMANDS`]. Not for cluster commands, whose
+    /// specification has that information.
+    fn takes_free_text(&self) -> bool {
+        FREE_TEXT_COMMANDS.split(' ').any(|name| name == self.name)
+    }
+
+    const fn with_aliases(self, aliases: &'static [&'static str]) -> Self {
         Self { aliases, ..self }
     }
 
-    const fn in_full(self, syntax: &'static str) -> Self {
+    const fn with_syntax(self, syntax: &'static str) -> Self {
         Self { syntax, ..self }
     }
 
-    const fn like(self, example: &'static str) -> Self {
+    const fn with_example(self, example: &'static str) -> Self {
         Self { example, ..self }
     }
 
-    const fn except(self, exception: ParseScreenArgumentsFn) -> Self {
-        Self { exception, ..self }
+    /// Adds a parser for arguments that only the screen supports. It runs before the main parser.
+    const fn with_screen_parser(self, screen_parser: ParseScreenArgumentsFn) -> Self {
+        Self {
+            screen_parser,
+            ..self
+        }
     }
 
-    const fn with(self, complete: ArgumentCompletionFn) -> Self {
-        Self { complete, ..self }
+    const fn with_completions(self, list_completions: ArgumentCompletionFn) -> Self {
+        Self {
+            list_completions,
+            ..self
+        }
     }
 }
 
+/// Returns the command with exactly this main name. Aliases and abbreviations are not accepted.
+fn find_by_main_name(name: &str) -> Option<&'static PaletteCommand> {
+    iter_commands().find(|command| command.name == name)
+}
+
 /// The commands that a first lab needs.
-const COMMON: [&str; 9] = [
+const COMMON_COMMANDS: [&str; 9] = [
     "propose",
     "read",
     "crash",
@@ -215,21 +286,22 @@ const COMMON: [&str; 9] = [
     "open",
 ];
 
-/// Returns the rows of the empty palette. The last one leads to all other commands.
-pub(super) fn common(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
-    let first = for_selected(scope).into_iter().next();
-    let is_first = |name: &str| {
-        first
-            .as_ref()
-            .is_some_and(|row| super::split(&row.words).0 == name)
-    };
-    let others = COMMON.iter().filter(|name| !is_first(name));
-    let others = others.filter_map(|name| words().find(|command| command.name == *name));
+/// Returns the rows to list while nothing is typed: one command for the selected server, the common
+/// commands, and a row that leads to all others.
+pub(super) fn rows_for_empty_palette(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
+    let mut rows = rows_for_selected_server(scope);
+    rows.truncate(1);
 
-    let mut rows = Vec::from_iter(first.clone());
-    rows.extend(others.map(|command| super::usage(command, scope.machine_vtable)));
+    for name in COMMON_COMMANDS {
+        // `crash 3` makes the general row for `crash` redundant.
+        let is_listed = rows.iter().any(|row| command_name(&row.words) == name);
+        if !is_listed && let Some(command) = find_by_main_name(name) {
+            rows.push(usage_row(command, scope.machine_vtable));
+        }
+    }
+
     rows.push(PaletteRow {
-        words: format!("help {}", super::search::ALL_COMMANDS),
+        words: format!("help {ALL_COMMANDS_QUERY}"),
         explanation: "list all commands, or type any word to find one".to_owned(),
         key: None,
     });
@@ -237,12 +309,13 @@ pub(super) fn common(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
 }
 
 /// The commands that change a real cluster.
-pub(super) const REAL_CHANGES: &[&str] = &[
+pub(super) const LIVE_CLUSTER_COMMANDS: &[&str] = &[
     "propose", "read", "transfer", "join", "promote", "demote", "remove",
 ];
 
-/// The other commands that work with real servers, with an explanation if the usual one is wrong.
-pub(super) const REAL_VIEWS: &[(&str, &str)] = &[
+/// The other commands that work with real servers, each with the description to show there. An
+/// empty description stands for the default one.
+pub(super) const REAL_SERVER_VIEW_COMMANDS: &[(&str, &str)] = &[
     ("home", ""),
     ("end", ""),
     ("go", ""),
@@ -273,42 +346,55 @@ pub(super) const REAL_VIEWS: &[(&str, &str)] = &[
     ("quit", "close the screen"),
 ];
 
-/// Returns the commands that work with real servers.
-pub(super) fn for_real_servers(servers: Servers) -> Vec<PaletteRow> {
-    let changes = REAL_CHANGES.iter().filter(|_| servers == Servers::Live);
-    let names = changes.map(|name| (*name, "")).chain(REAL_VIEWS.iter().copied());
-    let row = |(name, what): (&str, &str)| {
-        let command = words().find(|command| command.name == name)?;
-        let usual = super::usage(command, MachineVtable::key_value());
-        Some(if what.is_empty() {
-            usual
-        } else {
-            PaletteRow {
-                explanation: what.to_owned(),
-                ..usual
-            }
-        })
+/// Returns a row for each command that works with live servers, or with a recording of them.
+pub(super) fn rows_for_real_servers(servers: Servers) -> Vec<PaletteRow> {
+    let default_row = |name: &str| {
+        let command = find_by_main_name(name)?;
+        Some(usage_row(command, MachineVtable::key_value()))
     };
-    names.filter_map(row).collect()
+
+    // A recording can't be changed.
+    let mut rows = Vec::new();
+    if servers == Servers::Live {
+        rows.extend(LIVE_CLUSTER_COMMANDS.iter().copied().filter_map(default_row));
+    }
+
+    for &(name, description) in REAL_SERVER_VIEW_COMMANDS {
+        let Some(mut row) = default_row(name) else {
+            continue;
+        };
+        if !description.is_empty() {
+            description.clone_into(&mut row.explanation);
+        }
+        rows.push(row);
+    }
+    rows
 }
 
-/// Returns the commands that are possible for the selected server in its current state.
-pub(super) fn for_selected(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
+/// Returns the commands that suit the selected server's condition, e.g. `restart 3` if S3 is down.
+pub(super) fn rows_for_selected_server(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
     let Some(node) = scope.selected.and_then(|id| scope.cluster.node(id)) else {
         return Vec::new();
     };
-    let verbs: &[&str] = match node.condition {
+    let names: &[&str] = match node.condition {
         Condition::Up => &["crash", "cut-power", "freeze", "fire-timer"],
         Condition::Frozen => &["thaw", "crash", "cut-power"],
         Condition::Down => &["restart"],
     };
-    let row = |verb: &&str| {
-        let command = words().find(|command| command.name == *verb)?;
-        Some(PaletteRow {
-            words: format!("{verb} {}", scope.argument(node.id)),
-            explanation: command.what.to_owned(),
-            key: crate::input::keymap::key_for(if *verb == "thaw" { "restart" } else { verb }),
-        })
-    };
-    verbs.iter().filter_map(row).collect()
+
+    let mut rows = Vec::new();
+    for command in names.iter().copied().filter_map(find_by_main_name) {
+        // The key for `restart` also thaws.
+        let name_in_keymap = if command.name == "thaw" {
+            "restart"
+        } else {
+            command.name
+        };
+        rows.push(PaletteRow {
+            words: format!("{} {}", command.name, scope.format_server_argument(node.id)),
+            explanation: command.description.to_owned(),
+            key: keymap::key_for(name_in_keymap),
+        });
+    }
+    rows
 }

@@ -10,12 +10,12 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::NodeView;
 
 use super::commands::PaletteCommand;
-use super::scope::{CommandScope, words_for};
+use super::scope::{CommandScope, commands_for_machine};
 
 /// The end of the error for an unknown command.
-const ADVICE: &str = "↓ selects one from the list.";
+const PALETTE_ADVICE: &str = "↓ selects one from the list.";
 
-/// The synonyms of commands for the screen. Those for the cluster are in the language.
+/// The synonyms of the screen's commands. The `language` module has those of cluster commands.
 static SYNONYMS: &[CommandSynonym] = &[
     means("play|resume|continue|unpause|start-time|start-simulation", "run"),
     means("run|play|resume|continue [the] time|simulation", "run"),
@@ -82,9 +82,12 @@ static SYNONYMS: &[CommandSynonym] = &[
     ),
 ];
 
-pub(super) fn vocabulary(vtable: &'static MachineVtable) -> CommandVocabulary {
+/// Returns the commands and synonyms that the screen accepts with this state machine.
+pub(super) fn build_vocabulary(vtable: &'static MachineVtable) -> CommandVocabulary {
     CommandVocabulary {
-        lookup_entries: words_for(vtable).map(PaletteCommand::lookup_entry).collect(),
+        lookup_entries: commands_for_machine(vtable)
+            .map(PaletteCommand::to_lookup_entry)
+            .collect(),
         synonyms: SYNONYMS,
         reserved: &[],
         machine_vtable: vtable,
@@ -93,57 +96,73 @@ pub(super) fn vocabulary(vtable: &'static MachineVtable) -> CommandVocabulary {
 
 /// Returns the command with this name or alias. Scripts write `CutPower` for `cut-power`, which is
 /// accepted too.
-pub(super) fn word(name: &str, vtable: &'static MachineVtable) -> Option<&'static PaletteCommand> {
-    let name = vocabulary(vtable).called(name)?.name;
-    words_for(vtable).find(|command| command.name == name)
+pub(super) fn find_command_by_name(
+    name: &str,
+    vtable: &'static MachineVtable,
+) -> Option<&'static PaletteCommand> {
+    let main_name = build_vocabulary(vtable).called(name)?.name;
+    commands_for_machine(vtable).find(|command| command.name == main_name)
 }
 
-/// Returns the command with this name, alias or unique prefix.
-pub(super) fn find(name: &str, vtable: &'static MachineVtable) -> Result<&'static PaletteCommand, String> {
-    let found = vocabulary(vtable)
-        .find(name)
-        .map(|lookup_entry| lookup_entry.name);
-    let name = found.map_err(|error| sentence(error, ADVICE))?;
-    Ok(word(name, vtable).expect("the vocabulary consists of these words"))
+/// Returns the command with this name, alias or unique prefix, or else an error for the user.
+pub(super) fn find_command_by_prefix(
+    prefix: &str,
+    vtable: &'static MachineVtable,
+) -> Result<&'static PaletteCommand, String> {
+    let vocabulary = build_vocabulary(vtable);
+    let lookup_entry = vocabulary
+        .find(prefix)
+        .map_err(|error| format_lookup_error(error, PALETTE_ADVICE))?;
+
+    let command = find_command_by_name(lookup_entry.name, vtable);
+    Ok(command.expect("the vocabulary consists of these words"))
 }
 
-/// Returns the command of a line, and the line in our own words.
-pub(super) fn understand(
+/// Returns the command that a typed line names, and the line in its canonical form.
+pub(super) fn identify_command(
     typed: &str,
     scope: &CommandScope<'_>,
 ) -> Result<(&'static PaletteCommand, CanonicalLine), String> {
-    let line = our_line(typed, scope, ADVICE)?;
-    let command = word(line.name, scope.machine_vtable).expect("the vocabulary consists of these words");
+    let line = our_line(typed, scope, PALETTE_ADVICE)?;
+    let command = find_command_by_name(line.name, scope.machine_vtable)
+        .expect("the vocabulary consists of these words");
     Ok((command, line))
 }
 
-/// Returns a typed line in our own words. `advice` ends the error for an unknown command.
+/// Resolves the alias, abbreviation or synonym in a typed line, e.g. `kill 2` to `crash 2`.
+///
+/// `advice` is appended to the error for an unknown command.
 pub(crate) fn our_line(typed: &str, scope: &CommandScope<'_>, advice: &str) -> Result<CanonicalLine, String> {
-    let ours = |name, arguments: &str| CanonicalLine {
+    let translate_to = |name, arguments: &str| CanonicalLine {
         name,
         arguments: arguments.to_owned(),
         is_translated: true,
     };
+    let trimmed = typed.trim();
 
-    let line = match vocabulary(scope.machine_vtable).read(typed) {
-        // There is no server to start, so only time can be meant.
-        Ok(_) if plain(typed.trim()) == "start" && scope.cluster.nodes.iter().all(NodeView::is_up) => {
-            ours("run", "")
+    match build_vocabulary(scope.machine_vtable).read(typed) {
+        // `start` is an alias of `restart`. But if all servers are up, it can only mean time.
+        Ok(_) if plain(trimmed) == "start" && scope.cluster.nodes.iter().all(NodeView::is_up) => {
+            Ok(translate_to("run", ""))
         }
-        Ok(line) => line,
-        Err(_) if shipped_names().any(|name| name == typed.trim()) => ours("open", typed.trim()),
-        Err(error) => return Err(sentence(error, advice)),
-    };
-    Ok(line)
+        Ok(line) => Ok(line),
+        // The name of an included scene opens that scene.
+        Err(_) if shipped_names().any(|name| name == trimmed) => Ok(translate_to("open", trimmed)),
+        Err(error) => Err(format_lookup_error(error, advice)),
+    }
 }
 
-/// Returns a line of a lesson in our own words. `advice` ends the error.
+/// Resolves the alias, abbreviation or synonym in a line without a cluster, e.g. in a lesson file.
+///
+/// `advice` is appended to the error for an unknown command.
 pub(crate) fn line_in(typed: &str, advice: &str) -> Result<CanonicalLine, String> {
-    let line = vocabulary(MachineVtable::key_value()).read(typed);
-    line.map_err(|error| sentence(error, advice))
+    let line = build_vocabulary(MachineVtable::key_value()).read(typed);
+    line.map_err(|error| format_lookup_error(error, advice))
 }
 
-fn sentence(error: CommandLookupError, advice: &str) -> String {
+/// Returns e.g. ``Unknown command `crsh`. Did you mean `crash`?``. If no command is similar,
+/// `advice` replaces the suggestion.
+fn format_lookup_error(error: CommandLookupError, advice: &str) -> String {
     match error {
         CommandLookupError::Unknown { word, .. } if word.is_empty() => {
             "Type a command, or select one with ↓.".to_owned()
@@ -153,9 +172,12 @@ fn sentence(error: CommandLookupError, advice: &str) -> String {
         }
         CommandLookupError::Unknown {
             word,
-            near: Some(near),
+            near: Some(similar_name),
         } => {
-            format!("Unknown command `{}`. Did you mean `{near}`?", brief(&word))
+            format!(
+                "Unknown command `{}`. Did you mean `{similar_name}`?",
+                brief(&word)
+            )
         }
         CommandLookupError::Ambiguous { .. }
         | CommandLookupError::Unclear(_)

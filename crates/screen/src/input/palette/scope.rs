@@ -5,7 +5,7 @@ use raft_play_files::__private::language::{DiskOverrides, ParseContext, ServerNa
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::ClusterView;
 
-use super::commands::{PaletteCommand, words};
+use super::commands::{PaletteCommand, iter_commands};
 use crate::cluster::position::Journey;
 use crate::state::servers::{KEY_VALUE_WORDS, Servers};
 use crate::state::view::Host;
@@ -14,7 +14,9 @@ use crate::state::view::Host;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CommandScope<'a> {
     pub(crate) cluster: &'a ClusterView,
+    /// The selected server.
     pub(crate) selected: Option<NodeId>,
+    /// The position in time, with the bookmarks and the branches.
     pub(crate) journey: &'a Journey,
     pub(crate) host: Host,
     pub(crate) servers: Servers,
@@ -24,31 +26,38 @@ pub(crate) struct CommandScope<'a> {
 }
 
 impl<'a> CommandScope<'a> {
-    /// Returns the cluster without its disks. Only `heal all` needs them, and the application executes that.
+    /// Returns the context for parsing cluster commands.
+    ///
+    /// It has no disk overrides. Only `heal all` needs them, and the application executes that.
     pub(crate) const fn context(&self) -> ParseContext<'a> {
-        static UNKNOWN: DiskOverrides = DiskOverrides::new();
+        static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
         ParseContext {
             cluster: self.cluster,
             selected: self.selected,
-            disks: &UNKNOWN,
+            disks: &NO_DISK_OVERRIDES,
             names: ServerNameResolver::on_screen(self.names),
             machine_vtable: self.machine_vtable,
         }
     }
 
-    /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its own name.
-    pub(super) fn node(&self, text: &str) -> Result<NodeId, String> {
+    /// Parses an existing server: `3`, `S3`, `node 3`, `leader` or its custom name.
+    pub(super) fn parse_server(&self, text: &str) -> Result<NodeId, String> {
         self.context().server(text)
     }
 
-    /// Returns a server as the argument of a command: its own name, or its number.
-    pub(super) fn argument(&self, id: NodeId) -> String {
+    /// Formats a server as the argument of a command: its custom name, or else its number, e.g. `3`.
+    pub(super) fn format_server_argument(&self, id: NodeId) -> String {
         self.context().argument(id)
     }
 }
 
 /// Returns the commands that work with a state machine, in the order of the palette.
-pub(super) fn words_for(vtable: &MachineVtable) -> impl Iterator<Item = &'static PaletteCommand> + use<> {
-    let has_all = !vtable.is_custom_machine();
-    words().filter(move |command| has_all || !KEY_VALUE_WORDS.contains(&command.name))
+pub(super) fn commands_for_machine(
+    vtable: &MachineVtable,
+) -> impl Iterator<Item = &'static PaletteCommand> + use<> {
+    let has_key_value_store = !vtable.is_custom_machine();
+    iter_commands().filter(move |command| {
+        let needs_key_value_store = KEY_VALUE_WORDS.contains(&command.name);
+        has_key_value_store || !needs_key_value_store
+    })
 }

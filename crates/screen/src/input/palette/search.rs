@@ -1,4 +1,4 @@
-//! The search. It adds the keys and the commands that work here to the texts that teach.
+//! The search in the help. It covers the available keys and commands, and the teaching material.
 
 use std::sync::LazyLock;
 
@@ -9,162 +9,228 @@ use raft_play_files::save::shipped_names;
 use raft_simulator::__private::MachineVtable;
 
 use super::commands::{PaletteCommand, TOPICS};
-use super::lookup::vocabulary;
+use super::lookup::build_vocabulary;
 use super::scope::CommandScope;
-use super::{everything, fixed_part, split, usage};
+use super::{command_name, list_command_rows, strip_placeholders, usage_row};
 use crate::input::keymap::{self, KeyGroup, KeyHint};
 use crate::state::search::{SearchResult, SearchResultAction};
 use crate::state::servers::Servers;
 
-/// The search that lists all commands.
-pub(super) const ALL_COMMANDS: &str = "commands";
-/// The number of results that are worth reading.
-const RESULTS: usize = 12;
+/// The query that lists all commands.
+pub(super) const ALL_COMMANDS_QUERY: &str = "commands";
+/// The maximum number of full-text results.
+const MAX_TEXT_RESULTS: usize = 12;
+/// The minimum length of a query for the full-text search. A shorter one can only name a key.
+const MIN_QUERY_CHARS: usize = 2;
 
-static COMMANDS: LazyLock<Vec<(&PaletteCommand, SearchArticle)>> = LazyLock::new(|| {
-    let vocabulary = vocabulary(MachineVtable::key_value());
-    let mut commands = Vec::new();
-    for (topic, words) in TOPICS.iter() {
-        for word in words {
-            let mut article = SearchArticle::control(word.name, word.what);
-            article.mention(&format!("{topic}, {}", word.syntax));
-            for name in word
-                .aliases
-                .iter()
-                .copied()
-                .chain(vocabulary.synonyms_of(word.name))
-            {
+/// A command, and the text in which the full-text search looks for it.
+struct IndexedCommand {
+    command: &'static PaletteCommand,
+    article: SearchArticle,
+}
+
+/// A command that works with the current cluster and host.
+struct AvailableCommand {
+    topic: &'static str,
+    command: &'static PaletteCommand,
+}
+
+static COMMAND_INDEX: LazyLock<Vec<IndexedCommand>> = LazyLock::new(|| {
+    let vocabulary = build_vocabulary(MachineVtable::key_value());
+    let mut index = Vec::new();
+    for (topic, commands) in TOPICS.iter() {
+        for command in commands {
+            let mut article = SearchArticle::control(command.name, command.description);
+            article.mention(&format!("{topic}, {}", command.syntax));
+
+            let aliases = command.aliases.iter().copied();
+            for name in aliases.chain(vocabulary.synonyms_of(command.name)) {
                 article.add_name(name);
             }
-            commands.push((word, article));
+            index.push(IndexedCommand { command, article });
         }
     }
-    commands
+    index
 });
 
-/// Returns the results for a question, the best first. `keys` are the keys of the host.
-pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> Vec<SearchResult> {
-    let question = question.trim();
-    let is_its_key = |hint: &&KeyHint| {
-        let mut names = hint.keys.split(' ');
-        names.any(|key| key == question || key.len() > 1 && key.eq_ignore_ascii_case(question))
+/// Searches the keys, the commands and the teaching material. Returns the best result first.
+///
+/// `keys` are the keys of the host. The prompt has none.
+pub(crate) fn found(query: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> Vec<SearchResult> {
+    let query = query.trim();
+    let available_commands = list_available_commands(scope);
+    let result_for_command = |name: &str| {
+        let available = available_commands
+            .iter()
+            .find(|available| available.command.name == name)?;
+        Some(command_to_result(available.command, scope))
     };
-    let mut results: Vec<SearchResult> = keys.iter().filter(is_its_key).map(of_key).collect();
 
-    let offered = offered(scope);
-    let command_called = |name: &str| {
-        let (_, command) = offered.iter().find(|(_, command)| command.name == name)?;
-        Some(of_command(command, scope))
-    };
-    if question.chars().count() < 2 {
+    // Keys that the query names come first.
+    let mut results = find_keys_named(query, keys);
+    if query.chars().count() < MIN_QUERY_CHARS {
         // The prompt has no keys, so it gets the key's command instead.
-        if keys.is_empty() {
-            results.extend(keymap::command_for(question).and_then(command_called));
+        if keys.is_empty()
+            && let Some(result) = keymap::command_for(query).and_then(result_for_command)
+        {
+            results.push(result);
         }
         return results;
     }
 
-    let line = question.trim_start_matches(':').to_lowercase();
-    let is_scene = shipped_names().any(|name| name == line);
-    if !is_scene {
-        results.extend(command_named_by(&line, scope).and_then(command_called));
+    // Then comes the command that the query names, unless a scene has that name.
+    let line = query.trim_start_matches(':').to_lowercase();
+    let is_scene_name = shipped_names().any(|name| name == line);
+    if !is_scene_name && let Some(result) = find_command_named_by(&line, scope).and_then(result_for_command) {
+        results.push(result);
     }
 
-    for result in ranked(question, &offered, keys, scope) {
+    for result in search_full_text(query, &available_commands, keys, scope) {
         if !results.contains(&result) {
             results.push(result);
         }
     }
+    promote_exact_matches(&mut results, query, &line, scope);
 
-    let opens_scene = Some(SearchResultAction::Opens(format!("open {line}")));
-    if let Some(scene) = results.iter().position(|result| result.link == opens_scene) {
-        results[..=scene].rotate_right(1);
-    }
-
-    // `split vote` is a way to type `tie-timers`, but the user more likely means the subject of that name.
-    if vocabulary(scope.machine_vtable).called(&line).is_none()
-        && let Some(subject) = results
-            .iter()
-            .position(|result| result.title.eq_ignore_ascii_case(question))
-    {
-        results[..=subject].rotate_right(1);
-    }
+    // As a last resort, offer a command with a similar name.
     if results.is_empty() {
-        results.extend(
-            vocabulary(scope.machine_vtable)
-                .nearest(&line)
-                .and_then(command_called),
-        );
+        let similar_name = build_vocabulary(scope.machine_vtable).nearest(&line);
+        if let Some(result) = similar_name.and_then(result_for_command) {
+            results.push(result);
+        }
     }
     results
 }
 
-/// Says which words of a search were corrected, and which are unknown.
-pub(crate) fn search_notice(question: &str, keys: &[KeyHint]) -> Option<String> {
-    let question = question.trim();
-    let mut key_names = keys.iter().flat_map(|hint| hint.keys.split(' '));
-    if question.chars().count() < 2 || key_names.any(|key| key.eq_ignore_ascii_case(question)) {
+/// Returns a result for each hint that has a key called `name`, e.g. `c` or `space`.
+fn find_keys_named(name: &str, keys: &[KeyHint]) -> Vec<SearchResult> {
+    // Case matters only for single characters, because `c` and `C` are different keys.
+    let is_match = |label: &str| label == name || (label.len() > 1 && label.eq_ignore_ascii_case(name));
+
+    keys.iter()
+        .filter(|hint| hint.keys.split(' ').any(is_match))
+        .map(key_to_result)
+        .collect()
+}
+
+/// Moves the scene that the query names to the front, and then the result with the query as its
+/// title. `line` is the query in lower case, without a leading `:`.
+fn promote_exact_matches(results: &mut [SearchResult], query: &str, line: &str, scope: &CommandScope<'_>) {
+    let scene_link = Some(SearchResultAction::Opens(format!("open {line}")));
+    move_first_match_to_front(results, |result| result.link == scene_link);
+
+    // A title beats a synonym, but not a command's name. `split vote` is a synonym of `tie-timers`,
+    // but the user more likely means the article with that title.
+    let is_command_name = build_vocabulary(scope.machine_vtable).called(line).is_some();
+    if !is_command_name {
+        move_first_match_to_front(results, |result| result.title.eq_ignore_ascii_case(query));
+    }
+}
+
+fn move_first_match_to_front(results: &mut [SearchResult], is_match: impl Fn(&SearchResult) -> bool) {
+    if let Some(index) = results.iter().position(is_match) {
+        results[..=index].rotate_right(1);
+    }
+}
+
+/// Returns a notice that says which words of a query were corrected, and which are unknown.
+pub(crate) fn search_notice(query: &str, keys: &[KeyHint]) -> Option<String> {
+    let query = query.trim();
+    if query.chars().count() < MIN_QUERY_CHARS {
         return None;
     }
 
-    let of_keys = articles_of_keys(keys);
-    let of_commands = COMMANDS.iter().map(|(_, article)| article);
-    let articles: Vec<&SearchArticle> = material().iter().chain(of_commands).chain(&of_keys).collect();
-    spelling_notice(question, &articles)
+    // The name of a key, such as `PgDn`, is not a misspelling.
+    let mut key_labels = keys.iter().flat_map(|hint| hint.keys.split(' '));
+    if key_labels.any(|label| label.eq_ignore_ascii_case(query)) {
+        return None;
+    }
+
+    let key_articles = keys_to_articles(keys);
+    let command_articles = COMMAND_INDEX.iter().map(|indexed| &indexed.article);
+    let articles: Vec<&SearchArticle> = material()
+        .iter()
+        .chain(command_articles)
+        .chain(&key_articles)
+        .collect();
+    spelling_notice(query, &articles)
 }
 
-fn articles_of_keys(keys: &[KeyHint]) -> Vec<SearchArticle> {
+fn keys_to_articles(keys: &[KeyHint]) -> Vec<SearchArticle> {
     keys.iter()
         .map(|hint| SearchArticle::control("", &hint.what))
         .collect()
 }
 
-/// Returns the command that a whole search names. A question can merely begin with one, such as `why`.
-fn command_named_by(line: &str, scope: &CommandScope<'_>) -> Option<&'static str> {
-    let vocabulary = vocabulary(scope.machine_vtable);
-    if let Some(lookup_entry) = vocabulary.called(line) {
+/// Returns the name of the command that the whole query stands for, e.g. `crash` for `kill`.
+///
+/// A command with arguments does not count, because a question can start with one, such as `why`.
+fn find_command_named_by(query: &str, scope: &CommandScope<'_>) -> Option<&'static str> {
+    let vocabulary = build_vocabulary(scope.machine_vtable);
+    if let Some(lookup_entry) = vocabulary.called(query) {
         return Some(lookup_entry.name);
     }
 
-    match vocabulary.read(line) {
-        Ok(read) if read.arguments.is_empty() => Some(read.name),
-        Ok(_) | Err(_) => vocabulary.meant_by(line).first().copied(),
+    // An abbreviation, or a complete synonym.
+    if let Ok(canonical_line) = vocabulary.read(query)
+        && canonical_line.arguments.is_empty()
+    {
+        return Some(canonical_line.name);
     }
+
+    // One word of a synonym.
+    vocabulary.meant_by(query).first().copied()
 }
 
-fn ranked(
-    question: &str,
-    offered: &[(&str, &PaletteCommand)],
+/// Returns the best matches in the texts of the commands, the keys and the teaching material.
+fn search_full_text(
+    query: &str,
+    available_commands: &[AvailableCommand],
     keys: &[KeyHint],
     scope: &CommandScope<'_>,
 ) -> Vec<SearchResult> {
-    let commands: Vec<&(&PaletteCommand, SearchArticle)> = COMMANDS
+    let is_available = |name: &str| {
+        available_commands
+            .iter()
+            .any(|available| available.command.name == name)
+    };
+    let commands: Vec<&IndexedCommand> = COMMAND_INDEX
         .iter()
-        .filter(|(command, _)| offered.iter().any(|(_, other)| other.name == command.name))
+        .filter(|indexed| is_available(indexed.command.name))
         .collect();
-    let of_keys = articles_of_keys(keys);
+
+    // The order is commands, keys, teaching material. So an article's index tells its kind.
+    let key_articles = keys_to_articles(keys);
     let articles: Vec<&SearchArticle> = commands
         .iter()
-        .map(|(_, article)| article)
-        .chain(&of_keys)
+        .map(|indexed| &indexed.article)
+        .chain(&key_articles)
         .chain(material())
         .collect();
 
-    let result = |hit: SearchHit<'_>| {
+    let hit_to_result = |hit: SearchHit<'_>| {
         let index = hit.article;
-        if let Some((command, _)) = commands.get(index) {
-            of_command(command, scope)
+        if let Some(indexed) = commands.get(index) {
+            command_to_result(indexed.command, scope)
         } else if let Some(hint) = keys.get(index - commands.len()) {
-            of_key(hint)
+            key_to_result(hint)
         } else {
-            of_answer(articles[index], hit, scope)
+            material_hit_to_result(articles[index], hit, scope)
         }
     };
-    best(question, &articles).take(RESULTS).map(result).collect()
+    best(query, &articles)
+        .take(MAX_TEXT_RESULTS)
+        .map(hit_to_result)
+        .collect()
 }
 
-fn of_answer(article: &SearchArticle, hit: SearchHit<'_>, scope: &CommandScope<'_>) -> SearchResult {
-    let (source, line) = match hit.target {
+/// Converts a hit in the teaching material to a result that links to the slide, lesson or scene.
+fn material_hit_to_result(
+    article: &SearchArticle,
+    hit: SearchHit<'_>,
+    scope: &CommandScope<'_>,
+) -> SearchResult {
+    let (source, open_command) = match hit.target {
         None => ("glossary".to_owned(), None),
         Some(SearchTarget::Slide {
             lecture,
@@ -179,54 +245,69 @@ fn of_answer(article: &SearchArticle, hit: SearchHit<'_>, scope: &CommandScope<'
         Some(SearchTarget::Without(rule)) => ("rule".to_owned(), Some(format!("without {rule}"))),
     };
 
+    // The material runs only on simulated servers with the key-value store.
     let can_open = scope.servers == Servers::Simulated && !scope.machine_vtable.is_custom_machine();
+    let link = if can_open {
+        open_command.map(SearchResultAction::Opens)
+    } else {
+        None
+    };
+
     SearchResult {
         title: article.title.clone(),
         source,
         text: hit.text,
         details: Vec::new(),
         is_only_text: matches!(hit.target, Some(SearchTarget::Slide { has_run: false, .. })),
-        link: if can_open {
-            line.map(SearchResultAction::Opens)
-        } else {
-            None
-        },
+        link,
     }
 }
 
-fn of_command(command: &PaletteCommand, scope: &CommandScope<'_>) -> SearchResult {
+/// Returns a result that documents a command. Its link types the command into the palette.
+fn command_to_result(command: &PaletteCommand, scope: &CommandScope<'_>) -> SearchResult {
+    let source = match keymap::key_for(command.name) {
+        Some(key) => format!("command, key {key}"),
+        None => "command".to_owned(),
+    };
+
+    SearchResult {
+        title: format!(":{}", command.syntax),
+        source,
+        text: usage_row(command, scope.machine_vtable).explanation,
+        details: list_command_details(command, scope),
+        is_only_text: false,
+        link: Some(SearchResultAction::Types(
+            strip_placeholders(command.usage).to_owned(),
+        )),
+    }
+}
+
+/// Returns the lines below a command's description, e.g. `other names: pick, select`.
+fn list_command_details(command: &PaletteCommand, scope: &CommandScope<'_>) -> Vec<String> {
     let mut details = Vec::new();
 
-    // The examples are about servers without own names.
-    if scope.names.is_empty() {
-        details.extend(
-            command
-                .example_for(scope.machine_vtable)
-                .map(|example| format!("example: {example}")),
-        );
+    // The examples assume that the servers have no custom names.
+    if scope.names.is_empty()
+        && let Some(example) = command.example_for(scope.machine_vtable)
+    {
+        details.push(format!("example: {example}"));
     }
+
+    // Explain the placeholders for servers.
     if command.syntax.split([' ', '[', ']']).any(|part| part == "N") {
         details.push("N is a server's number or name, or leader".to_owned());
     }
     if command.syntax.contains("NODES") {
         details.push("NODES is one server or several, such as leader or 2,3".to_owned());
     }
+
     if !command.aliases.is_empty() {
         details.push(format!("other names: {}", command.aliases.join(", ")));
     }
-
-    SearchResult {
-        title: format!(":{}", command.syntax),
-        source: keymap::key_for(command.name)
-            .map_or("command".to_owned(), |key| format!("command, key {key}")),
-        text: usage(command, scope.machine_vtable).explanation,
-        details,
-        is_only_text: false,
-        link: Some(SearchResultAction::Types(fixed_part(command.usage).to_owned())),
-    }
+    details
 }
 
-fn of_key(hint: &KeyHint) -> SearchResult {
+fn key_to_result(hint: &KeyHint) -> SearchResult {
     SearchResult {
         title: hint.keys.clone(),
         source: "key".to_owned(),
@@ -235,40 +316,50 @@ fn of_key(hint: &KeyHint) -> SearchResult {
     }
 }
 
-/// Returns the commands that work here, each after its topic.
-fn offered(scope: &CommandScope<'_>) -> Vec<(&'static str, &'static PaletteCommand)> {
-    let rows = everything(scope);
-    let is_offered = |command: &PaletteCommand| rows.iter().any(|row| split(&row.words).0 == command.name);
+/// Returns the commands that the palette offers in this scope, ordered by topic.
+fn list_available_commands(scope: &CommandScope<'_>) -> Vec<AvailableCommand> {
+    let palette_rows = list_command_rows(scope);
 
-    let all = TOPICS
-        .iter()
-        .flat_map(|(topic, commands)| commands.iter().map(|command| (*topic, command)));
-    all.filter(|(_, command)| is_offered(command)).collect()
+    let mut available_commands = Vec::new();
+    for (topic, commands) in TOPICS.iter() {
+        for command in commands {
+            if palette_rows
+                .iter()
+                .any(|row| command_name(&row.words) == command.name)
+            {
+                available_commands.push(AvailableCommand { topic, command });
+            }
+        }
+    }
+    available_commands
 }
 
-/// True if a search asks for [`all_commands`].
-pub(crate) fn asks_for_commands(question: &str) -> bool {
-    question
+/// True if the query is `commands`, which asks for the list of all commands.
+pub(crate) fn asks_for_commands(query: &str) -> bool {
+    query
         .trim()
         .trim_start_matches(':')
-        .eq_ignore_ascii_case(ALL_COMMANDS)
+        .eq_ignore_ascii_case(ALL_COMMANDS_QUERY)
 }
 
-/// Returns all commands below the names of their topics. Those have no explanation.
+/// Returns all available commands as rows of the help. Each topic starts with a heading, which is a
+/// row without an explanation.
 pub(crate) fn all_commands(scope: &CommandScope<'_>) -> Vec<KeyHint> {
-    let hint = |keys, what| KeyHint {
-        keys,
-        what,
+    let new_hint = |label, explanation| KeyHint {
+        keys: label,
+        what: explanation,
         group: KeyGroup::Rest,
     };
 
-    let mut rows = Vec::new();
-    for commands in offered(scope).chunk_by(|one, next| one.0 == next.0) {
-        rows.push(hint(commands[0].0.to_owned(), String::new()));
-        for (_, command) in commands {
-            let row = usage(command, scope.machine_vtable);
-            rows.push(hint(format!(":{}", row.words), row.explanation));
+    let mut hints = Vec::new();
+    for same_topic in list_available_commands(scope).chunk_by(|left, right| left.topic == right.topic) {
+        let heading = same_topic[0].topic;
+        hints.push(new_hint(heading.to_owned(), String::new()));
+
+        for available in same_topic {
+            let row = usage_row(available.command, scope.machine_vtable);
+            hints.push(new_hint(format!(":{}", row.words), row.explanation));
         }
     }
-    rows
+    hints
 }

@@ -15,13 +15,14 @@ use crate::state::action::{Exit, Question, Verb};
 use crate::state::view::{Pane, ThemeName};
 use crate::testing::Keyboard;
 
-fn with_scope<T>(work: impl FnOnce(&CommandScope<'_>) -> T) -> T {
+/// Runs a test with the scope of five servers, of which S3 is selected.
+fn with_scope<T>(test_body: impl FnOnce(&CommandScope<'_>) -> T) -> T {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.press("3");
-    work(&keyboard.app.scope())
+    test_body(&keyboard.app.scope())
 }
 
-fn parsed(line: &str) -> Result<Action, String> {
+fn parse_line(line: &str) -> Result<Action, String> {
     with_scope(|scope| action_in(line, scope))
 }
 
@@ -29,7 +30,8 @@ fn node(number: u64) -> NodeId {
     NodeId::new(number)
 }
 
-fn link(from: Option<u64>, to: Option<u64>, settings: LinkSettings) -> Action {
+/// Returns the action that changes the links between two servers. `None` stands for all servers.
+fn link_settings_action(from: Option<u64>, to: Option<u64>, settings: LinkSettings) -> Action {
     Action::Do(Command::Link {
         from: from.map(node),
         to: to.map(node),
@@ -39,8 +41,10 @@ fn link(from: Option<u64>, to: Option<u64>, settings: LinkSettings) -> Action {
 
 #[test]
 #[expect(clippy::too_many_lines, reason = "a table")]
-fn lines_mean_what_they_say() {
-    let (one, two, four) = (node(1), node(2), node(4));
+fn parses_lines_into_actions() {
+    let one = node(1);
+    let two = node(2);
+    let four = node(4);
     let speed = |numerator, denominator| {
         Action::SetSpeed(Speed::Times {
             numerator,
@@ -87,7 +91,7 @@ fn lines_mean_what_they_say() {
         ("propose x=7", propose(None, "x=7")),
         (
             "loss 1>4 30%",
-            link(
+            link_settings_action(
                 Some(1),
                 Some(4),
                 LinkSettings {
@@ -98,7 +102,7 @@ fn lines_mean_what_they_say() {
         ),
         (
             "loss 0.5%",
-            link(
+            link_settings_action(
                 None,
                 None,
                 LinkSettings {
@@ -109,7 +113,7 @@ fn lines_mean_what_they_say() {
         ),
         (
             "duplication 5",
-            link(
+            link_settings_action(
                 None,
                 None,
                 LinkSettings {
@@ -120,7 +124,7 @@ fn lines_mean_what_they_say() {
         ),
         (
             "reordering 100%",
-            link(
+            link_settings_action(
                 None,
                 None,
                 LinkSettings {
@@ -131,7 +135,7 @@ fn lines_mean_what_they_say() {
         ),
         (
             "latency 20..30",
-            link(
+            link_settings_action(
                 None,
                 None,
                 LinkSettings {
@@ -142,7 +146,7 @@ fn lines_mean_what_they_say() {
         ),
         (
             "latency 2>1 5ms",
-            link(
+            link_settings_action(
                 Some(2),
                 Some(1),
                 LinkSettings {
@@ -197,12 +201,12 @@ fn lines_mean_what_they_say() {
         ("quit", Action::Leave(Exit::Quit)),
     ];
     for (line, action) in table {
-        assert_eq!(parsed(line), Ok(action), "{line}");
+        assert_eq!(parse_line(line), Ok(action), "{line}");
     }
 }
 
 #[test]
-fn what_makes_no_sense_gets_a_sentence() {
+fn rejects_invalid_lines_with_an_explanation() {
     let table = [
         ("crash 9", "There is no S9. The servers are S1 to S5"),
         ("crash x", "`x` is not a server. Name one as 3, S3 or leader."),
@@ -271,51 +275,54 @@ fn what_makes_no_sense_gets_a_sentence() {
         ("crsh 3", "Unknown command `crsh`. Did you mean `crash`?"),
         ("§", "Unknown command `§`. ↓ selects one from the list."),
     ];
-    for (line, sentence) in table {
-        assert_eq!(parsed(line), Err(sentence.to_owned()), "{line}");
+    for (line, error) in table {
+        assert_eq!(parse_line(line), Err(error.to_owned()), "{line}");
     }
-    let rules = parsed("break everything").unwrap_err();
+
+    let rules = parse_line("break everything").unwrap_err();
     assert!(rules.starts_with("There is no rule `everything`. The rules are commit-own-term-only, "));
 }
 
 #[test]
-fn a_link_keeps_its_other_settings_when_loaded_too() {
+fn latency_keeps_other_link_settings_before_and_after_loading() {
     let lossy = LinkSettings {
         loss_ppm: 300_000,
         ..LinkSettings::default()
     };
-    let slow = |settings| LinkSettings {
+    let with_high_latency = |settings| LinkSettings {
         latency: Span::of_millis(99, 99),
         ..settings
     };
-    let check = |keyboard: &Keyboard| {
+    let assert_loss_is_kept = |keyboard: &Keyboard| {
         let scope = keyboard.app.scope();
-        let expected = link(Some(1), Some(4), slow(lossy));
+        let expected = link_settings_action(Some(1), Some(4), with_high_latency(lossy));
         assert_eq!(action_in("latency 1>4 99", &scope), Ok(expected));
-        let expected = link(Some(4), Some(1), slow(LinkSettings::default()));
+        let expected = link_settings_action(Some(4), Some(1), with_high_latency(LinkSettings::default()));
         assert_eq!(action_in("latency 4>1 99", &scope), Ok(expected));
     };
+
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_in(":loss 1>4 30%").press("Enter");
-    check(&keyboard);
+    assert_loss_is_kept(&keyboard);
+
     keyboard
         .type_in(":save it")
         .press("Enter")
         .type_in(":open it")
         .press("Enter");
     assert_eq!(keyboard.app.scene().view.title.as_deref(), Some("it"));
-    check(&keyboard);
+    assert_loss_is_kept(&keyboard);
 }
 
-fn listed(line: &str) -> Vec<String> {
-    let words = |scope: &CommandScope<'_>| {
-        let palette = open_with(line, scope);
+/// Returns the command lines that the palette lists for a typed line.
+fn candidates_for(line: &str) -> Vec<String> {
+    with_scope(|scope| {
+        let palette = palette_with_line(line, scope);
         palette.candidates.into_iter().map(|row| row.words).collect()
-    };
-    with_scope(words)
+    })
 }
 
-fn open_with(line: &str, scope: &CommandScope<'_>) -> Palette {
+fn palette_with_line(line: &str, scope: &CommandScope<'_>) -> Palette {
     let mut palette = begun_with("", scope);
     palette.input = Input::new(line.to_owned());
     list_candidates(&mut palette, scope);
@@ -326,12 +333,12 @@ fn open_with(line: &str, scope: &CommandScope<'_>) -> Palette {
 fn the_selected_node_comes_first_and_keys_are_shown() {
     with_scope(|scope| {
         let palette = begun_with("", scope);
-        let first: Vec<_> = palette.candidates[..3]
+        let first_rows: Vec<_> = palette.candidates[..3]
             .iter()
             .map(|row| (row.words.as_str(), row.key.as_deref()))
             .collect();
         assert_eq!(
-            first,
+            first_rows,
             [
                 ("crash 3", Some("c")),
                 ("propose TEXT", Some("n")),
@@ -344,22 +351,22 @@ fn the_selected_node_comes_first_and_keys_are_shown() {
 }
 
 #[test]
-fn a_few_letters_find_the_word() {
-    assert_eq!(listed("cra")[0], "crash 3");
-    assert_eq!(listed("ctpwr")[0], "cut-power 3");
-    assert_eq!(listed("power")[0], "cut-power 3", "by its other name");
-    assert_eq!(listed("parti")[0], "partition GROUPS");
+fn finds_commands_by_prefix_fuzzy_match_alias_or_description() {
+    assert_eq!(candidates_for("cra")[0], "crash 3");
+    assert_eq!(candidates_for("ctpwr")[0], "cut-power 3");
+    assert_eq!(candidates_for("power")[0], "cut-power 3", "by its other name");
+    assert_eq!(candidates_for("parti")[0], "partition GROUPS");
     assert_eq!(
-        listed("dies")[0],
+        candidates_for("dies")[0],
         "crash 3",
         "by what it does, where no word matches"
     );
 }
 
 #[test]
-fn what_can_be_run_as_typed_comes_first() {
-    assert_eq!(listed("speed 1/50")[0], "speed 1/50");
-    assert_eq!(listed("heal")[0], "heal");
+fn lists_a_runnable_typed_line_first() {
+    assert_eq!(candidates_for("speed 1/50")[0], "speed 1/50");
+    assert_eq!(candidates_for("heal")[0], "heal");
 }
 
 #[test]
@@ -374,16 +381,20 @@ fn rules_are_listed_with_their_sentences() {
         assert_eq!(row.words, "break commit-own-term-only");
         assert!(row.explanation.ends_with("(§5.4.2)"), "{}", row.explanation);
     });
-    assert_eq!(listed("break own")[0], "break own-term-commit-before-change");
+    assert_eq!(
+        candidates_for("break own")[0],
+        "break own-term-commit-before-change"
+    );
 }
 
 #[test]
-fn tab_fills_in_what_is_certain() {
+fn tab_completes_up_to_the_first_placeholder() {
     with_scope(|scope| {
-        let mut palette = open_with("parti", scope);
+        let mut palette = palette_with_line("parti", scope);
         fill_in(&mut palette, scope);
         assert_eq!(palette.input.value(), "partition ");
-        let mut palette = open_with("freez", scope);
+
+        let mut palette = palette_with_line("freez", scope);
         fill_in(&mut palette, scope);
         assert_eq!(palette.input.value(), "freeze 3");
     });
@@ -392,21 +403,24 @@ fn tab_fills_in_what_is_certain() {
 #[test]
 fn enter_runs_or_asks_for_what_is_missing() {
     with_scope(|scope| {
-        let mut palette = open_with("cra", scope);
+        let mut palette = palette_with_line("cra", scope);
         assert_eq!(
             confirm(&mut palette, scope),
             Entered::Run(Action::Do(Command::Crash(node(3))))
         );
-        let mut palette = open_with("timeo", scope);
+
+        let mut palette = palette_with_line("timeo", scope);
         assert_eq!(confirm(&mut palette, scope), Entered::Stay);
         assert_eq!(palette.input.value(), "election-timeout ");
-        let mut palette = open_with("crash 9", scope);
+
+        let mut palette = palette_with_line("crash 9", scope);
         assert_eq!(confirm(&mut palette, scope), Entered::Stay);
         assert_eq!(
             palette.error.as_deref(),
             Some("There is no S9. The servers are S1 to S5")
         );
-        let mut palette = open_with("zzzz", scope);
+
+        let mut palette = palette_with_line("zzzz", scope);
         assert_eq!(confirm(&mut palette, scope), Entered::Stay);
         assert!(palette.error.is_some());
     });
@@ -415,17 +429,20 @@ fn enter_runs_or_asks_for_what_is_missing() {
 /// Enter only runs exactly what was typed: a name, an alias or a unique prefix.
 #[test]
 fn no_guess_is_ever_run() {
-    let do_it = |command| Entered::Run(Action::Do(command));
-    let runs = |line: &str| with_scope(|scope| confirm(&mut open_with(line, scope), scope));
+    let run_command = |command| Entered::Run(Action::Do(command));
+    let press_enter = |line: &str| with_scope(|scope| confirm(&mut palette_with_line(line, scope), scope));
     let others = [1, 2, 4, 5].map(node).to_vec();
     let table = [
-        ("restart 3", do_it(Command::Restart(node(3)))),
-        ("start S3", do_it(Command::Restart(node(3)))),
-        ("stop 3", do_it(Command::Crash(node(3)))),
-        ("kill 2", do_it(Command::Crash(node(2)))),
-        ("CutPower 2", do_it(Command::CutPower(node(2)))),
-        ("isolate", do_it(Command::Partition(vec![vec![node(3)], others]))),
-        ("elect 2", do_it(Command::FireTimer(node(2)))),
+        ("restart 3", run_command(Command::Restart(node(3)))),
+        ("start S3", run_command(Command::Restart(node(3)))),
+        ("stop 3", run_command(Command::Crash(node(3)))),
+        ("kill 2", run_command(Command::Crash(node(2)))),
+        ("CutPower 2", run_command(Command::CutPower(node(2)))),
+        (
+            "isolate",
+            run_command(Command::Partition(vec![vec![node(3)], others])),
+        ),
+        ("elect 2", run_command(Command::FireTimer(node(2)))),
         ("elec", Entered::Stay),
         ("nodes 7", Entered::Run(Action::NewCluster(7))),
         ("reset", Entered::Run(Action::Home)),
@@ -433,9 +450,10 @@ fn no_guess_is_ever_run() {
         ("theme li", Entered::Run(Action::SetTheme(ThemeName::Light))),
     ];
     for (line, expected) in table {
-        assert_eq!(runs(line), expected, "{line}");
+        assert_eq!(press_enter(line), expected, "{line}");
     }
-    let stay = [
+
+    let lines_that_must_not_run = [
         "",
         "term",
         "c",
@@ -449,9 +467,9 @@ fn no_guess_is_ever_run() {
         "crash leader",
         "timeout",
     ];
-    for line in stay {
+    for line in lines_that_must_not_run {
         with_scope(|scope| {
-            let mut palette = open_with(line, scope);
+            let mut palette = palette_with_line(line, scope);
             assert_eq!(confirm(&mut palette, scope), Entered::Stay, "{line}");
             assert!(palette.error.is_some() || palette.input.value() != line, "{line}");
         });
@@ -459,22 +477,25 @@ fn no_guess_is_ever_run() {
 }
 
 #[test]
-fn a_match_runs_once_it_is_selected() {
+fn a_fuzzy_match_runs_once_it_is_selected() {
     with_scope(|scope| {
         let crash = Entered::Run(Action::Do(Command::Crash(node(3))));
-        let mut palette = open_with("dies", scope);
+
+        let mut palette = palette_with_line("dies", scope);
         assert_eq!(palette.highlighted(), None);
         assert!(select(&mut palette, Step::Forward));
         assert_eq!(confirm(&mut palette, scope), crash);
-        let mut palette = open_with("dies", scope);
+
+        let mut palette = palette_with_line("dies", scope);
         fill_in(&mut palette, scope);
         assert_eq!(
             (palette.input.value(), palette.highlighted()),
             ("crash 3", Some(0))
         );
         assert_eq!(confirm(&mut palette, scope), crash);
+
         // The typed command is highlighted but not selected, so ↓ selects the next one.
-        let mut palette = open_with("crash", scope);
+        let mut palette = palette_with_line("crash", scope);
         assert!(select(&mut palette, Step::Forward));
         assert_eq!(palette.highlighted(), Some(1));
         assert!(select(&mut palette, Step::Back));
@@ -483,51 +504,64 @@ fn a_match_runs_once_it_is_selected() {
     });
 }
 
-fn shaped(form: &str) -> std::collections::BTreeSet<(u64, u64)> {
-    match parsed(&format!("shape {form}")) {
+/// Returns the links that `shape` cuts with these arguments, e.g. `star 1`, as (from, to) pairs.
+fn links_cut_by_shape(arguments: &str) -> std::collections::BTreeSet<(u64, u64)> {
+    match parse_line(&format!("shape {arguments}")) {
         Ok(Action::Do(Command::CutOnly(links))) => {
             let pairs = links.iter().map(|(from, to)| (from.number(), to.number()));
             pairs.collect()
         }
-        other => panic!("{form}: {other:?}"),
+        other => panic!("{arguments}: {other:?}"),
     }
 }
 
 /// Uses five servers. S3 is selected.
 #[test]
-fn a_network_takes_forms() {
-    let pairs = |is_cut: fn(u64, u64) -> bool| {
-        let all = (1..=5).flat_map(|from| (1..=5).map(move |to| (from, to)));
-        all.filter(|&(from, to)| from != to && is_cut(from, to)).collect()
+fn each_network_shape_cuts_the_expected_links() {
+    let links_where = |is_cut: fn(u64, u64) -> bool| {
+        let all_links = (1..=5).flat_map(|from| (1..=5).map(move |to| (from, to)));
+        all_links
+            .filter(|&(from, to)| from != to && is_cut(from, to))
+            .collect()
     };
     assert_eq!(
-        shaped("ring"),
-        pairs(|from, to| !matches!(from.abs_diff(to), 1 | 4))
+        links_cut_by_shape("ring"),
+        links_where(|from, to| !matches!(from.abs_diff(to), 1 | 4))
     );
-    assert_eq!(shaped("star"), pairs(|from, to| from != 3 && to != 3));
-    assert_eq!(shaped("star 1"), pairs(|from, to| from != 1 && to != 1));
     assert_eq!(
-        shaped("bridge"),
-        pairs(|from, to| from != 3 && to != 3 && (from < 3) != (to < 3))
+        links_cut_by_shape("star"),
+        links_where(|from, to| from != 3 && to != 3)
     );
-    assert_eq!(shaped("one-way 2"), pairs(|from, _| from == 2));
     assert_eq!(
-        parsed("shape minority 4"),
+        links_cut_by_shape("star 1"),
+        links_where(|from, to| from != 1 && to != 1)
+    );
+    assert_eq!(
+        links_cut_by_shape("bridge"),
+        links_where(|from, to| from != 3 && to != 3 && (from < 3) != (to < 3))
+    );
+    assert_eq!(links_cut_by_shape("one-way 2"), links_where(|from, _| from == 2));
+    assert_eq!(
+        parse_line("shape minority 4"),
         Ok(Action::Do(Command::Partition(vec![
             vec![node(4), node(1)],
             vec![node(2), node(3), node(5)]
         ])))
     );
     assert!(matches!(
-        parsed("shape flaky"),
+        parse_line("shape flaky"),
         Ok(Action::Do(Command::Link {
             from: None,
             to: None,
             ..
         }))
     ));
-    assert!(parsed("shape circle").unwrap_err().contains("not one of ring"));
-    assert!(parsed("shape star 9").unwrap_err().contains("no S9"));
+    assert!(
+        parse_line("shape circle")
+            .unwrap_err()
+            .contains("not one of ring")
+    );
+    assert!(parse_line("shape star 9").unwrap_err().contains("no S9"));
 }
 
 proptest! {
@@ -546,10 +580,11 @@ proptest! {
             "JoinVia" => "Join",
             name => name.trim_start_matches("Force").trim_end_matches("OneWay"),
         };
-        let is_it = |word: &str| word.replace('-', "").eq_ignore_ascii_case(name);
-        prop_assert!(words().any(|word| is_it(word.name)), "{name}");
-        if let Some(deed) = CommandKind::ALL.iter().find(|deed| is_it(deed.word())) {
-            prop_assert_eq!(*deed, CommandKind::of(&command));
+
+        let matches_name = |word: &str| word.replace('-', "").eq_ignore_ascii_case(name);
+        prop_assert!(iter_commands().any(|command| matches_name(command.name)), "{name}");
+        if let Some(kind) = CommandKind::ALL.iter().find(|kind| matches_name(kind.word())) {
+            prop_assert_eq!(*kind, CommandKind::of(&command));
         }
     }
 }
@@ -558,46 +593,50 @@ proptest! {
 #[test]
 fn an_action_of_a_task_is_a_command_or_a_group_of_them() {
     let groups = ["session", "time", "link", "protect", "set"];
-    for deed in CommandKind::ALL.iter().map(|deed| deed.word()) {
-        let is_command = words().any(|command| command.name == deed);
-        assert_ne!(is_command, groups.contains(&deed), "{deed}");
+    for kind in CommandKind::ALL.iter().map(|kind| kind.word()) {
+        let is_command = iter_commands().any(|command| command.name == kind);
+        assert_ne!(is_command, groups.contains(&kind), "{kind}");
     }
 }
 
 #[test]
-fn a_word_means_one_thing() {
-    let mut names: Vec<&str> = words()
+fn command_names_and_aliases_are_unique() {
+    let mut names: Vec<&str> = iter_commands()
         .flat_map(|command| command.aliases.iter().copied().chain([command.name]))
         .collect();
     names.sort_unstable();
-    let twice: Vec<_> = names.windows(2).filter(|pair| pair[0] == pair[1]).collect();
-    assert!(twice.is_empty(), "{twice:?}");
+    let duplicates: Vec<_> = names.windows(2).filter(|pair| pair[0] == pair[1]).collect();
+    assert!(duplicates.is_empty(), "{duplicates:?}");
 }
 
 #[test]
-fn every_word_is_usable_as_its_usage_says() {
-    for command in words() {
+fn every_command_without_placeholders_parses_without_arguments() {
+    for command in iter_commands() {
         assert!(command.usage.starts_with(command.name), "{}", command.name);
         assert!(
-            command.what.chars().count() <= 52,
+            command.description.chars().count() <= 52,
             "{}: {}",
             command.name,
-            command.what
+            command.description
         );
-        let needs_more = fixed_part(command.usage) != command.usage;
-        let bare = with_scope(|scope| command.parse("", scope));
-        assert!(needs_more || bare.is_ok(), "{}", command.name);
+        let has_placeholders = strip_placeholders(command.usage) != command.usage;
+        let without_arguments = with_scope(|scope| command.parse("", scope));
+        assert!(has_placeholders || without_arguments.is_ok(), "{}", command.name);
     }
 }
 
 #[test]
-fn every_word_has_its_syntax_one_sentence_and_an_example() {
-    for command in words() {
+fn every_command_has_a_syntax_a_description_and_an_example() {
+    for command in iter_commands() {
         assert_eq!(
-            [split(command.syntax).0, split(command.example).0],
+            [command_name(command.syntax), command_name(command.example)],
             [command.name; 2]
         );
-        assert!(!command.what.contains([':', ';']), "{}", command.what);
+        assert!(
+            !command.description.contains([':', ';']),
+            "{}",
+            command.description
+        );
         assert!(
             command.usage == command.name || command.example != command.name,
             "{}",
@@ -606,50 +645,54 @@ fn every_word_has_its_syntax_one_sentence_and_an_example() {
 
         // The examples of verbs can need an earlier command. The tests of the program play them.
         if raft_play_files::__private::language::verb_called(command.name).is_none() {
-            assert_eq!(parsed(command.example).err(), None, "{}", command.example);
+            assert_eq!(parse_line(command.example).err(), None, "{}", command.example);
         }
     }
 }
 
 #[test]
-fn what_the_leader_does_can_be_asked_for_at_another_node() {
+fn parses_via_and_force_in_membership_commands() {
     let via = |command| {
         Ok(Action::Do(Command::Via {
             node: node(3),
             command: Box::new(command),
         }))
     };
-    assert_eq!(parsed("promote 2"), Ok(Action::Do(Command::Promote(node(2)))));
-    assert_eq!(parsed("promote 2 via 3"), via(Command::Promote(node(2))));
+    assert_eq!(parse_line("promote 2"), Ok(Action::Do(Command::Promote(node(2)))));
+    assert_eq!(parse_line("promote 2 via 3"), via(Command::Promote(node(2))));
     assert_eq!(
-        parsed("promote 2 force"),
+        parse_line("promote 2 force"),
         Ok(Action::Do(Command::ForcePromote(node(2))))
     );
     assert_eq!(
-        parsed("promote 2 force via 3"),
+        parse_line("promote 2 force via 3"),
         via(Command::ForcePromote(node(2)))
     );
-    assert!(parsed("promote force").is_err());
-    assert_eq!(parsed("demote 2 via S3"), via(Command::Demote(node(2))));
-    assert_eq!(parsed("remove 2  via 3"), via(Command::Remove(node(2))));
-    assert_eq!(parsed("transfer 2 via 3"), via(Command::Transfer(node(2))));
-    let (voters, learners) = (vec![node(1), node(2)], vec![node(4)]);
+    assert!(parse_line("promote force").is_err());
+    assert_eq!(parse_line("demote 2 via S3"), via(Command::Demote(node(2))));
+    assert_eq!(parse_line("remove 2  via 3"), via(Command::Remove(node(2))));
+    assert_eq!(parse_line("transfer 2 via 3"), via(Command::Transfer(node(2))));
+
+    let voters = vec![node(1), node(2)];
+    let learners = vec![node(4)];
     assert_eq!(
-        parsed("voters 1,2 + 4 via 3"),
+        parse_line("voters 1,2 + 4 via 3"),
         via(Command::Reconfigure { voters, learners })
     );
-    let (voters, learners) = (vec![node(1), node(2)], vec![node(4)]);
+
+    let voters = vec![node(1), node(2)];
+    let learners = vec![node(4)];
     assert_eq!(
-        parsed("voters 1,2 + 4 force"),
+        parse_line("voters 1,2 + 4 force"),
         Ok(Action::Do(Command::ForceReconfigure { voters, learners }))
     );
-    assert!(parsed("promote via 3").is_err());
-    assert!(parsed("promote 2 via 9").unwrap_err().contains("no S9"));
+    assert!(parse_line("promote via 3").is_err());
+    assert!(parse_line("promote 2 via 9").unwrap_err().contains("no S9"));
 }
 
 #[test]
-fn to_forget_every_known_route_is_offered() {
-    let offered = listed("forget ");
+fn forget_suggests_every_known_route() {
+    let offered = candidates_for("forget ");
     assert_eq!(offered.len(), 5 * 4 + 1, "{offered:?}");
     assert_eq!(offered[0], "lose-route 1 of 2");
 }
@@ -657,9 +700,9 @@ fn to_forget_every_known_route_is_offered() {
 #[test]
 fn every_completion_is_accepted() {
     with_scope(|scope| {
-        for command in words() {
-            for (argument, _) in (command.complete)(scope) {
-                let line = format!("{} {argument}", command.name);
+        for command in iter_commands() {
+            for completion in (command.list_completions)(scope) {
+                let line = format!("{} {}", command.name, completion.argument);
                 assert!(action_in(&line, scope).is_ok(), "{line}");
             }
         }
@@ -673,35 +716,40 @@ fn messages_in_flight_are_listed_and_named_by_their_numbers() {
     let scope = keyboard.app.scope();
     let append = scope.cluster.messages.last().expect("it is on its way").id;
     let palette = begun_with("drop ", &scope);
-    let listed = palette.candidates.iter().map(|row| row.words.as_str());
-    let wanted = format!("drop {append} append ");
-    let line = listed.clone().find(|words| words.starts_with(&wanted));
-    let line = line.unwrap_or_else(|| panic!("{wanted}: {:?}", listed.collect::<Vec<_>>()));
+    let candidates = palette.candidates.iter().map(|row| row.words.as_str());
+    let expected_prefix = format!("drop {append} append ");
+    let line = candidates
+        .clone()
+        .find(|words| words.starts_with(&expected_prefix));
+    let line = line.unwrap_or_else(|| panic!("{expected_prefix}: {:?}", candidates.collect::<Vec<_>>()));
+
     let drop = Ok(Action::Do(Command::Drop(append)));
     assert_eq!(action_in(line, &scope), drop);
     assert_eq!(action_in(&format!("drop {append}"), &scope), drop);
+
     let error = |line: &str| action_in(line, &scope).unwrap_err();
     assert!(error(&format!("hold {append} vote S1→S2")).contains("is append"));
     assert_eq!(error("deliver 99999"), "Message 99999 has already arrived");
     assert!(error("hold it").contains("is not the number of a message"));
+
     let held = begun_with("release ", &scope).candidates;
     assert!(held.iter().all(|row| !row.words.contains('→')), "nothing is held");
 }
 
 #[test]
 fn the_commands_for_real_servers_exist() {
-    let named = commands::REAL_CHANGES.len() + commands::REAL_VIEWS.len();
-    assert_eq!(commands::for_real_servers(Servers::Live).len(), named);
+    let listed_count = commands::LIVE_CLUSTER_COMMANDS.len() + commands::REAL_SERVER_VIEW_COMMANDS.len();
+    assert_eq!(commands::rows_for_real_servers(Servers::Live).len(), listed_count);
 }
 
 #[test]
-fn a_value_is_proposed_as_people_write_it() {
+fn proposes_an_assignment_with_or_without_a_command_name() {
     for line in ["x=5", "write x=5", "propose x=5"] {
         let proposal = Action::Propose {
             to: None,
             command: "x=5".to_owned(),
         };
-        let entered = with_scope(|scope| confirm(&mut open_with(line, scope), scope));
+        let entered = with_scope(|scope| confirm(&mut palette_with_line(line, scope), scope));
         assert_eq!(entered, Entered::Run(proposal), "{line}");
     }
 }

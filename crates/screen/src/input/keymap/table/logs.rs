@@ -1,33 +1,40 @@
 //! The keys that edit the logs at the cursor, and that ask what can happen there.
 
-use super::{over, rare};
+use super::{mode_row, with_lowest_priority};
 use crate::cluster::story::Step;
 use crate::input::keymap::{Key, Mode, Row};
 use crate::state::action::{Action, LogEdit, Outcome};
 
 pub(super) fn rows() -> Vec<Row> {
-    let ask = |name, what, keys, outcome| {
-        over(Mode::Point, name, what).key(keys, Action::PossibleHere(outcome), "")
+    let question_row = |label, description, keys, outcome| {
+        mode_row(Mode::Point, label, description).bind(keys, Action::PossibleHere(outcome), "")
     };
-    // The frame of the logs names these keys, too.
-    let edit =
-        |name, what, keys, edit| rare(over(Mode::Point, name, what)).key(keys, Action::EditLogs(edit), "");
+    // The border of the logs pane also shows the editing keys, so the key bar can drop them first.
+    let edit_row = |label, description, keys, edit| {
+        let row = mode_row(Mode::Point, label, description);
+        with_lowest_priority(row).bind(keys, Action::EditLogs(edit), "")
+    };
+
     vec![
-        ask("L", "lost?", &[Key::Char('L')], Outcome::Lost).means("ask if the entry can be lost"),
-        ask("C", "committed?", &[Key::Char('C')], Outcome::Committed)
-            .means("ask if the entry can be committed"),
-        ask("W", "wins?", &[Key::Char('W')], Outcome::Leads)
-            .means("ask if the server can win the next election"),
-        edit(
+        question_row("L", "lost?", &[Key::Char('L')], Outcome::Lost)
+            .with_description("ask if the entry can be lost"),
+        question_row("C", "committed?", &[Key::Char('C')], Outcome::Committed)
+            .with_description("ask if the entry can be committed"),
+        question_row("W", "wins?", &[Key::Char('W')], Outcome::Leads)
+            .with_description("ask if the server can win the next election"),
+        edit_row(
             "+",
             "term up",
             &[Key::Char('+'), Key::Char('=')],
             LogEdit::Term(Step::Forward),
         )
-        .means("raise the term of the entry or server"),
-        edit("-", "down", &[Key::Char('-')], LogEdit::Term(Step::Back)).means("lower that term"),
-        edit("a", "add", &[Key::Char('a')], LogEdit::Append).means("append an entry"),
-        edit("d", "delete", &[Key::Char('d')], LogEdit::Delete).means("delete the entry and all later ones"),
-        edit("c", "commit", &[Key::Char('c')], LogEdit::Commit).means("set the commit index to this entry"),
+        .with_description("raise the term of the entry or server"),
+        edit_row("-", "down", &[Key::Char('-')], LogEdit::Term(Step::Back))
+            .with_description("lower that term"),
+        edit_row("a", "add", &[Key::Char('a')], LogEdit::Append).with_description("append an entry"),
+        edit_row("d", "delete", &[Key::Char('d')], LogEdit::Delete)
+            .with_description("delete the entry and all later ones"),
+        edit_row("c", "commit", &[Key::Char('c')], LogEdit::Commit)
+            .with_description("set the commit index to this entry"),
     ]
 }

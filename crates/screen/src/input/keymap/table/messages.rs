@@ -2,53 +2,55 @@
 
 use raft_simulator::playground::{MessageView, Whereabouts};
 
-use super::{ENTER, ESC, always, over, row, walked};
+use super::{ENTER, ESC, always_applies, main_row, mode_row, up_down_row};
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, MessageVerb};
 use crate::state::view::{Overlay, PaneInput};
 
 pub(super) fn rows() -> Vec<Row> {
-    let verb = |key: &'static [Key], verb, keys, what| {
+    // The key bar shows a verb only while it applies to the selection, so each adds its own hint.
+    let verb_row = |keys: &'static [Key], verb, label, description| {
         let row = Row {
             mode: Mode::Messages,
-            ..row(KeyGroup::Rest, keys, what)
+            ..main_row(KeyGroup::Rest, label, description)
         };
-        row.key(key, Action::OnMessage(verb), "")
+        row.bind(keys, Action::OnMessage(verb), "")
     };
+
     vec![
-        walked(Mode::Messages, "choose").means("select a message"),
-        verb(&[Key::Char('g')], MessageVerb::Deliver, "g", "do now")
-            .means("deliver it now, or run the selected event")
-            .bar(0, "g", "do now", something_is_chosen),
-        verb(&[Key::Char('x')], MessageVerb::Drop, "x", "drop")
-            .means("drop it")
-            .bar(0, "x", "drop", a_message_is_chosen),
-        verb(&[Key::Char('f')], MessageVerb::Hold, "f", "hold")
-            .means("hold it back")
-            .bar(0, "f", "hold", a_flying_one_is_chosen),
-        verb(&[Key::Char('r')], MessageVerb::Release, "r", "release")
-            .means("release a held message")
-            .bar(0, "r", "release", a_held_one_is_chosen),
-        verb(&[Key::Char('d')], MessageVerb::Duplicate, "d", "duplicate")
-            .means("duplicate it")
-            .bar(1, "d", "duplicate", a_message_is_chosen),
-        over_later(2, "Enter", "why")
-            .means("explain it")
-            .key(&[ENTER], Action::WhyChosen, ""),
-        over_later(3, "1-9", "only one server")
-            .means("list only that server's messages")
-            .node(Action::ListOnly),
-        over_later(4, "h", "heartbeats")
-            .means("show or hide heartbeats")
-            .key(&[Key::Char('h')], Action::FoldMessages, ""),
-        over_later(2, "u", "undo")
-            .means("undo your last action")
-            .key(&[Key::Char('u')], Action::Undo, "")
-            .key(&[Key::Char('U')], Action::Redo, ""),
-        over_later(2, "M", "manual on, off")
-            .means("start or stop choosing each event by hand")
-            .key(&[Key::Char('M')], Action::ToggleManual, ""),
-        over(Mode::Messages, "Esc", "back").key(
+        up_down_row(Mode::Messages, "choose").with_description("select a message"),
+        verb_row(&[Key::Char('g')], MessageVerb::Deliver, "g", "do now")
+            .with_description("deliver it now, or run the selected event")
+            .with_bar_hint(0, "g", "do now", has_selected_row),
+        verb_row(&[Key::Char('x')], MessageVerb::Drop, "x", "drop")
+            .with_description("drop it")
+            .with_bar_hint(0, "x", "drop", has_selected_message),
+        verb_row(&[Key::Char('f')], MessageVerb::Hold, "f", "hold")
+            .with_description("hold it back")
+            .with_bar_hint(0, "f", "hold", is_selected_message_on_the_wire),
+        verb_row(&[Key::Char('r')], MessageVerb::Release, "r", "release")
+            .with_description("release a held message")
+            .with_bar_hint(0, "r", "release", is_selected_message_held),
+        verb_row(&[Key::Char('d')], MessageVerb::Duplicate, "d", "duplicate")
+            .with_description("duplicate it")
+            .with_bar_hint(1, "d", "duplicate", has_selected_message),
+        ranked_row(2, "Enter", "why")
+            .with_description("explain it")
+            .bind(&[ENTER], Action::WhyChosen, ""),
+        ranked_row(3, "1-9", "only one server")
+            .with_description("list only that server's messages")
+            .bind_digits(Action::ListOnly),
+        ranked_row(4, "h", "heartbeats")
+            .with_description("show or hide heartbeats")
+            .bind(&[Key::Char('h')], Action::FoldMessages, ""),
+        ranked_row(2, "u", "undo")
+            .with_description("undo your last action")
+            .bind(&[Key::Char('u')], Action::Undo, "")
+            .bind(&[Key::Char('U')], Action::Redo, ""),
+        ranked_row(2, "M", "manual on, off")
+            .with_description("start or stop choosing each event by hand")
+            .bind(&[Key::Char('M')], Action::ToggleManual, ""),
+        mode_row(Mode::Messages, "Esc", "back").bind(
             &[ESC, Key::Char('m'), Key::Char('q'), Key::Char(' ')],
             Action::Back,
             "",
@@ -56,40 +58,41 @@ pub(super) fn rows() -> Vec<Row> {
     ]
 }
 
-/// Returns a row whose hint in the key bar has a low priority.
-fn over_later(rank: u8, keys: &'static str, what: &'static str) -> Row {
+/// Returns a row whose key bar hint has this rank. Hints with a higher rank are dropped earlier.
+fn ranked_row(rank: u8, label: &'static str, description: &'static str) -> Row {
     let row = Row {
         mode: Mode::Messages,
-        ..row(KeyGroup::Rest, keys, what)
+        ..main_row(KeyGroup::Rest, label, description)
     };
-    row.bar(rank, keys, what, always)
+    row.with_bar_hint(rank, label, description, always_applies)
 }
 
-fn something_is_chosen(input: &PaneInput<'_>) -> bool {
+/// True if the message list is open and not empty, so that a message or an event is selected.
+fn has_selected_row(input: &PaneInput<'_>) -> bool {
     match &input.view.overlay {
-        Some(Overlay::Messages(hand)) => !hand.rows(input.snapshot).is_empty(),
+        Some(Overlay::Messages(message_list)) => !message_list.rows(input.snapshot).is_empty(),
         Some(_) | None => false,
     }
 }
 
-/// Returns true if a message is selected and satisfies `wanted`.
-fn chosen_is(input: &PaneInput<'_>, wanted: fn(&MessageView) -> bool) -> bool {
+/// Returns true if a message is selected and satisfies `predicate`.
+fn selected_message_matches(input: &PaneInput<'_>, predicate: fn(&MessageView) -> bool) -> bool {
     match &input.view.overlay {
-        Some(Overlay::Messages(hand)) => hand.message(input.snapshot).is_some_and(wanted),
+        Some(Overlay::Messages(message_list)) => message_list.message(input.snapshot).is_some_and(predicate),
         Some(_) | None => false,
     }
 }
 
-fn a_message_is_chosen(input: &PaneInput<'_>) -> bool {
-    chosen_is(input, |_| true)
+fn has_selected_message(input: &PaneInput<'_>) -> bool {
+    selected_message_matches(input, |_| true)
 }
 
-fn a_flying_one_is_chosen(input: &PaneInput<'_>) -> bool {
-    chosen_is(input, |message| message.whereabouts == Whereabouts::OnTheWire)
+fn is_selected_message_on_the_wire(input: &PaneInput<'_>) -> bool {
+    selected_message_matches(input, |message| message.whereabouts == Whereabouts::OnTheWire)
 }
 
-fn a_held_one_is_chosen(input: &PaneInput<'_>) -> bool {
-    chosen_is(input, |message| {
+fn is_selected_message_held(input: &PaneInput<'_>) -> bool {
+    selected_message_matches(input, |message| {
         matches!(message.whereabouts, Whereabouts::Held { .. })
     })
 }

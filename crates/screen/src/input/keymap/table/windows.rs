@@ -3,151 +3,165 @@
 use raft_simulator::playground::Command;
 
 use super::{
-    DOWN, END, ENTER, ESC, HOME, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TAB, UP, number_of, over, rare, row,
-    walked, words_of,
+    DOWN, END, ENTER, ESC, HOME, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TAB, UP, digit_to_number, main_row,
+    mode_row, typed_command_action, up_down_row, with_lowest_priority,
 };
 use crate::cluster::story::Step;
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, Direction, LinkVerb, Question, Reach};
 
 pub(super) fn rows() -> Vec<Row> {
-    let mut rows = overlays();
-    rows.extend(links_and_sliders());
-    rows.extend(task());
-    rows.extend(prompts());
+    let mut rows = help_and_explanation_rows();
+    rows.extend(comparison_rows());
+    rows.extend(network_fault_rows());
+    rows.extend(link_and_slider_rows());
+    rows.extend(task_rows());
+    rows.extend(prompt_rows());
     rows
 }
 
-fn overlays() -> Vec<Row> {
+/// Returns the keys of the help, of explanations and of the cursor in the logs.
+fn help_and_explanation_rows() -> Vec<Row> {
     vec![
-        over(Mode::Help, "↑↓", "turn the page")
-            .key(
+        mode_row(Mode::Help, "↑↓", "turn the page")
+            .bind(
                 &[UP, PAGE_UP, Key::Char('k'), Key::Char(',')],
                 Action::Choose(Step::Back),
                 "",
             )
-            .key(
+            .bind(
                 &[DOWN, PAGE_DOWN, Key::Char('j'), Key::Char('.')],
                 Action::Choose(Step::Forward),
                 "",
             ),
-        over(Mode::Help, "Esc", "back").key(
+        mode_row(Mode::Help, "Esc", "back").bind(
             &[ESC, ENTER, Key::Char('?'), Key::Char('q'), Key::Char(' ')],
             Action::Back,
             "",
         ),
-        walked(Mode::Why, "step").means("select a step, and show its moment and its rule"),
-        over(Mode::Why, "Enter", "stay there")
-            .means("close the explanation, and stay at the selected step")
-            .key(&[ENTER], Action::Confirm, ""),
-        over(Mode::Why, "←→", "other outcomes")
-            .means("explain the previous or the next outcome")
-            .key(&[LEFT], words_of("previous-row"), "")
-            .key(&[RIGHT], words_of("next-row"), ""),
-        over(Mode::Why, "Esc", "back").key(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
-        over(Mode::Point, "←→", "entry")
-            .means("select an entry")
-            .key(&[LEFT], Action::MoveFinger(Reach::Cell(Direction::Left)), "")
-            .key(&[RIGHT], Action::MoveFinger(Reach::Cell(Direction::Right)), ""),
-        over(Mode::Point, "↑↓", "server")
-            .means("select a server")
-            .key(
+        up_down_row(Mode::Why, "step").with_description("select a step, and show its moment and its rule"),
+        mode_row(Mode::Why, "Enter", "stay there")
+            .with_description("close the explanation, and stay at the selected step")
+            .bind(&[ENTER], Action::Confirm, ""),
+        mode_row(Mode::Why, "←→", "other outcomes")
+            .with_description("explain the previous or the next outcome")
+            .bind(&[LEFT], typed_command_action("previous-row"), "")
+            .bind(&[RIGHT], typed_command_action("next-row"), ""),
+        mode_row(Mode::Why, "Esc", "back").bind(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
+        mode_row(Mode::Point, "←→", "entry")
+            .with_description("select an entry")
+            .bind(&[LEFT], Action::MoveFinger(Reach::Cell(Direction::Left)), "")
+            .bind(&[RIGHT], Action::MoveFinger(Reach::Cell(Direction::Right)), ""),
+        mode_row(Mode::Point, "↑↓", "server")
+            .with_description("select a server")
+            .bind(
                 &[UP, Key::Char('k')],
                 Action::MoveFinger(Reach::Cell(Direction::Up)),
                 "",
             )
-            .key(
+            .bind(
                 &[DOWN, Key::Char('j')],
                 Action::MoveFinger(Reach::Cell(Direction::Down)),
                 "",
             )
-            .node(Action::Pick),
-        rare(over(Mode::Point, "Home", "its name"))
-            .means("select the server instead of an entry")
-            .key(&[HOME], Action::MoveFinger(Reach::Node), ""),
-        rare(over(Mode::Point, "End", "newest"))
-            .means("select the last entry")
-            .key(&[END], Action::MoveFinger(Reach::Last), ""),
-        over(Mode::Point, "Enter", "why")
-            .means("explain the selected entry or server")
-            .key(&[ENTER], Action::WhyChosen, ""),
-        over(Mode::Point, "Esc", "back").key(
+            .bind_digits(Action::Pick),
+        with_lowest_priority(mode_row(Mode::Point, "Home", "its name"))
+            .with_description("select the server instead of an entry")
+            .bind(&[HOME], Action::MoveFinger(Reach::Node), ""),
+        with_lowest_priority(mode_row(Mode::Point, "End", "newest"))
+            .with_description("select the last entry")
+            .bind(&[END], Action::MoveFinger(Reach::Last), ""),
+        mode_row(Mode::Point, "Enter", "why")
+            .with_description("explain the selected entry or server")
+            .bind(&[ENTER], Action::WhyChosen, ""),
+        mode_row(Mode::Point, "Esc", "back").bind(
             &[ESC, Key::Char('e'), Key::Char('q'), Key::Char(' ')],
             Action::Back,
             "",
         ),
-        walked(Mode::Compare, "previous, next event").means("go to the previous or the next event"),
-        over(Mode::Compare, "Enter", "show the other")
-            .means("switch to the other branch")
-            .key(&[ENTER], Action::Confirm, ""),
-        over(Mode::Compare, "Esc", "back").key(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
-        over(Mode::Partition, "1-9", "move a server")
-            .means("move that server into the current group")
-            .node(Action::MoveIntoGroup),
-        over(Mode::Partition, "|", "new group")
-            .means("start another group")
-            .key(&[Key::Char('|')], Action::NewGroup, ""),
-        over(Mode::Partition, "Enter", "partition")
-            .means("apply the partition")
-            .key(&[ENTER], Action::Confirm, ""),
-        over(Mode::Partition, "Esc", "back").key(&[ESC], Action::Back, ""),
-        over(Mode::Link, "1-9", "the other end")
-            .means("choose the server at the other end of the link")
-            .node(Action::LinkTo),
-        over(Mode::Link, "Esc", "back").key(&[ESC], Action::Back, ""),
     ]
 }
 
-fn links_and_sliders() -> Vec<Row> {
+/// Returns the keys of the window that compares two branches.
+fn comparison_rows() -> Vec<Row> {
     vec![
-        over(Mode::Links, "←↑↓→", "choose")
-            .means("select a link")
-            .key(&[UP, Key::Char('k')], Action::MoveLink(Direction::Up), "")
-            .key(&[DOWN, Key::Char('j')], Action::MoveLink(Direction::Down), "")
-            .key(&[LEFT], Action::MoveLink(Direction::Left), "")
-            .key(&[RIGHT], Action::MoveLink(Direction::Right), ""),
-        over(Mode::Links, "x X", "cut, both ways")
-            .means("cut or restore the link: `x` in one direction, `X` in both")
-            .key(&[Key::Char('x')], Action::OnLink(LinkVerb::Cut), "")
-            .key(&[Key::Char('X')], Action::OnLink(LinkVerb::CutBothWays), ""),
-        over(Mode::Links, "-+", "slow, fast")
-            .means("make the link slower or faster")
-            .key(&[Key::Char('-')], Action::OnLink(LinkVerb::Slower), "")
-            .key(
+        up_down_row(Mode::Compare, "previous, next event")
+            .with_description("go to the previous or the next event"),
+        mode_row(Mode::Compare, "Enter", "show the other")
+            .with_description("switch to the other branch")
+            .bind(&[ENTER], Action::Confirm, ""),
+        mode_row(Mode::Compare, "Esc", "back").bind(&[ESC, Key::Char('q'), Key::Char(' ')], Action::Back, ""),
+    ]
+}
+
+/// Returns the keys for choosing a partition, or a link to cut.
+fn network_fault_rows() -> Vec<Row> {
+    vec![
+        mode_row(Mode::Partition, "1-9", "move a server")
+            .with_description("move that server into the current group")
+            .bind_digits(Action::MoveIntoGroup),
+        mode_row(Mode::Partition, "|", "new group")
+            .with_description("start another group")
+            .bind(&[Key::Char('|')], Action::NewGroup, ""),
+        mode_row(Mode::Partition, "Enter", "partition")
+            .with_description("apply the partition")
+            .bind(&[ENTER], Action::Confirm, ""),
+        mode_row(Mode::Partition, "Esc", "back").bind(&[ESC], Action::Back, ""),
+        mode_row(Mode::Link, "1-9", "the other end")
+            .with_description("choose the server at the other end of the link")
+            .bind_digits(Action::LinkTo),
+        mode_row(Mode::Link, "Esc", "back").bind(&[ESC], Action::Back, ""),
+    ]
+}
+
+fn link_and_slider_rows() -> Vec<Row> {
+    vec![
+        mode_row(Mode::Links, "←↑↓→", "choose")
+            .with_description("select a link")
+            .bind(&[UP, Key::Char('k')], Action::MoveLink(Direction::Up), "")
+            .bind(&[DOWN, Key::Char('j')], Action::MoveLink(Direction::Down), "")
+            .bind(&[LEFT], Action::MoveLink(Direction::Left), "")
+            .bind(&[RIGHT], Action::MoveLink(Direction::Right), ""),
+        mode_row(Mode::Links, "x X", "cut, both ways")
+            .with_description("cut or restore the link: `x` in one direction, `X` in both")
+            .bind(&[Key::Char('x')], Action::OnLink(LinkVerb::Cut), "")
+            .bind(&[Key::Char('X')], Action::OnLink(LinkVerb::CutBothWays), ""),
+        mode_row(Mode::Links, "-+", "slow, fast")
+            .with_description("make the link slower or faster")
+            .bind(&[Key::Char('-')], Action::OnLink(LinkVerb::Slower), "")
+            .bind(
                 &[Key::Char('+'), Key::Char('=')],
                 Action::OnLink(LinkVerb::Quicker),
                 "",
             ),
-        over(Mode::Links, "[]", "loss")
-            .means("make the link lose fewer or more messages")
-            .key(&[Key::Char('[')], Action::OnLink(LinkVerb::LessLoss), "")
-            .key(&[Key::Char(']')], Action::OnLink(LinkVerb::MoreLoss), ""),
-        over(Mode::Links, "h", "heal").means("restore all links").key(
-            &[Key::Char('h')],
-            Action::Do(Command::Heal),
-            "",
-        ),
-        over(Mode::Links, "Esc", "back").key(
+        mode_row(Mode::Links, "[]", "loss")
+            .with_description("make the link lose fewer or more messages")
+            .bind(&[Key::Char('[')], Action::OnLink(LinkVerb::LessLoss), "")
+            .bind(&[Key::Char(']')], Action::OnLink(LinkVerb::MoreLoss), ""),
+        mode_row(Mode::Links, "h", "heal")
+            .with_description("restore all links")
+            .bind(&[Key::Char('h')], Action::Do(Command::Heal), ""),
+        mode_row(Mode::Links, "Esc", "back").bind(
             &[ESC, ENTER, Key::Char('l'), Key::Char('q'), Key::Char(' ')],
             Action::Back,
             "",
         ),
-        over(Mode::Sliders, "←→", "change")
-            .means("move the slider")
-            .key(&[LEFT, Key::Char('-')], Action::MoveSlider(Step::Back), "")
-            .key(
+        mode_row(Mode::Sliders, "←→", "change")
+            .with_description("move the slider")
+            .bind(&[LEFT, Key::Char('-')], Action::MoveSlider(Step::Back), "")
+            .bind(
                 &[RIGHT, Key::Char('+'), Key::Char('=')],
                 Action::MoveSlider(Step::Forward),
                 "",
             ),
-        over(Mode::Sliders, "↑↓", "choose")
-            .means("select a slider")
-            .key(&[UP, Key::Char('k')], Action::Choose(Step::Back), "")
-            .key(&[DOWN, Key::Char('j')], Action::Choose(Step::Forward), ""),
-        over(Mode::Sliders, "Space", "run, pause")
-            .means("run or pause")
-            .key(&[Key::Char(' ')], Action::ToggleRun, ""),
-        over(Mode::Sliders, "Esc", "back").key(
+        mode_row(Mode::Sliders, "↑↓", "choose")
+            .with_description("select a slider")
+            .bind(&[UP, Key::Char('k')], Action::Choose(Step::Back), "")
+            .bind(&[DOWN, Key::Char('j')], Action::Choose(Step::Forward), ""),
+        mode_row(Mode::Sliders, "Space", "run, pause")
+            .with_description("run or pause")
+            .bind(&[Key::Char(' ')], Action::ToggleRun, ""),
+        mode_row(Mode::Sliders, "Esc", "back").bind(
             &[ESC, ENTER, Key::Char('L'), Key::Char('q')],
             Action::Back,
             "",
@@ -155,30 +169,27 @@ fn links_and_sliders() -> Vec<Row> {
     ]
 }
 
-fn task() -> Vec<Row> {
+/// Returns the keys of the window that shows a homework task.
+fn task_rows() -> Vec<Row> {
     vec![
-        over(Mode::Task, "Space", "run, pause").means("run or pause").key(
-            &[Key::Char(' ')],
-            Action::ToggleRun,
-            "",
-        ),
-        over(Mode::Task, "1-9", "answer")
-            .means("answer that question")
-            .node(|id| Action::EditAnswer(number_of(id))),
-        over(Mode::Task, "n", "your name").means("enter your name").key(
-            &[Key::Char('n')],
-            Action::Ask(Question::Palette("student ")),
-            "",
-        ),
-        over(Mode::Task, "s", "hand in")
-            .means("write your solution to a file")
-            .key(&[Key::Char('s')], Action::HandIn, ""),
-        over(Mode::Task, "Esc", "back").key(&[ESC, ENTER, Key::Char('q')], Action::Back, ""),
+        mode_row(Mode::Task, "Space", "run, pause")
+            .with_description("run or pause")
+            .bind(&[Key::Char(' ')], Action::ToggleRun, ""),
+        mode_row(Mode::Task, "1-9", "answer")
+            .with_description("answer that question")
+            .bind_digits(|id| Action::EditAnswer(digit_to_number(id))),
+        mode_row(Mode::Task, "n", "your name")
+            .with_description("enter your name")
+            .bind(&[Key::Char('n')], Action::Ask(Question::Palette("student ")), ""),
+        mode_row(Mode::Task, "s", "hand in")
+            .with_description("write your solution to a file")
+            .bind(&[Key::Char('s')], Action::HandIn, ""),
+        mode_row(Mode::Task, "Esc", "back").bind(&[ESC, ENTER, Key::Char('q')], Action::Back, ""),
     ]
 }
 
 /// Returns the keys `:` and `?` for the overlays without text input.
-pub(super) fn ways_out() -> impl Iterator<Item = Row> {
+pub(super) fn palette_and_help_rows() -> impl Iterator<Item = Row> {
     let modes = [
         Mode::Why,
         Mode::Links,
@@ -192,40 +203,44 @@ pub(super) fn ways_out() -> impl Iterator<Item = Row> {
     ];
     modes.into_iter().map(|mode| Row {
         mode,
-        ..row(KeyGroup::Rest, ": ?", "all commands; keys")
-            .key(&[Key::Char(':')], Action::Ask(Question::Palette("")), "")
-            .key(&[Key::Char('?')], Action::Help, "")
+        ..main_row(KeyGroup::Rest, ": ?", "all commands; keys")
+            .bind(&[Key::Char(':')], Action::Ask(Question::Palette("")), "")
+            .bind(&[Key::Char('?')], Action::Help, "")
     })
 }
 
-fn prompts() -> Vec<Row> {
-    let choose = |mode| {
-        over(mode, "↑↓", "choose")
-            .key(&[UP], Action::Choose(Step::Back), "")
-            .key(&[DOWN], Action::Choose(Step::Forward), "")
+/// Returns the keys of the overlays with a text input, such as the palette.
+fn prompt_rows() -> Vec<Row> {
+    let choose_row = |mode| {
+        mode_row(mode, "↑↓", "choose")
+            .bind(&[UP], Action::Choose(Step::Back), "")
+            .bind(&[DOWN], Action::Choose(Step::Forward), "")
     };
-    let earlier = |mode| Row {
+    // In prompts without a list, the arrows recall earlier input. The key bar does not show that.
+    let history_row = |mode| Row {
         bars: Vec::new(),
-        ..choose(mode)
+        ..choose_row(mode)
     };
-    let confirm = |mode, what| over(mode, "Enter", what).key(&[ENTER], Action::Confirm, "");
-    let back = |mode| over(mode, "Esc", "back").key(&[ESC], Action::Back, "");
+    let confirm_row =
+        |mode, description| mode_row(mode, "Enter", description).bind(&[ENTER], Action::Confirm, "");
+    let back_row = |mode| mode_row(mode, "Esc", "back").bind(&[ESC], Action::Back, "");
+
     vec![
-        choose(Mode::Palette),
-        over(Mode::Palette, "Tab", "complete").key(&[TAB], Action::Complete, ""),
-        confirm(Mode::Palette, "run"),
-        back(Mode::Palette),
-        earlier(Mode::Propose),
-        earlier(Mode::Filter),
-        earlier(Mode::Save),
-        choose(Mode::Open),
-        confirm(Mode::Open, "open"),
-        back(Mode::Open),
-        confirm(Mode::Save, "save"),
-        back(Mode::Save),
-        confirm(Mode::Propose, "propose"),
-        confirm(Mode::Filter, "keep"),
-        back(Mode::Filter),
-        back(Mode::Propose),
+        choose_row(Mode::Palette),
+        mode_row(Mode::Palette, "Tab", "complete").bind(&[TAB], Action::Complete, ""),
+        confirm_row(Mode::Palette, "run"),
+        back_row(Mode::Palette),
+        history_row(Mode::Propose),
+        history_row(Mode::Filter),
+        history_row(Mode::Save),
+        choose_row(Mode::Open),
+        confirm_row(Mode::Open, "open"),
+        back_row(Mode::Open),
+        confirm_row(Mode::Save, "save"),
+        back_row(Mode::Save),
+        confirm_row(Mode::Propose, "propose"),
+        confirm_row(Mode::Filter, "keep"),
+        back_row(Mode::Filter),
+        back_row(Mode::Propose),
     ]
 }

@@ -2,10 +2,12 @@
 
 use crate::state::action::Action;
 
-pub(super) fn one_of(text: &str, choices: &[(&str, Action)]) -> Result<Action, String> {
-    let found = choices.iter().find(|(name, _)| *name == text);
-    found.map(|(_, action)| action.clone()).ok_or_else(|| {
-        let names: Vec<_> = choices.iter().map(|(name, _)| *name).collect();
-        format!("`{text}` is not one of {}", names.join(", "))
-    })
+/// Returns the action of the choice that `text` names, e.g. `dark`. The error lists all choices.
+pub(super) fn parse_choice(text: &str, choices: &[(&str, Action)]) -> Result<Action, String> {
+    if let Some((_, action)) = choices.iter().find(|(name, _)| *name == text) {
+        return Ok(action.clone());
+    }
+
+    let names: Vec<_> = choices.iter().map(|(name, _)| *name).collect();
+    Err(format!("`{text}` is not one of {}", names.join(", ")))
 }

@@ -1,50 +1,55 @@
-//! Completions for messages in flight. They show the kind of a message, its sender and its receiver.
+//! Completions for messages in flight. They show a message's kind, sender and receiver.
 
-use raft_consensus::types::Envelope;
 use raft_simulator::playground::{MessageView, Whereabouts};
 
+use super::Completion;
 use crate::describe::message;
 use crate::input::palette::CommandScope;
 
-/// Returns all messages in flight.
-pub(super) fn in_flight(scope: &CommandScope<'_>) -> Vec<(String, String)> {
-    listed(scope, |_| true)
+pub(super) fn suggest_all_messages(scope: &CommandScope<'_>) -> Vec<Completion> {
+    suggest_messages_where(scope, |_| true)
 }
 
-/// Returns the messages that can be held.
-pub(super) fn on_the_wire(scope: &CommandScope<'_>) -> Vec<(String, String)> {
-    listed(scope, |whereabouts| whereabouts == Whereabouts::OnTheWire)
+/// Suggests the messages that can be held.
+pub(super) fn suggest_messages_on_the_wire(scope: &CommandScope<'_>) -> Vec<Completion> {
+    suggest_messages_where(scope, |whereabouts| whereabouts == Whereabouts::OnTheWire)
 }
 
-/// Returns the messages that are held.
-pub(super) fn held(scope: &CommandScope<'_>) -> Vec<(String, String)> {
-    listed(scope, |whereabouts| {
+pub(super) fn suggest_held_messages(scope: &CommandScope<'_>) -> Vec<Completion> {
+    suggest_messages_where(scope, |whereabouts| {
         matches!(whereabouts, Whereabouts::Held { .. })
     })
 }
 
-/// Returns the messages that have not arrived yet.
-pub(super) fn not_arrived(scope: &CommandScope<'_>) -> Vec<(String, String)> {
-    listed(scope, |whereabouts| whereabouts != Whereabouts::Arrived)
+/// Suggests the messages that are on the wire or held, but not those waiting at a frozen server.
+pub(super) fn suggest_undelivered_messages(scope: &CommandScope<'_>) -> Vec<Completion> {
+    suggest_messages_where(scope, |whereabouts| whereabouts != Whereabouts::Arrived)
 }
 
-fn listed(scope: &CommandScope<'_>, is_meant: impl Fn(Whereabouts) -> bool) -> Vec<(String, String)> {
-    let now = scope.cluster.now;
+/// Suggests the messages whose whereabouts satisfy `predicate`, in the order in which they are due.
+fn suggest_messages_where(
+    scope: &CommandScope<'_>,
+    predicate: impl Fn(Whereabouts) -> bool,
+) -> Vec<Completion> {
     let mut messages: Vec<&MessageView> = scope.cluster.messages.iter().collect();
-    messages.retain(|message| is_meant(message.whereabouts));
+    messages.retain(|message| predicate(message.whereabouts));
     messages.sort_by_key(|message| (message.due, message.id));
-    let row = |message: &MessageView| {
-        let Envelope {
-            term, message: says, ..
-        } = &message.envelope;
-        (
-            format!("{} {}", message.id, message::title(message, scope.names)),
-            format!(
-                "term {term}, {} · {}",
-                message::says(says),
-                message::whereabouts(message, now, scope.names)
-            ),
-        )
-    };
-    messages.into_iter().map(row).collect()
+
+    messages
+        .into_iter()
+        .map(|message| message_to_completion(message, scope))
+        .collect()
+}
+
+/// Returns an argument such as `12 append S3→S1`, explained by its term, content and whereabouts.
+fn message_to_completion(message: &MessageView, scope: &CommandScope<'_>) -> Completion {
+    let title = message::title(message, scope.names);
+    let term = message.envelope.term;
+    let content = message::says(&message.envelope.message);
+    let whereabouts = message::whereabouts(message, scope.cluster.now, scope.names);
+
+    Completion {
+        argument: format!("{} {title}", message.id),
+        explanation: format!("term {term}, {content} · {whereabouts}"),
+    }
 }

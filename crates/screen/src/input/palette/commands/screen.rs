@@ -1,4 +1,4 @@
-//! View commands.
+//! Argument parsers for the commands that change the view or export it.
 
 use raft_consensus::types::{LogIndex, VirtualTime};
 use raft_play_files::__private::language::required;
@@ -7,7 +7,7 @@ use raft_play_files::course::parse_place;
 use raft_play_files::save::seconds;
 use raft_simulator::playground::MessageId;
 
-use super::form::one_of;
+use super::form::parse_choice;
 use crate::cluster::story::Step;
 use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Question};
@@ -16,7 +16,8 @@ use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::{Motion, Pane, Tab, ThemeName};
 
-pub(super) fn zoom(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the pane to enlarge, e.g. `logs`, or `off`.
+pub(super) fn parse_zoom_target(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     let choices = [
         ("cluster", Action::Zoom(Some(Pane::Cluster))),
         ("story", Action::Zoom(Some(Pane::Story))),
@@ -24,10 +25,20 @@ pub(super) fn zoom(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
         ("inspector", Action::Zoom(Some(Pane::Inspector))),
         ("off", Action::Zoom(None)),
     ];
-    one_of(text, &choices)
+    parse_choice(text, &choices)
 }
 
-pub(super) fn status(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+/// Parses the way to scroll: `back` or `on`.
+pub(super) fn parse_scroll_direction(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+    let choices = [
+        ("back", Action::Scroll(Step::Back)),
+        ("on", Action::Scroll(Step::Forward)),
+    ];
+    parse_choice(text, &choices)
+}
+
+/// Parses the argument of `status`: nothing to enlarge the logs, or `json` to print a report.
+pub(super) fn parse_status_format(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     match text {
         "" => Ok(PaletteIntent::Action(Action::Zoom(Some(Pane::Logs)))),
         "json" => Ok(PaletteIntent::Report),
@@ -35,11 +46,11 @@ pub(super) fn status(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, 
     }
 }
 
-/// Parses the thing to explain: nothing for the newest line, `3` for a server, `3 5` for an entry,
-/// `vote 3` or `message 12`.
-pub(super) fn why(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
-    let parts: Vec<&str> = text.split_whitespace().collect();
-    let thing = match parts[..] {
+/// Parses the argument of `why`: nothing for the newest line of the Story, `3` for a server, `3 5`
+/// for an entry of its log, `vote 3` or `message 12`.
+pub(super) fn parse_subject_to_explain(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let subject = match words[..] {
         [] => return Ok(Action::Why),
         ["message", id] => {
             let id = id
@@ -47,10 +58,10 @@ pub(super) fn why(text: &str, scope: &CommandScope<'_>) -> Result<Action, String
                 .map_err(|_| format!("`{id}` is not the number of a message. Example: why message 12"))?;
             Explainable::Message(MessageId(id))
         }
-        ["vote", node] => Explainable::Vote(scope.node(node)?),
-        [node] => Explainable::Node(scope.node(node)?),
+        ["vote", node] => Explainable::Vote(scope.parse_server(node)?),
+        [node] => Explainable::Node(scope.parse_server(node)?),
         [node, index] => {
-            let node = scope.node(node)?;
+            let node = scope.parse_server(node)?;
             let number = index
                 .parse()
                 .map_err(|_| format!("`{index}` is not a log index. Example: why 3 5"))?;
@@ -59,15 +70,15 @@ pub(super) fn why(text: &str, scope: &CommandScope<'_>) -> Result<Action, String
         }
         [..] => return Err("Examples: why, why 3, why 3 5, why vote 3".to_owned()),
     };
-    Ok(Action::WhyOf(thing))
+    Ok(Action::WhyOf(subject))
 }
 
-/// Parses a story filter. Without an argument, opens the prompt for it.
+/// Parses a filter for the Story, e.g. `S3 commit`, or `off`. Without an argument, opens a prompt.
 #[expect(
     clippy::unnecessary_wraps,
-    reason = "every word is read by a function of this form"
+    reason = "all argument parsers have this signature"
 )]
-pub(super) fn filter(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+pub(super) fn parse_story_filter(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     Ok(match text.trim() {
         "" => Action::Ask(Question::Filter),
         "off" => Action::Filter(String::new()),
@@ -75,25 +86,26 @@ pub(super) fn filter(text: &str, _: &CommandScope<'_>) -> Result<Action, String>
     })
 }
 
-/// Parses the name of a tab. Without an argument, shows the next tab.
-pub(super) fn tab(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the name of a tab, e.g. `branches`. Without an argument, shows the next tab.
+pub(super) fn parse_inspector_tab(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     if text.trim().is_empty() {
         return Ok(Action::NextTab);
     }
     let choices = Tab::ALL.map(|tab| (tab.name(), Action::ShowTab(tab)));
-    one_of(text, &choices)
+    parse_choice(text, &choices)
 }
 
-/// Parses the name of a lecture, and its first slide as on the command line.
-pub(super) fn lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+/// Parses the name of a lecture and, optionally, its first slide: `raft-basics --from 3.2`.
+pub(super) fn parse_lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     let Some((name, slide)) = required(text)?.rsplit_once(" --from ") else {
         return Ok(PaletteIntent::Action(Action::Lecture(text.to_owned())));
     };
 
+    // Parts and slides are numbered from 1.
     match parse_place(slide.trim()) {
-        Ok(numbers @ (1.., 1..)) => Ok(PaletteIntent::Open(Opening::Lecture(
+        Ok(part_and_slide @ (1.., 1..)) => Ok(PaletteIntent::Open(Opening::Lecture(
             name.trim().to_owned(),
-            numbers,
+            part_and_slide,
         ))),
         Ok(_) | Err(_) => Err(format!(
             "`{slide}` is not the number of a slide. Example: --from 3.2"
@@ -102,7 +114,7 @@ pub(super) fn lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent,
 }
 
 /// Parses the number of a slide, such as `3.1`, or a word such as `hide`.
-pub(super) fn notes(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+pub(super) fn parse_notes_navigation(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     if let Some(address) = SlideAddress::parse(text) {
         return Ok(PaletteIntent::Slide(address));
     }
@@ -112,6 +124,7 @@ pub(super) fn notes(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, S
         .map_err(|error| format!("{error}, or the number of a slide, such as 3.1"))
 }
 
+/// Parses a word that turns, hides or shows the notes, e.g. `back`.
 fn parse_notes_word(text: &str) -> Result<Action, String> {
     let choices = [
         ("on", Action::TurnNotes(Step::Forward)),
@@ -119,27 +132,30 @@ fn parse_notes_word(text: &str) -> Result<Action, String> {
         ("hide", Action::ShowNotes(false)),
         ("show", Action::ShowNotes(true)),
     ];
-    one_of(text, &choices)
+    parse_choice(text, &choices)
 }
 
-/// Parses the text of a slide. `note hide` and the like are short for `notes hide`.
-pub(super) fn note(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+/// Parses the text of a new slide, e.g. `Who wins?`, or `off` to delete the last slide.
+///
+/// `note hide` and the like are short for `notes hide`.
+pub(super) fn parse_slide_text(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     if let Ok(action) = parse_notes_word(text) {
         return Ok(PaletteIntent::Action(action));
     }
-    Ok(PaletteIntent::Note(
-        Some(required(text)?)
-            .filter(|text| *text != "off")
-            .map(str::to_owned),
-    ))
+
+    match required(text)? {
+        "off" => Ok(PaletteIntent::Note(None)),
+        slide_text => Ok(PaletteIntent::Note(Some(slide_text.to_owned()))),
+    }
 }
 
-/// Parses the number of a question, followed by the answer.
-pub(super) fn answer(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the number of a question, followed by the answer: `1 S3`.
+pub(super) fn parse_homework_answer(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     let (number, answer) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     let number = number
         .parse()
         .map_err(|_| format!("`{number}` is not the number of a question. Example: answer 1 because …"))?;
+
     let answer = answer.trim();
     if answer.is_empty() {
         return Err(format!("The answer to question {number} is missing"));
@@ -148,67 +164,86 @@ pub(super) fn answer(text: &str, _: &CommandScope<'_>) -> Result<Action, String>
 }
 
 /// Parses a time range in seconds: `1.5..2`.
-fn stretch_of(text: &str) -> Option<(VirtualTime, VirtualTime)> {
+fn parse_time_range(text: &str) -> Option<(VirtualTime, VirtualTime)> {
     let (from, to) = text.split_once("..")?;
-    let at = |text: &str| seconds::parse(text.trim().trim_end_matches('s')).ok();
-    Some((at(from)?, at(to)?))
+    let parse_time = |text: &str| seconds::parse(text.trim().trim_end_matches('s')).ok();
+    Some((parse_time(from)?, parse_time(to)?))
 }
 
-/// Parses a time range and the name of a file, in any order, and the word `steps`.
-pub(super) fn record(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses a time range and a file name, in any order, and an optional `steps` at the end:
+/// `0.1..0.6 run.svg steps`.
+pub(super) fn parse_record_arguments(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+    const USAGE: &str = "Name a part of the run and a file, as in record 0.1..0.6 election.svg";
+
+    // With only two words, `steps` is the file name.
     let mut words: Vec<&str> = text.split_whitespace().collect();
-    let steps = words.len() > 2 && words.pop_if(|word| *word == "steps").is_some();
-    let place = words.iter().position(|word| stretch_of(word).is_some());
-    let stretch = place.and_then(|place| stretch_of(words.remove(place)));
-    let (Some(stretch), false) = (stretch, words.is_empty()) else {
-        return Err("Name a part of the run and a file, as in record 0.1..0.6 election.svg".to_owned());
-    };
-    if stretch.0 >= stretch.1 {
-        return Err(format!(
-            "{} must be before {}, as in 0.1..0.6",
-            stretch.0, stretch.1
-        ));
+    let has_steps_flag = words.len() > 2 && words.last() == Some(&"steps");
+    if has_steps_flag {
+        words.pop();
     }
+
+    // Take out the first time range. The remaining words are the file name.
+    let range_index = words.iter().position(|word| parse_time_range(word).is_some());
+    let range_text = words.remove(range_index.ok_or(USAGE)?);
+    let (from, to) = parse_time_range(range_text).ok_or(USAGE)?;
+    if words.is_empty() {
+        return Err(USAGE.to_owned());
+    }
+    if from >= to {
+        return Err(format!("{from} must be before {to}, as in 0.1..0.6"));
+    }
+
     Ok(Action::Record {
         file: words.join(" "),
-        stretch,
-        steps,
+        stretch: (from, to),
+        steps: has_steps_flag,
     })
 }
 
-/// Parses the name of a file, optionally followed by a time range in seconds.
-pub(super) fn lamport(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
-    let last = text.rsplit_once(char::is_whitespace);
-    let (file, stretch) = match last.and_then(|(file, last)| Some((file, stretch_of(last)?))) {
-        Some((file, stretch)) => (file.trim(), Some(stretch)),
-        None => (text.trim(), None),
+/// Parses the arguments of `lamport`: a file name and an optional time range in seconds, as in
+/// `diagram.svg 1.5..2`.
+pub(super) fn parse_diagram_arguments(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+    // The file name can contain spaces, so only the last word can be the time range.
+    let (file, time_range) = if let Some((other_words, last_word)) = text.rsplit_once(char::is_whitespace)
+        && let Some(time_range) = parse_time_range(last_word)
+    {
+        (other_words.trim(), Some(time_range))
+    } else {
+        (text.trim(), None)
     };
-    if file.is_empty() || stretch_of(file).is_some() {
+
+    let is_file_missing = file.is_empty() || parse_time_range(file).is_some();
+    if is_file_missing {
         return Err("Name a file, as in lamport election.svg 1.5..2".to_owned());
     }
-    if let Some((from, to)) = stretch
+    if let Some((from, to)) = time_range
         && from >= to
     {
         return Err(format!("{from} must be before {to}, as in 1.5..2"));
     }
-    let file = file.to_owned();
-    Ok(Action::Lamport { file, stretch })
+
+    Ok(Action::Lamport {
+        file: file.to_owned(),
+        stretch: time_range,
+    })
 }
 
-pub(super) fn motion(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses how to animate messages: `smooth` or `reduced`.
+pub(super) fn parse_motion_setting(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     let choices = [
         ("smooth", Action::SetMotion(Motion::Smooth)),
         ("reduced", Action::SetMotion(Motion::Reduced)),
     ];
-    one_of(text, &choices)
+    parse_choice(text, &choices)
 }
 
-pub(super) fn theme(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the name of a colour theme, e.g. `light`.
+pub(super) fn parse_theme(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     let choices = [
         ("dark", Action::SetTheme(ThemeName::Dark)),
         ("light", Action::SetTheme(ThemeName::Light)),
         ("high-contrast", Action::SetTheme(ThemeName::HighContrast)),
         ("mono", Action::SetTheme(ThemeName::Mono)),
     ];
-    one_of(text, &choices)
+    parse_choice(text, &choices)
 }

@@ -14,20 +14,21 @@ use std::sync::LazyLock;
 use super::PaletteCommand;
 
 /// Returns all commands, in the order of the palette.
-pub(in crate::input::palette) fn words() -> impl Iterator<Item = &'static PaletteCommand> {
+pub(in crate::input::palette) fn iter_commands() -> impl Iterator<Item = &'static PaletteCommand> {
     TOPICS.iter().flat_map(|(_, commands)| commands)
 }
 
+/// The title and the commands of each topic.
 pub(in crate::input::palette) static TOPICS: LazyLock<[(&str, Vec<PaletteCommand>); 8]> =
     LazyLock::new(|| {
         [
-            ("Time", time::words()),
-            ("Servers", node::words()),
-            ("Clients", client::words()),
-            ("Links and partitions", network::words()),
-            ("Single messages", message::words()),
-            ("Members, settings and rules", cluster::words()),
-            ("The screen", screen::words()),
-            ("Files", files::words()),
+            ("Time", time::commands()),
+            ("Servers", node::commands()),
+            ("Clients", client::commands()),
+            ("Links and partitions", network::commands()),
+            ("Single messages", message::commands()),
+            ("Members, settings and rules", cluster::commands()),
+            ("The screen", screen::commands()),
+            ("Files", files::commands()),
         ]
     });

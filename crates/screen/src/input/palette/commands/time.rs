@@ -1,78 +1,106 @@
-//! Parsers for times and branches.
+//! Parsers and completions for times, bookmarks and branches.
+
+use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{WaitCommand, required};
 
+use super::Completion;
 use crate::cluster::speed::parse_speed;
 use crate::input::palette::CommandScope;
 use crate::state::action::Action;
 
 /// The latest time that can be entered, in seconds.
-const LONGEST: f64 = 1e9;
+const MAX_SECONDS: f64 = 1e9;
 
-pub(super) fn go(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the target of `go`: `2`, `to 1.5s`, `300ms`, `back 2s` or the name of a bookmark.
+pub(super) fn parse_go_target(text: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
+    // A bookmark's name can start with `to ` or `back `, or end with `ms`.
     let is_bookmark = scope.journey.bookmarks.iter().any(|(name, _)| name == text);
-    let text = required(text.strip_prefix("to ").filter(|_| !is_bookmark).unwrap_or(text))?;
+    let target = match text.strip_prefix("to ") {
+        Some(target) if !is_bookmark => required(target)?,
+        Some(_) | None => required(text)?,
+    };
 
     let start = VirtualTime::default();
-    let time = |text: &str| match WaitCommand::time(text) {
-        Ok(WaitCommand::For(time)) if !is_bookmark => Some(time),
-        Ok(_) | Err(_) => None,
-    };
-    if let Some(time) = text.strip_prefix("back ").and_then(time) {
-        let since = scope.cluster.now.since(start).saturating_sub(time);
-        return Ok(Action::GoTo(start.after(since)));
-    }
-    if let Some(since) = time(text).filter(|_| text.ends_with("ms")) {
-        return Ok(Action::GoTo(start.after(since)));
-    }
-
-    match text.trim_end_matches('s').trim_end().parse::<f64>() {
-        Ok(seconds) if (0.0..=LONGEST).contains(&seconds) => {
-            let since = std::time::Duration::from_secs_f64(seconds);
-            Ok(Action::GoTo(start.after(since)))
+    if !is_bookmark {
+        // `back 2s`
+        if let Some(step_back) = target.strip_prefix("back ").and_then(parse_duration) {
+            let elapsed = scope.cluster.now.since(start).saturating_sub(step_back);
+            return Ok(Action::GoTo(start.after(elapsed)));
         }
-        Ok(_) => Err(format!("`{text}` is not a time")),
-        Err(_) => Ok(Action::GoToBookmark(text.to_owned())),
+        // `300ms`
+        if target.ends_with("ms")
+            && let Some(elapsed) = parse_duration(target)
+        {
+            return Ok(Action::GoTo(start.after(elapsed)));
+        }
+    }
+
+    // `2` or `1.5s`. Anything else is the name of a bookmark.
+    match target.trim_end_matches('s').trim_end().parse::<f64>() {
+        Ok(seconds) if (0.0..=MAX_SECONDS).contains(&seconds) => {
+            Ok(Action::GoTo(start.after(Duration::from_secs_f64(seconds))))
+        }
+        Ok(_) => Err(format!("`{target}` is not a time")),
+        Err(_) => Ok(Action::GoToBookmark(target.to_owned())),
     }
 }
 
-/// Parses a speed. `2x` is `2`.
-pub(super) fn speed(text: &str) -> Result<Action, String> {
-    let factor = || parse_speed(text.trim_matches(['x', '×', ' ']));
-    let speed = parse_speed(text).or_else(|error| factor().map_err(|_| error));
-    speed.map(Action::SetSpeed)
+/// Parses a duration as `wait` does, e.g. `2s` or `300ms`.
+fn parse_duration(text: &str) -> Option<Duration> {
+    match WaitCommand::time(text) {
+        Ok(WaitCommand::For(duration)) => Some(duration),
+        Ok(_) | Err(_) => None,
+    }
 }
 
-pub(super) fn bookmark(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses a speed such as `auto`, `1/50`, `2` or `2x`.
+pub(super) fn parse_speed_argument(text: &str) -> Result<Action, String> {
+    let error = match parse_speed(text) {
+        Ok(speed) => return Ok(Action::SetSpeed(speed)),
+        Err(error) => error,
+    };
+
+    // Retry without a multiplication sign. Keep the first error, which quotes what was typed.
+    let factor = text.trim_matches(['x', '×', ' ']);
+    parse_speed(factor).map(Action::SetSpeed).map_err(|_| error)
+}
+
+/// Parses the name of a new bookmark, e.g. `before-crash`.
+pub(super) fn parse_bookmark_name(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     required(text).map(|name| Action::Bookmark(name.to_owned()))
 }
 
-pub(super) fn bookmarks(scope: &CommandScope<'_>) -> Vec<(String, String)> {
+pub(super) fn suggest_bookmarks(scope: &CommandScope<'_>) -> Vec<Completion> {
     let bookmarks = scope.journey.bookmarks.iter();
     bookmarks
-        .map(|(name, at)| (name.clone(), format!("at {at} s")))
+        .map(|(name, time)| Completion::new(name, format!("at {time} s")))
         .collect()
 }
 
-pub(super) fn branch(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the name of the branch to switch to, e.g. `main`.
+pub(super) fn parse_branch_to_show(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     required(text).map(|name| Action::Branch(name.to_owned()))
 }
 
-pub(super) fn compare(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
+/// Parses the name of the branch to compare the current one with, e.g. `main`.
+pub(super) fn parse_branch_to_compare(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     required(text).map(|name| Action::Compare(name.to_owned()))
 }
 
-/// Returns all branches except the current one.
-pub(super) fn other_branches(scope: &CommandScope<'_>) -> Vec<(String, String)> {
-    let others = scope.journey.branches.iter();
-    others
-        .filter(|row| row.id != scope.journey.branch)
-        .map(|row| (row.id.to_string(), row.words()))
+/// Suggests all branches except the current one.
+pub(super) fn suggest_other_branches(scope: &CommandScope<'_>) -> Vec<Completion> {
+    let branches = scope.journey.branches.iter();
+    branches
+        .filter(|branch| branch.id != scope.journey.branch)
+        .map(|branch| Completion::new(branch.id.to_string(), branch.words()))
         .collect()
 }
 
-pub(super) fn branches(scope: &CommandScope<'_>) -> Vec<(String, String)> {
+pub(super) fn suggest_branches(scope: &CommandScope<'_>) -> Vec<Completion> {
     let branches = scope.journey.branches.iter();
-    branches.map(|row| (row.id.to_string(), row.words())).collect()
+    branches
+        .map(|branch| Completion::new(branch.id.to_string(), branch.words()))
+        .collect()
 }

@@ -1,34 +1,27 @@
-//! The first guesses of newcomers.
+//! Tests for the commands that newcomers guess before they read the help.
 
 use raft_play_files::__private::language::{verb_in, verbs};
 use raft_simulator::__private::ServerNames;
 
-use super::super::lookup::vocabulary;
+use super::super::lookup::build_vocabulary;
 use super::*;
 
 /// Returns five servers with S5 as their leader, after these lines.
-fn after(lines: &[&str]) -> Keyboard {
+fn cluster_after(lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::new(5, 42);
     for line in ["wait 300ms"].iter().chain(lines) {
         keyboard.app.update(Action::Words((*line).to_owned()));
         keyboard.wait(if line.starts_with("wait") { 20_000 } else { 0 });
     }
-    assert_eq!(
-        keyboard
-            .app
-            .scene()
-            .view
-            .toast
-            .as_ref()
-            .filter(|toast| toast.is_error),
-        None
-    );
+
+    let toast = keyboard.app.scene().view.toast.as_ref();
+    assert_eq!(toast.filter(|toast| toast.is_error), None);
     keyboard
 }
 
 /// Describes what a line does. Commands for the selected server and for a named one look the same.
-fn meaning(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
-    let mut palette = open_with(line, scope);
+fn describe_effect(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
+    let mut palette = palette_with_line(line, scope);
     match confirm(&mut palette, scope) {
         Entered::Run(Action::Words(words)) => intent(&words, scope).map(|intent| format!("{intent:?}")),
         Entered::Run(action) => Ok(format!("{:?}", PaletteIntent::Action(action))),
@@ -38,41 +31,43 @@ fn meaning(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_guess_with_one_meaning_runs_and_no_other_does() {
-    let fresh = after(&[]);
+fn runs_unambiguous_guesses_and_rejects_all_others() {
+    let fresh_cluster = cluster_after(&[]);
     let rows = include_str!("guesses.txt").lines();
-    let mut wrong = Vec::new();
+    let mut failures = Vec::new();
     for row in rows.filter(|row| !row.is_empty() && !row.starts_with('#')) {
-        let (lines, ours) = row.split_once(" => ").unwrap();
+        // A row looks like `crash 2 >> resume 2 => restart 2`: setup lines, guess, expected line.
+        let (lines, expected) = row.split_once(" => ").unwrap();
         let mut lines: Vec<&str> = lines.split(" >> ").collect();
         let guess = lines.pop().unwrap();
-        let prepared = (!lines.is_empty()).then(|| after(&lines));
-        let scope = prepared.as_ref().unwrap_or(&fresh).app.scope();
+        let prepared_cluster = (!lines.is_empty()).then(|| cluster_after(&lines));
+        let scope = prepared_cluster.as_ref().unwrap_or(&fresh_cluster).app.scope();
 
-        let found = meaning(guess, &scope);
-        let is_right = match ours.strip_prefix("! ") {
-            Some(part) => found.as_ref().is_err_and(|error| error.contains(part)),
-            None => found.is_ok() && found == meaning(ours, &scope),
+        let actual = describe_effect(guess, &scope);
+        // `! TEXT` expects an error that contains `TEXT`.
+        let is_right = match expected.strip_prefix("! ") {
+            Some(error_part) => actual.as_ref().is_err_and(|error| error.contains(error_part)),
+            None => actual.is_ok() && actual == describe_effect(expected, &scope),
         };
         if !is_right {
-            wrong.push(format!("{row}: {found:?}"));
+            failures.push(format!("{row}: {actual:?}"));
         }
 
-        // A file reads each command for the cluster as the screen does.
-        let in_file = |line| {
+        // Files must parse each cluster command as the screen does.
+        let parse_as_file = |line| {
             let (verb, arguments) = verb_in(line, scope.machine_vtable).ok()?;
             verb.parse(&arguments, &scope.context()).ok()
         };
-        if in_file(ours).is_some_and(|commands| Some(commands) != in_file(guess)) {
-            wrong.push(format!("{row}: a file reads {:?}", in_file(guess)));
+        if parse_as_file(expected).is_some_and(|commands| Some(commands) != parse_as_file(guess)) {
+            failures.push(format!("{row}: a file reads {:?}", parse_as_file(guess)));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]
-fn the_screen_answers_in_its_own_words() {
-    for (before, line, answer) in [
+fn feedback_shows_the_canonical_or_intended_command() {
+    for (setup, line, feedback) in [
         ("crash 2", "revive 2", "That was :restart 2"),
         ("heal", "crash nodes 2 and 3", "That was :crash 2,3"),
         ("heal", "SET x 1", "That was :propose x=1"),
@@ -83,18 +78,22 @@ fn the_screen_answers_in_its_own_words() {
         ("heal", "write x 5", "To set x, type :x=5"),
         ("heal", "restart 2", ":crash 2 stops it first"),
     ] {
-        let mut keyboard = after(&[before]);
+        let mut keyboard = cluster_after(&[setup]);
         keyboard.type_in(&format!(":{line}")).press("Enter");
-        assert!(keyboard.toast().ends_with(answer), "{line}: {}", keyboard.toast());
+        assert!(
+            keyboard.toast().ends_with(feedback),
+            "{line}: {}",
+            keyboard.toast()
+        );
     }
 
-    let mut keyboard = after(&[]);
+    let mut keyboard = cluster_after(&[]);
     assert_eq!(keyboard.type_in(":crash 2").press("Enter").toast(), "");
 }
 
 #[test]
-fn a_users_text_is_never_reworded() {
-    let vocabulary = vocabulary(MachineVtable::key_value());
+fn free_text_is_never_reworded() {
+    let vocabulary = build_vocabulary(MachineVtable::key_value());
     for line in [
         "propose x=5;",
         "propose set x 1.",
@@ -109,9 +108,9 @@ fn a_users_text_is_never_reworded() {
 }
 
 #[test]
-fn own_names_come_before_other_words() {
-    let keyboard = after(&[]);
-    for (names, line, ours) in [
+fn custom_server_names_take_precedence_over_keywords() {
+    let keyboard = cluster_after(&[]);
+    for (names, line, expected) in [
         (
             ["And", "Node", "The", "n1", "Eve"],
             "crash And and Eve",
@@ -134,29 +133,34 @@ fn own_names_come_before_other_words() {
         (["Al", "Bo", "Cy", "Di", "Ed"], "make Bo the leader", "transfer 2"),
     ] {
         let names = ServerNames::try_from(names.map(str::to_owned).to_vec()).unwrap();
-        let usual = keyboard.app.scope();
-        let own = CommandScope {
+        let default_scope = keyboard.app.scope();
+        let custom_names_scope = CommandScope {
             names: &names,
-            ..usual
+            ..default_scope
         };
-        assert_eq!(meaning(line, &own), Ok(meaning(ours, &usual).unwrap()), "{line}");
+        assert_eq!(
+            describe_effect(line, &custom_names_scope),
+            Ok(describe_effect(expected, &default_scope).unwrap()),
+            "{line}"
+        );
     }
 }
 
 #[test]
-fn each_verb_has_an_example_in_its_own_words() {
-    let keyboard = after(&["break one-vote-per-term", "fire-timer 5"]);
-    let unbroken = after(&[]);
+fn each_verb_has_an_example_in_canonical_form() {
+    let keyboard = cluster_after(&["break one-vote-per-term", "fire-timer 5"]);
+    let unbroken = cluster_after(&[]);
     for verb in verbs() {
+        // The example of `keep` needs a broken rule, and the example of `break` an intact one.
         let cluster = if verb.name == "break" {
             &unbroken
         } else {
             &keyboard
         };
-        let (found, arguments) = verb_in(verb.example, MachineVtable::key_value()).unwrap();
-        let parsed = found.read(&arguments, &cluster.app.scope().context());
+        let (example_verb, arguments) = verb_in(verb.example, MachineVtable::key_value()).unwrap();
+        let parsed = example_verb.read(&arguments, &cluster.app.scope().context());
         assert_eq!(
-            (found.name, parsed.map(|parsed| parsed.reworded)),
+            (example_verb.name, parsed.map(|parsed| parsed.reworded)),
             (verb.name, Ok(None))
         );
     }

@@ -4,11 +4,11 @@ use raft_play_files::__private::language::{CommandVocabulary, verbs};
 use raft_play_syntax::__private::plain;
 use raft_simulator::__private::MachineVtable;
 
-use super::super::lookup::{vocabulary, word};
+use super::super::lookup::{build_vocabulary, find_command_by_name};
 use super::with_scope;
 
-/// The released commands, each with its aliases. Never remove one. A release adds its new ones in a list of
-/// their own, because they must not make an older prefix ambiguous.
+/// The released commands, each with its aliases. Never remove one. Each release adds its new
+/// commands in a separate list, because they must not make an older prefix ambiguous.
 const RELEASED: &str = "run pause next previous=back previous-mark next-mark home=reset end go bookmark until wait undo redo \
     branch compare branches speed slower faster node=pick=select leader follow previous-node next-node \
     crash=stop=kill cut-power=power-cut tear freeze restart=start=bring-back thaw fire-timer=fire \
@@ -23,43 +23,85 @@ const RELEASED: &str = "run pause next previous=back previous-mark next-mark hom
     nodes=servers=new seed note script share lamport=spacetime=space-time record grade answer student \
     hand-in learn=course=tutorial logs figure-2 possible quiz drill export help quit=exit=q";
 
-/// Returns each text that has meant one of these commands, with that command.
-fn meanings(commands: &[Vec<&'static str>]) -> Vec<(String, &'static str)> {
-    let mut meanings = Vec::new();
-    for word in commands.iter().flatten().map(|word| plain(word)) {
-        for prefix in (1..=word.len()).map(|end| &word[..end]) {
-            let called = commands
-                .iter()
-                .find(|words| words.iter().any(|own| plain(own) == prefix));
-            let mut begun = commands
-                .iter()
-                .filter(|words| words[0] != "note" && words.iter().any(|own| plain(own).starts_with(prefix)));
-            let only = begun.next().filter(|_| begun.next().is_none());
-            meanings.extend(called.or(only).map(|words| (prefix.to_owned(), words[0])));
-        }
-    }
-    meanings
+/// A command as it was released.
+struct ReleasedCommand {
+    /// The main name, followed by the aliases.
+    names: Vec<&'static str>,
 }
 
-fn assert_kept(commands: &[Vec<&'static str>], vocabulary: &CommandVocabulary) {
-    let meanings = meanings(commands);
-    assert!(meanings.len() > 400, "{}", meanings.len());
+impl ReleasedCommand {
+    fn main_name(&self) -> &'static str {
+        self.names[0]
+    }
+}
 
-    for (prefix, name) in meanings {
+/// Parses [`RELEASED`], in which a command looks like `crash=stop=kill`.
+fn parse_released_commands() -> Vec<ReleasedCommand> {
+    RELEASED
+        .split(' ')
+        .map(|names| ReleasedCommand {
+            names: names.split('=').collect(),
+        })
+        .collect()
+}
+
+/// Returns each prefix that resolves to one of these commands, with that command's main name.
+fn list_unambiguous_prefixes(commands: &[ReleasedCommand]) -> Vec<(String, &'static str)> {
+    let mut prefixes = Vec::new();
+    for name in commands.iter().flat_map(|command| &command.names) {
+        let name = plain(name);
+        for length in 1..=name.len() {
+            let prefix = &name[..length];
+            if let Some(command) = resolve_prefix(prefix, commands) {
+                prefixes.push((prefix.to_owned(), command.main_name()));
+            }
+        }
+    }
+    prefixes
+}
+
+/// Returns the command that is called `prefix`, or else the only one that starts with it.
+fn resolve_prefix<'a>(prefix: &str, commands: &'a [ReleasedCommand]) -> Option<&'a ReleasedCommand> {
+    let is_exact = |command: &&ReleasedCommand| command.names.iter().any(|name| plain(name) == prefix);
+    if let Some(command) = commands.iter().find(is_exact) {
+        return Some(command);
+    }
+
+    // `note` can't be abbreviated: its prefixes mean `notes`.
+    let matches: Vec<&ReleasedCommand> = commands
+        .iter()
+        .filter(|command| command.main_name() != "note")
+        .filter(|command| command.names.iter().any(|name| plain(name).starts_with(prefix)))
+        .collect();
+    match matches[..] {
+        [only_match] => Some(only_match),
+        _ => None,
+    }
+}
+
+fn assert_prefixes_keep_their_meaning(commands: &[ReleasedCommand], vocabulary: &CommandVocabulary) {
+    let prefixes = list_unambiguous_prefixes(commands);
+    assert!(prefixes.len() > 400, "{}", prefixes.len());
+
+    for (prefix, name) in prefixes {
         if vocabulary.reserved.contains(&prefix.as_str()) {
             continue;
         }
         assert_eq!(
-            vocabulary.find(&prefix).map(|found| found.name),
+            vocabulary.find(&prefix).map(|entry| entry.name),
             Ok(name),
             "{prefix}"
         );
 
-        // No synonym takes the line, with the arguments that were valid.
+        // No synonym may capture the prefix when it is followed by valid arguments.
         let verb = verbs().find(|verb| verb.name == name);
-        let example = verb.map_or("", |verb| verb.example[name.len()..].trim());
-        let by_number = verb.filter(|verb| verb.usage.ends_with(" ID")).map(|_| "17");
-        for arguments in [example].into_iter().chain(by_number) {
+        let example_arguments = verb.map_or("", |verb| verb.example[name.len()..].trim());
+        let mut valid_arguments = vec![example_arguments];
+        if verb.is_some_and(|verb| verb.usage.ends_with(" ID")) {
+            valid_arguments.push("17");
+        }
+
+        for arguments in valid_arguments {
             let line = vocabulary.read(&format!("{prefix} {arguments}"));
             let line = line.map(|line| (line.name, line.arguments));
             assert_eq!(line, Ok((name, arguments.to_owned())), "{prefix} {arguments}");
@@ -69,32 +111,33 @@ fn assert_kept(commands: &[Vec<&'static str>], vocabulary: &CommandVocabulary) {
 
 #[test]
 fn each_released_prefix_keeps_its_meaning_on_the_screen_and_in_files() {
-    let commands = RELEASED.split(' ').map(|command| command.split('=').collect());
-    let mut commands: Vec<Vec<&str>> = commands.collect();
-    assert_kept(&commands, &vocabulary(MachineVtable::key_value()));
+    let mut commands = parse_released_commands();
+    let screen_vocabulary = build_vocabulary(MachineVtable::key_value());
+    assert_prefixes_keep_their_meaning(&commands, &screen_vocabulary);
 
-    commands.retain(|words| verbs().any(|verb| verb.name == words[0]));
-    assert_kept(
-        &commands,
-        &CommandVocabulary::of_verbs(MachineVtable::key_value()),
-    );
+    // Files have only the cluster commands.
+    commands.retain(|command| verbs().any(|verb| verb.name == command.main_name()));
+    let file_vocabulary = CommandVocabulary::of_verbs(MachineVtable::key_value());
+    assert_prefixes_keep_their_meaning(&commands, &file_vocabulary);
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn no_synonym_takes_a_line_that_is_valid_without_it() {
+fn no_synonym_captures_a_line_that_is_valid_without_it() {
     const ARGUMENTS: [&str; 16] = [
         "", "2", "S2", "2 3", "leader", "leader 2", "all", "on", "off", "1-2", "1>2", "30%", "1>2 30%",
         "100ms", "x=1", "logs",
     ];
-    let commands: Vec<Vec<&str>> = RELEASED.split(' ').map(|it| it.split('=').collect()).collect();
-    let vocabulary = vocabulary(MachineVtable::key_value());
+    let commands = parse_released_commands();
+    let vocabulary = build_vocabulary(MachineVtable::key_value());
 
     with_scope(|scope| {
-        for (prefix, name) in meanings(&commands) {
-            let command = word(name, scope.machine_vtable).unwrap();
-            let is_valid =
-                |text: &&str| command.parse(text, scope).is_ok() && command.reworded(text, scope).is_none();
+        for (prefix, name) in list_unambiguous_prefixes(&commands) {
+            let command = find_command_by_name(name, scope.machine_vtable).unwrap();
+            let is_valid = |text: &&str| {
+                command.parse(text, scope).is_ok() && command.reword_line(text, scope).is_none()
+            };
+
             for text in ARGUMENTS.into_iter().filter(is_valid) {
                 let line = vocabulary.read(&format!("{prefix} {text}"));
                 let line = line.map(|line| (line.name, line.arguments));

@@ -2,24 +2,24 @@
 
 use raft_play_files::__private::language::bare;
 
-use super::super::complete::workloads;
-use super::super::{PaletteCommand, verb, word};
+use super::super::complete::suggest_workloads;
+use super::super::{PaletteCommand, action_command, cluster_command};
 use crate::state::action::{Action, Question};
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
-        verb("propose"),
-        verb("workload").with(workloads),
-        verb("open-session"),
-        verb("propose-in"),
-        verb("close-session"),
-        verb("retry"),
-        word(
+        cluster_command("propose"),
+        cluster_command("workload").with_completions(suggest_workloads),
+        cluster_command("open-session"),
+        cluster_command("propose-in"),
+        cluster_command("close-session"),
+        cluster_command("retry"),
+        action_command(
             "type-proposal",
             "type-proposal",
             "type a value to propose",
             |text, _| bare(text, Action::Ask(Question::Propose)),
         ),
-        verb("read"),
+        cluster_command("read"),
     ]
 }

@@ -3,52 +3,57 @@
 use raft_play_files::__private::language::{any_rule_named, required};
 
 use super::super::complete::{
-    STORY, any_node, broken_rules, compactions, followers, kept_rules, known_routes, stories, switches,
+    STORY_SUFFIX, suggest_broken_rules, suggest_compaction_settings, suggest_known_routes,
+    suggest_new_leaders, suggest_on_and_off, suggest_rule_stories, suggest_rules_to_break, suggest_servers,
 };
-use super::super::{PaletteCommand, intent, verb};
+use super::super::{PaletteCommand, cluster_command, intent};
 use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
-        verb("election-timeout"),
-        verb("heartbeat"),
-        verb("batch"),
-        verb("transfer").with(followers),
-        verb("lease").with(switches),
-        verb("uncommitted-limit"),
-        verb("snapshot").with(any_node),
-        verb("compact").with(compactions),
-        verb("chunk"),
-        verb("join"),
-        verb("promote").with(any_node),
-        verb("demote").with(any_node),
-        verb("remove").with(any_node),
-        verb("reconfigure"),
-        verb("autopromote").with(switches),
-        verb("reroute").with(switches),
-        verb("gossip").with(switches),
-        verb("lose-route").with(known_routes),
-        verb("readdress").with(any_node),
-        verb("prevote").with(switches),
-        verb("checkquorum").with(switches),
-        verb("break")
-            .except(|text| Some(story(text.strip_suffix(STORY)?.trim_end())))
-            .with(kept_rules),
+        cluster_command("election-timeout"),
+        cluster_command("heartbeat"),
+        cluster_command("batch"),
+        cluster_command("transfer").with_completions(suggest_new_leaders),
+        cluster_command("lease").with_completions(suggest_on_and_off),
+        cluster_command("uncommitted-limit"),
+        cluster_command("snapshot").with_completions(suggest_servers),
+        cluster_command("compact").with_completions(suggest_compaction_settings),
+        cluster_command("chunk"),
+        cluster_command("join"),
+        cluster_command("promote").with_completions(suggest_servers),
+        cluster_command("demote").with_completions(suggest_servers),
+        cluster_command("remove").with_completions(suggest_servers),
+        cluster_command("reconfigure"),
+        cluster_command("autopromote").with_completions(suggest_on_and_off),
+        cluster_command("reroute").with_completions(suggest_on_and_off),
+        cluster_command("gossip").with_completions(suggest_on_and_off),
+        cluster_command("lose-route").with_completions(suggest_known_routes),
+        cluster_command("readdress").with_completions(suggest_servers),
+        cluster_command("prevote").with_completions(suggest_on_and_off),
+        cluster_command("checkquorum").with_completions(suggest_on_and_off),
+        cluster_command("break")
+            .with_screen_parser(|text| {
+                // `break RULE ?` is the same as `without RULE`.
+                let rule_name = text.strip_suffix(STORY_SUFFIX)?;
+                Some(parse_rule_story(rule_name.trim_end()))
+            })
+            .with_completions(suggest_rules_to_break),
         intent(
             "without",
             "without RULE",
             "see what goes wrong without a rule",
-            |text, _| story(required(text)?),
+            |text, _| parse_rule_story(required(text)?),
         )
-        .like("without one-vote-per-term")
-        .with(stories),
-        verb("keep").with(broken_rules),
+        .with_example("without one-vote-per-term")
+        .with_completions(suggest_rule_stories),
+        cluster_command("keep").with_completions(suggest_broken_rules),
     ]
 }
 
-fn story(rule: &str) -> Result<PaletteIntent, String> {
-    Ok(PaletteIntent::Open(Opening::Story(
-        any_rule_named(rule)?.to_string(),
-    )))
+/// Parses the name of a rule, e.g. `one-vote-per-term`, into the intent to open the rule's story.
+fn parse_rule_story(rule_name: &str) -> Result<PaletteIntent, String> {
+    let rule = any_rule_named(rule_name)?;
+    Ok(PaletteIntent::Open(Opening::Story(rule.to_string())))
 }

@@ -1,117 +1,124 @@
 //! Commands for files, homework and quitting.
 
 use raft_play_files::__private::language::{bare, count, optional, required, seed, switch};
+use raft_play_files::course::{Course, parse_place};
 use raft_simulator::playground::Switch;
 
-use super::super::{NOTE, PaletteCommand, intent, screen, word};
+use super::super::{NOTE, PaletteCommand, action_command, intent, screen};
+use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Exit};
 use crate::state::course::Learn;
 use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 
-pub(super) fn words() -> Vec<PaletteCommand> {
-    [of_files(), of_teaching(), of_the_program()]
-        .into_iter()
-        .flatten()
-        .collect()
+/// The most servers that `nodes` accepts.
+const MAX_SERVERS: u32 = 25;
+
+pub(super) fn commands() -> Vec<PaletteCommand> {
+    let mut commands = file_commands();
+    commands.extend(teaching_commands());
+    commands.extend(program_commands());
+    commands
 }
 
-fn of_files() -> Vec<PaletteCommand> {
+/// Returns the commands that save, open, export or replace a run.
+fn file_commands() -> Vec<PaletteCommand> {
     vec![
-        word(
+        action_command(
             "save",
             "save NAME",
             "save the cluster, as a lecture if NAME ends in .md",
             |text, _| required(text).map(Action::save),
         )
-        .like("save monday"),
-        word("open", "open NAME", "open a save or a scene", |text, _| {
+        .with_example("save monday"),
+        action_command("open", "open NAME", "open a save or a scene", |text, _| {
             required(text).map(Action::open)
         })
-        .like("open figure-8")
-        .or(&["load"]),
-        word(
+        .with_example("open figure-8")
+        .with_aliases(&["load"]),
+        action_command(
             "nodes",
             "nodes COUNT",
             "change the number of servers, and begin again",
             |text, _| {
-                let nodes = count(text, 25)?;
-                Ok(Action::NewCluster(u64::from(nodes)))
+                let server_count = count(text, MAX_SERVERS)?;
+                Ok(Action::NewCluster(u64::from(server_count)))
             },
         )
-        .like("nodes 3")
-        .or(&["servers", "new"]),
+        .with_example("nodes 3")
+        .with_aliases(&["servers", "new"]),
         intent(
             "seed",
             "seed NUMBER",
             "begin again with other timeouts and delays",
             |text, _| seed(required(text)?).map(PaletteIntent::Seed),
         )
-        .like("seed 7"),
+        .with_example("seed 7"),
         intent(
             NOTE,
             "note TEXT",
             "write the slide of this moment, for a saved lecture",
-            screen::note,
+            screen::parse_slide_text,
         )
-        .in_full("note TEXT|off")
-        .like("note Who wins?"),
-        word(
+        .with_syntax("note TEXT|off")
+        .with_example("note Who wins?"),
+        action_command(
             "script",
             "script FILE",
             "save your commands as a script",
             |text, _| required(text).map(Action::script),
         )
-        .like("script steps.ron"),
-        word(
+        .with_example("script steps.ron"),
+        action_command(
             "share",
             "share",
             "copy a share code, or write it to a file",
             |text, _| Ok(Action::Share(optional(text).map(str::to_owned))),
         )
-        .in_full("share [FILE]")
-        .like("share code.txt"),
-        word(
+        .with_syntax("share [FILE]")
+        .with_example("share code.txt"),
+        action_command(
             "lamport",
             "lamport FILE",
             "save a space-time diagram as SVG",
-            screen::lamport,
+            screen::parse_diagram_arguments,
         )
-        .in_full("lamport FILE [FROM..TO]")
-        .like("lamport diagram.svg 1.5..2")
-        .or(&["spacetime", "space-time"]),
-        word(
+        .with_syntax("lamport FILE [FROM..TO]")
+        .with_example("lamport diagram.svg 1.5..2")
+        .with_aliases(&["spacetime", "space-time"]),
+        action_command(
             "record",
             "record FROM..TO FILE",
             "save an animation as SVG or .cast",
-            screen::record,
+            screen::parse_record_arguments,
         )
-        .in_full("record FROM..TO FILE [steps]")
-        .like("record 0.1..0.6 run.svg"),
+        .with_syntax("record FROM..TO FILE [steps]")
+        .with_example("record 0.1..0.6 run.svg"),
     ]
 }
 
-fn of_teaching() -> Vec<PaletteCommand> {
+/// Returns the commands for homework, the course and exercises.
+fn teaching_commands() -> Vec<PaletteCommand> {
     vec![
-        word("grade", "grade", "check the goals of the task", |text, _| {
+        action_command("grade", "grade", "check the goals of the task", |text, _| {
             bare(text, Action::Grade)
         }),
-        word(
+        action_command(
             "answer",
             "answer N TEXT",
             "answer a question of the task",
-            screen::answer,
+            screen::parse_homework_answer,
         )
-        .in_full("answer NUMBER TEXT")
-        .like("answer 1 S3"),
-        word(
+        .with_syntax("answer NUMBER TEXT")
+        .with_example("answer 1 S3"),
+        action_command(
             "student",
             "student NAME",
             "give your name, and begin your variant of the task",
             |text, _| required(text).map(|name| Action::Student(name.to_owned())),
         )
-        .like("student ada"),
-        word(
+        .with_example("student ada"),
+        action_command(
             "hand-in",
             "hand-in",
             "save the solution of the task",
@@ -121,27 +128,18 @@ fn of_teaching() -> Vec<PaletteCommand> {
             "learn",
             "learn",
             "open the course for beginners, or a part of it",
-            |text, _| {
-                if let Ok(numbers) = optional(text)
-                    .map(raft_play_files::course::parse_place)
-                    .transpose()
-                {
-                    return Ok(PaletteIntent::Action(Action::Learn(Learn::Begin(numbers))));
-                }
-                raft_play_files::course::Course::included().find(text)?;
-                Ok(PaletteIntent::Open(Opening::Course(Some(text.to_owned()))))
-            },
+            parse_course_position,
         )
-        .in_full("learn [CHAPTER]")
-        .like("learn reads")
-        .or(&["course", "tutorial"]),
-        word(
+        .with_syntax("learn [CHAPTER]")
+        .with_example("learn reads")
+        .with_aliases(&["course", "tutorial"]),
+        action_command(
             "logs",
             "logs LOGS",
             "begin a cluster with these logs",
             |text, _| required(text)?.parse().map(Action::Logs),
         )
-        .like("logs 1 1 2 / 1 / 1 3"),
+        .with_example("logs 1 1 2 / 1 / 1 3"),
         intent(
             "figure-2",
             "figure-2",
@@ -151,33 +149,20 @@ fn of_teaching() -> Vec<PaletteCommand> {
                 Ok(PaletteIntent::Figure2(setting.is_on()))
             },
         )
-        .in_full("figure-2 [off]")
-        .like("figure-2 off"),
+        .with_syntax("figure-2 [off]")
+        .with_example("figure-2 off"),
         intent(
             "possible",
             "possible",
             "ask if this state can occur, or what can follow",
-            |text, scope| {
-                // Among own names, `S1` can be the second server.
-                Ok(match text.parse() {
-                    Ok(question) if scope.names.is_empty() => {
-                        PaletteIntent::Action(Action::Possible(question))
-                    }
-                    Ok(_) | Err(_) => PaletteIntent::Possible(text.to_owned()),
-                })
-            },
+            |text, scope| Ok(parse_possibility_question(text, scope)),
         )
-        .in_full("possible [QUESTION|all]")
-        .like("possible S2 leads next"),
-        intent("quiz", "quiz", "answer questions about logs", |text, _| {
-            Ok(match optional(text) {
-                None => PaletteIntent::Action(Action::Learn(Learn::Quiz(None))),
-                Some(seed) => PaletteIntent::Open(Opening::quiz(seed.parse()?)),
-            })
-        })
-        .in_full("quiz [SEED]")
-        .like("quiz g4-7"),
-        word(
+        .with_syntax("possible [QUESTION|all]")
+        .with_example("possible S2 leads next"),
+        intent("quiz", "quiz", "answer questions about logs", parse_quiz_seed)
+            .with_syntax("quiz [SEED]")
+            .with_example("quiz g4-7"),
+        action_command(
             "drill",
             "drill",
             "be the server for twelve messages",
@@ -186,30 +171,67 @@ fn of_teaching() -> Vec<PaletteCommand> {
     ]
 }
 
-fn of_the_program() -> Vec<PaletteCommand> {
+/// Parses where to open the course: a number such as `3.2`, a name such as `reads`, or nothing.
+fn parse_course_position(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+    let begin_at = |position| PaletteIntent::Action(Action::Learn(Learn::Begin(position)));
+    if text.is_empty() {
+        return Ok(begin_at(None));
+    }
+    if let Ok(chapter_and_step) = parse_place(text) {
+        return Ok(begin_at(Some(chapter_and_step)));
+    }
+
+    // Reject a name that the course does not have.
+    Course::included().find(text)?;
+    Ok(PaletteIntent::Open(Opening::Course(Some(text.to_owned()))))
+}
+
+/// Parses a question such as `S2 leads next`. If it can't be parsed here, the application gets the
+/// text.
+fn parse_possibility_question(text: &str, scope: &CommandScope<'_>) -> PaletteIntent {
+    // This parser knows only the default names. With custom names, `S1` can be the second server.
+    let has_default_names = scope.names.is_empty();
+    match text.parse() {
+        Ok(question) if has_default_names => PaletteIntent::Action(Action::Possible(question)),
+        Ok(_) | Err(_) => PaletteIntent::Possible(text.to_owned()),
+    }
+}
+
+/// Parses the optional seed of a quiz, e.g. `g4-7`.
+fn parse_quiz_seed(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
+    if text.is_empty() {
+        return Ok(PaletteIntent::Action(Action::Learn(Learn::Quiz(None))));
+    }
+    Ok(PaletteIntent::Open(Opening::quiz(text.parse()?)))
+}
+
+/// Returns the commands that take a screenshot, show the help and quit.
+fn program_commands() -> Vec<PaletteCommand> {
     vec![
-        word(
+        action_command(
             "export",
             "export FILE",
             "save the screen as a picture",
             |text, _| required(text).map(Action::export),
         )
-        .like("export picture.svg"),
-        intent("help", "help", "show the help, or search for words", |text, _| {
-            Ok(
-                optional(text).map_or(PaletteIntent::Action(Action::Help), |text| {
-                    PaletteIntent::Help(text.to_owned())
-                }),
-            )
-        })
-        .in_full("help [WORDS]")
-        .like("help split brain"),
-        word(
+        .with_example("export picture.svg"),
+        intent(
+            "help",
+            "help",
+            "show the help, or search for words",
+            |text, _| match optional(text) {
+                None => Ok(PaletteIntent::Action(Action::Help)),
+                Some(query) => Ok(PaletteIntent::Help(query.to_owned())),
+            },
+        )
+        .with_syntax("help [WORDS]")
+        .with_example("help split brain"),
+        action_command(
             "quit",
             "quit",
             "save the cluster as `last`, and quit",
             |text, _| bare(text, Action::Leave(Exit::Quit)),
         )
-        .or(&["exit", "q"]),
+        .with_aliases(&["exit", "q"]),
     ]
 }

@@ -2,27 +2,29 @@
 
 use raft_play_files::__private::language::bare;
 
-use super::super::complete::{any_node, switches, writing};
-use super::super::message::{held, in_flight, not_arrived, on_the_wire};
-use super::super::{PaletteCommand, verb, word};
+use super::super::complete::{suggest_on_and_off, suggest_servers, suggest_writing_servers};
+use super::super::message::{
+    suggest_all_messages, suggest_held_messages, suggest_messages_on_the_wire, suggest_undelivered_messages,
+};
+use super::super::{PaletteCommand, action_command, cluster_command};
 use crate::state::action::{Action, Question};
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
-        word(
+        action_command(
             "messages",
             "messages",
             "list the messages, to drop, hold or deliver one",
             |text, _| bare(text, Action::Ask(Question::Messages)),
         ),
-        verb("drop").with(in_flight),
-        verb("hold").with(on_the_wire),
-        verb("release").with(held),
-        verb("deliver").with(not_arrived),
-        verb("duplicate").with(in_flight),
-        verb("manual").with(switches),
-        verb("finish-write").with(writing),
-        verb("finish-snapshot").with(any_node),
-        verb("gossip-now").with(any_node),
+        cluster_command("drop").with_completions(suggest_all_messages),
+        cluster_command("hold").with_completions(suggest_messages_on_the_wire),
+        cluster_command("release").with_completions(suggest_held_messages),
+        cluster_command("deliver").with_completions(suggest_undelivered_messages),
+        cluster_command("duplicate").with_completions(suggest_all_messages),
+        cluster_command("manual").with_completions(suggest_on_and_off),
+        cluster_command("finish-write").with_completions(suggest_writing_servers),
+        cluster_command("finish-snapshot").with_completions(suggest_servers),
+        cluster_command("gossip-now").with_completions(suggest_servers),
     ]
 }

@@ -2,45 +2,40 @@
 
 use raft_play_files::__private::language::bare;
 
-use super::super::complete::{any_node, shapes};
-use super::super::{PaletteCommand, verb, word};
+use super::super::complete::{suggest_network_shapes, suggest_servers};
+use super::super::{Completion, PaletteCommand, action_command, cluster_command};
 use crate::state::action::{Action, Question};
 use crate::state::intent::PaletteIntent;
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
-        verb("partition"),
-        verb("isolate").with(any_node),
-        verb("cut"),
-        word(
+        cluster_command("partition"),
+        cluster_command("isolate").with_completions(suggest_servers),
+        cluster_command("cut"),
+        action_command(
             "cut-one-way",
             "cut-one-way",
             "choose a link, and cut it in one direction",
             |text, _| bare(text, Action::Ask(Question::Link { one_way: true })),
         ),
-        verb("restore"),
-        verb("shape").with(shapes),
-        word("links", "links", "show all links", |text, _| {
+        cluster_command("restore"),
+        cluster_command("shape").with_completions(suggest_network_shapes),
+        action_command("links", "links", "show all links", |text, _| {
             bare(text, Action::Ask(Question::Links))
         }),
-        word(
+        action_command(
             "sliders",
             "sliders",
             "change latency, loss and timeouts while time runs",
             |text, _| bare(text, Action::Ask(Question::Sliders)),
         ),
-        verb("heal")
-            .except(|text| (text == "all").then_some(Ok(PaletteIntent::EndFaults)))
-            .with(|_| {
-                vec![(
-                    "all".to_owned(),
-                    "end every fault, and start all servers".to_owned(),
-                )]
-            }),
-        verb("loss"),
-        verb("duplication"),
-        verb("reordering"),
-        verb("straggling"),
-        verb("latency"),
+        cluster_command("heal")
+            .with_screen_parser(|text| (text == "all").then_some(Ok(PaletteIntent::EndFaults)))
+            .with_completions(|_| vec![Completion::new("all", "end every fault, and start all servers")]),
+        cluster_command("loss"),
+        cluster_command("duplication"),
+        cluster_command("reordering"),
+        cluster_command("straggling"),
+        cluster_command("latency"),
     ]
 }

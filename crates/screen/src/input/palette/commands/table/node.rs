@@ -2,48 +2,48 @@
 
 use raft_play_files::__private::language::bare;
 
-use super::super::complete::{any_node, followers};
-use super::super::{PaletteCommand, verb, word};
+use super::super::complete::{suggest_new_leaders, suggest_servers};
+use super::super::{PaletteCommand, action_command, cluster_command};
 use crate::cluster::story::Step;
 use crate::state::action::Action;
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
     vec![
-        word("node", "node N", "select a server", |text, scope| {
-            scope.node(text).map(Action::Pick)
+        action_command("node", "node N", "select a server", |text, scope| {
+            scope.parse_server(text).map(Action::Pick)
         })
-        .like("node 3")
-        .or(&["pick", "select"])
-        .with(any_node),
-        word("leader", "leader", "select the leader", |text, _| {
+        .with_example("node 3")
+        .with_aliases(&["pick", "select"])
+        .with_completions(suggest_servers),
+        action_command("leader", "leader", "select the leader", |text, _| {
             bare(text, Action::PickLeader)
         }),
-        word(
+        action_command(
             "follow",
             "follow",
             "keep the current leader selected",
             |text, _| bare(text, Action::FollowLeader),
         ),
-        word(
+        action_command(
             "previous-node",
             "previous-node",
             "select the previous server",
             |text, _| bare(text, Action::PickNeighbour(Step::Back)),
         ),
-        word("next-node", "next-node", "select the next server", |text, _| {
+        action_command("next-node", "next-node", "select the next server", |text, _| {
             bare(text, Action::PickNeighbour(Step::Forward))
         }),
-        verb("crash").with(any_node),
-        verb("cut-power").with(any_node),
-        verb("tear").with(any_node),
-        verb("freeze").with(any_node),
-        verb("restart").with(any_node),
-        verb("thaw").with(any_node),
-        verb("fire-timer").with(any_node),
-        verb("elect").with(followers),
-        verb("tie-timers"),
-        verb("spread-timers"),
-        verb("disk"),
-        verb("drift"),
+        cluster_command("crash").with_completions(suggest_servers),
+        cluster_command("cut-power").with_completions(suggest_servers),
+        cluster_command("tear").with_completions(suggest_servers),
+        cluster_command("freeze").with_completions(suggest_servers),
+        cluster_command("restart").with_completions(suggest_servers),
+        cluster_command("thaw").with_completions(suggest_servers),
+        cluster_command("fire-timer").with_completions(suggest_servers),
+        cluster_command("elect").with_completions(suggest_new_leaders),
+        cluster_command("tie-timers"),
+        cluster_command("spread-timers"),
+        cluster_command("disk"),
+        cluster_command("drift"),
     ]
 }

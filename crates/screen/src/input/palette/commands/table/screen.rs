@@ -2,39 +2,60 @@
 
 use raft_play_files::__private::language::bare;
 
-use super::super::complete::{lectures, motions, tabs, themes, views};
-use super::super::form::one_of;
-use super::super::screen::{filter, lecture, motion, notes, status, tab, theme, why, zoom};
-use super::super::{PaletteCommand, STATUS, intent, word};
-use crate::cluster::story::Step;
+use super::super::complete::{
+    suggest_inspector_tabs, suggest_lectures, suggest_motion_settings, suggest_panes_to_zoom, suggest_themes,
+};
+use super::super::screen::{
+    parse_inspector_tab, parse_lecture, parse_motion_setting, parse_notes_navigation, parse_scroll_direction,
+    parse_status_format, parse_story_filter, parse_subject_to_explain, parse_theme, parse_zoom_target,
+};
+use super::super::{PaletteCommand, STATUS, action_command, intent};
 use crate::state::action::{Action, Question};
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
+    let mut commands = inspection_commands();
+    commands.extend(presentation_commands());
+    commands
+}
+
+/// Returns the commands that explain or filter the state of the cluster and its events.
+fn inspection_commands() -> Vec<PaletteCommand> {
     vec![
-        word("why", "why", "explain the last event, a server or its entry", why)
-            .in_full("why [N [INDEX]]")
-            .like("why 3"),
+        action_command(
+            "why",
+            "why",
+            "explain the last event, a server or its entry",
+            parse_subject_to_explain,
+        )
+        .with_syntax("why [N [INDEX]]")
+        .with_example("why 3"),
         intent(
             STATUS,
             STATUS,
             "show the role, term and log of each server",
-            status,
+            parse_status_format,
         ),
-        word(
+        action_command(
             "point",
             "point",
             "select an entry or server with arrows, to explain it",
             |text, _| bare(text, Action::Ask(Question::Point)),
         ),
-        word(
+        action_command(
             "filter",
             "filter",
             "show only the events that have these words",
-            filter,
+            parse_story_filter,
         )
-        .in_full("filter [WORDS|off]")
-        .like("filter S3 commit"),
-        word(
+        .with_syntax("filter [WORDS|off]")
+        .with_example("filter S3 commit"),
+    ]
+}
+
+/// Returns the commands for lectures, the layout and the appearance.
+fn presentation_commands() -> Vec<PaletteCommand> {
+    vec![
+        action_command(
             "presenter",
             "presenter",
             "enlarge everything for a lecture hall",
@@ -44,56 +65,58 @@ pub(super) fn words() -> Vec<PaletteCommand> {
             "lecture",
             "lecture NAME",
             "begin a lecture, or a list of scenes",
-            lecture,
+            parse_lecture,
         )
-        .in_full("lecture NAME [--from SLIDE]")
-        .like("lecture raft-basics")
-        .with(lectures),
-        word(
+        .with_syntax("lecture NAME [--from SLIDE]")
+        .with_example("lecture raft-basics")
+        .with_completions(suggest_lectures),
+        action_command(
             "fields",
             "fields",
             "show the state with the names of Figure 2",
             |text, _| bare(text, Action::ToggleFields),
         ),
-        word("zoom", "zoom VIEW", "enlarge a view", zoom)
-            .in_full("zoom cluster|story|logs|inspector|off")
-            .like("zoom story")
-            .with(views),
-        word("tab", "tab", "show the inspector's next tab, or a named one", tab)
-            .in_full("tab [NAME]")
-            .like("tab branches")
-            .with(tabs),
-        word(
+        action_command("zoom", "zoom VIEW", "enlarge a view", parse_zoom_target)
+            .with_syntax("zoom cluster|story|logs|inspector|off")
+            .with_example("zoom story")
+            .with_completions(suggest_panes_to_zoom),
+        action_command(
+            "tab",
+            "tab",
+            "show the inspector's next tab, or a named one",
+            parse_inspector_tab,
+        )
+        .with_syntax("tab [NAME]")
+        .with_example("tab branches")
+        .with_completions(suggest_inspector_tabs),
+        action_command(
             "scroll",
             "scroll WAY",
             "scroll the logs or the disk",
-            |text, _| {
-                one_of(
-                    text,
-                    &[
-                        ("back", Action::Scroll(Step::Back)),
-                        ("on", Action::Scroll(Step::Forward)),
-                    ],
-                )
-            },
+            parse_scroll_direction,
         )
-        .in_full("scroll back|on")
-        .like("scroll back"),
+        .with_syntax("scroll back|on")
+        .with_example("scroll back"),
         intent(
             "notes",
             "notes WAY",
             "turn or hide the notes, or go to a slide",
-            notes,
+            parse_notes_navigation,
         )
-        .in_full("notes on|back|hide|show|SLIDE")
-        .like("notes hide"),
-        word("motion", "motion HOW", "choose how messages move", motion)
-            .in_full("motion smooth|reduced")
-            .like("motion reduced")
-            .with(motions),
-        word("theme", "theme NAME", "change the colours", theme)
-            .in_full("theme dark|light|high-contrast|mono")
-            .like("theme light")
-            .with(themes),
+        .with_syntax("notes on|back|hide|show|SLIDE")
+        .with_example("notes hide"),
+        action_command(
+            "motion",
+            "motion HOW",
+            "choose how messages move",
+            parse_motion_setting,
+        )
+        .with_syntax("motion smooth|reduced")
+        .with_example("motion reduced")
+        .with_completions(suggest_motion_settings),
+        action_command("theme", "theme NAME", "change the colours", parse_theme)
+            .with_syntax("theme dark|light|high-contrast|mono")
+            .with_example("theme light")
+            .with_completions(suggest_themes),
     ]
 }

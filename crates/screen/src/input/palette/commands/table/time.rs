@@ -2,24 +2,35 @@
 
 use raft_play_files::__private::language::{WaitCommand, bare, required};
 
-use super::super::complete::speeds;
-use super::super::time::{bookmark, bookmarks, branch, branches, compare, go, other_branches, speed};
-use super::super::{PaletteCommand, intent, word};
+use super::super::complete::suggest_speeds;
+use super::super::time::{
+    parse_bookmark_name, parse_branch_to_compare, parse_branch_to_show, parse_go_target,
+    parse_speed_argument, suggest_bookmarks, suggest_branches, suggest_other_branches,
+};
+use super::super::{PaletteCommand, action_command, intent};
 use crate::cluster::story::Step;
 use crate::state::action::{Action, Question};
 use crate::state::intent::PaletteIntent;
 
-pub(super) fn words() -> Vec<PaletteCommand> {
+pub(super) fn commands() -> Vec<PaletteCommand> {
+    let mut commands = navigation_commands();
+    commands.extend(history_commands());
+    commands.extend(speed_commands());
+    commands
+}
+
+/// Returns the commands that run time, stop it, or move to another moment.
+fn navigation_commands() -> Vec<PaletteCommand> {
     vec![
-        word("run", "run", "let time run", |text, _| bare(text, Action::Run)),
-        word("pause", "pause", "stop time", |text, _| bare(text, Action::Pause)),
-        word("next", "next", "go to the next event", |text, _| {
+        action_command("run", "run", "let time run", |text, _| bare(text, Action::Run)),
+        action_command("pause", "pause", "stop time", |text, _| bare(text, Action::Pause)),
+        action_command("next", "next", "go to the next event", |text, _| {
             bare(text, Action::NextLine)
         }),
-        word("previous", "previous", "go to the previous event", |text, _| {
+        action_command("previous", "previous", "go to the previous event", |text, _| {
             bare(text, Action::PreviousLine)
         })
-        .or(&["back"]),
+        .with_aliases(&["back"]),
         intent(
             "next-row",
             "next-row",
@@ -32,80 +43,96 @@ pub(super) fn words() -> Vec<PaletteCommand> {
             "go to the previous row of the Story",
             |text, _| bare(text, PaletteIntent::Row(Step::Back)),
         ),
-        word(
+        action_command(
             "previous-mark",
             "previous-mark",
             "go to the previous mark",
             |text, _| bare(text, Action::ToMark(Step::Back)),
         ),
-        word("next-mark", "next-mark", "go to the next mark", |text, _| {
+        action_command("next-mark", "next-mark", "go to the next mark", |text, _| {
             bare(text, Action::ToMark(Step::Forward))
         }),
-        word("home", "home", "go to the beginning", |text, _| {
+        action_command("home", "home", "go to the beginning", |text, _| {
             bare(text, Action::Home)
         })
-        .or(&["reset"]),
-        word("end", "end", "go to the end", |text, _| bare(text, Action::End)),
-        word(
+        .with_aliases(&["reset"]),
+        action_command("end", "end", "go to the end", |text, _| bare(text, Action::End)),
+        action_command(
             "go",
             "go TIME",
             "go to a time or a bookmark, or back by a time",
-            go,
+            parse_go_target,
         )
-        .in_full("go [back] TIME|BOOKMARK")
-        .like("go back 2s")
-        .with(bookmarks),
-        word(
+        .with_syntax("go [back] TIME|BOOKMARK")
+        .with_example("go back 2s")
+        .with_completions(suggest_bookmarks),
+        action_command(
             "bookmark",
             "bookmark NAME",
             "name this moment, to return to it",
-            bookmark,
+            parse_bookmark_name,
         )
-        .like("bookmark before-crash"),
+        .with_example("bookmark before-crash"),
         intent(
             "until",
             "until CONDITION",
             "let time run until a condition is met",
             |text, scope| WaitCommand::until(required(text)?, &scope.context()).map(PaletteIntent::Wait),
         )
-        .like("until entry x=1 committed"),
+        .with_example("until entry x=1 committed"),
         intent("wait", "wait TIME", "let some time pass", |text, _| {
             WaitCommand::time(required(text)?).map(PaletteIntent::Wait)
         })
-        .like("wait 300ms"),
-        word("undo", "undo", "undo the last action", |text, _| {
+        .with_example("wait 300ms"),
+    ]
+}
+
+/// Returns the commands for undo and for branches.
+fn history_commands() -> Vec<PaletteCommand> {
+    vec![
+        action_command("undo", "undo", "undo the last action", |text, _| {
             bare(text, Action::Undo)
         }),
-        word("redo", "redo", "redo the last undone action", |text, _| {
+        action_command("redo", "redo", "redo the last undone action", |text, _| {
             bare(text, Action::Redo)
         }),
-        word("branch", "branch NAME", "show another branch, at its end", branch)
-            .like("branch main")
-            .with(branches),
-        word(
+        action_command(
+            "branch",
+            "branch NAME",
+            "show another branch, at its end",
+            parse_branch_to_show,
+        )
+        .with_example("branch main")
+        .with_completions(suggest_branches),
+        action_command(
             "compare",
             "compare BRANCH",
             "compare this branch with another one",
-            compare,
+            parse_branch_to_compare,
         )
-        .like("compare main")
-        .with(other_branches),
-        word("branches", "branches", "list the branches", |text, _| {
+        .with_example("compare main")
+        .with_completions(suggest_other_branches),
+        action_command("branches", "branches", "list the branches", |text, _| {
             bare(text, Action::Ask(Question::Palette("branch ")))
         }),
-        word(
+    ]
+}
+
+fn speed_commands() -> Vec<PaletteCommand> {
+    vec![
+        action_command(
             "speed",
             "speed SPEED",
             "set the speed of the simulated time",
-            |text, _| speed(text),
+            |text, _| parse_speed_argument(text),
         )
-        .in_full("speed FACTOR|auto|max")
-        .like("speed 1/50")
-        .with(speeds),
-        word("slower", "slower", "slow down by one step", |text, _| {
+        .with_syntax("speed FACTOR|auto|max")
+        .with_example("speed 1/50")
+        .with_completions(suggest_speeds),
+        action_command("slower", "slower", "slow down by one step", |text, _| {
             bare(text, Action::Slower)
         }),
-        word("faster", "faster", "speed up by one step", |text, _| {
+        action_command("faster", "faster", "speed up by one step", |text, _| {
             bare(text, Action::Faster)
         }),
     ]
