@@ -149,7 +149,8 @@ impl CliError {
         matches!(self, Self::Write(error) if error.kind() == io::ErrorKind::BrokenPipe)
     }
 
-    /// Returns the exit code: 2 for wrong usage, 1 for other errors.
+    /// Returns the exit code: 2 for wrong usage or an invalid file, 130 for Ctrl-C, and otherwise
+    /// 1.
     pub fn code(&self) -> u8 {
         match self {
             #[cfg(not(feature = "tui"))]
@@ -194,8 +195,8 @@ impl CliError {
     }
 }
 
-// `CliError` is exhaustive, so it can't get a variant for each crate. Their errors become the variants that
-// have the right exit code.
+// `CliError` is exhaustive, so a new variant would be a breaking change. The following errors are
+// therefore converted to an existing variant that has the right exit code.
 
 impl From<ProgramSpawnError> for CliError {
     fn from(error: ProgramSpawnError) -> Self {

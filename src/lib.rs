@@ -40,8 +40,8 @@
 //!
 //! A service needs only the crate `raft-server`, which has the same names and no terminal code.
 
-// The hidden modules belong to the program: its command line, its files and its tools for classes. Releases
-// have promised them, but an application does not need them.
+// The hidden modules belong to the program: its command line, its files and its teaching tools.
+// They are public because they were released, but an application does not need them.
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;

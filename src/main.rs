@@ -1,13 +1,13 @@
 //! `raft-play`: see the library's [`cli`](raft_play::cli).
 
 use std::ffi::OsString;
-use std::io::Write as _;
+use std::io::{Write as _, stderr};
 use std::path::Path;
 use std::process::ExitCode;
 
 use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Command, CommandFactory as _, FromArgMatches as _};
+use clap::{ArgMatches, Command, CommandFactory as _, FromArgMatches as _};
 use linearizability::nearest::nearest;
 use raft_play::__private::{corrected, matches_of};
 use raft_play::cli::{CliError, CommandLine};
@@ -51,52 +51,72 @@ Manual: manual/index.html beside the program, or docs/SUMMARY.md in the source.
 ";
 
 fn main() -> ExitCode {
+    // clap needs a `&'static str`.
     let version: &str = format!("{} ({COMMIT})", env!("CARGO_PKG_VERSION")).leak();
     let mut command = CommandLine::command().version(version);
     if std::env::args_os().skip(1).eq(["-h"]) {
         command = command.override_help(SHORT_HELP);
     }
-    let words: Vec<OsString> = std::env::args_os().collect();
-    let parsed = matches_of(&command, words.clone());
-    let (matches, translated) = parsed.unwrap_or_else(|error| refuse(&command, &words, error));
-    if let Some(ours) = translated {
-        let _ = writeln!(std::io::stderr(), "That is: raft-play {ours}");
-        if matches.subcommand_name() == Some("run") && words[1] != "run" {
-            let _ = writeln!(
-                std::io::stderr(),
-                "To type commands at a prompt instead: raft-play --repl"
-            );
-        }
+
+    let args: Vec<OsString> = std::env::args_os().collect();
+    let (matches, translated_args) = match matches_of(&command, args.clone()) {
+        Ok(parsed) => parsed,
+        Err(error) => exit_with_parse_error(&command, &args, error),
+    };
+    if let Some(translated_args) = translated_args {
+        print_translated_command(&translated_args, &matches, &args);
     }
 
-    let file = matches.get_one::<String>("file").cloned();
     let command_line = CommandLine::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     match command_line.perform() {
         Ok(code) => code,
         Err(error) if error.is_broken_pipe() => ExitCode::SUCCESS,
         Err(error) => {
-            // Where standard error is gone too, the exit code must do.
-            let _ = writeln!(std::io::stderr(), "raft-play: {error}");
-
-            let is_unknown = matches!(error, CliError::Save(SaveError::Unknown { .. }));
-            if (is_unknown || matches.subcommand_name() == Some("replay"))
-                && let Some(line) = corrected(&command, &words)
-            {
-                let _ = writeln!(std::io::stderr(), "\nTry: {line}");
-            } else if is_unknown && let Some(meant) = file.as_deref().and_then(subcommand_like) {
-                let _ = writeln!(std::io::stderr(), "\nOr did you mean the subcommand '{meant}'?");
-            }
+            print_error_with_hint(&error, &command, &matches, &args);
             ExitCode::from(error.code())
         }
     }
 }
 
-/// Prints the error of the parser, or the help, and exits.
-fn refuse(command: &Command, words: &[OsString], mut error: clap::Error) -> ! {
-    if error.use_stderr()
-        && let Some(line) = corrected(command, words)
+/// Tells the user what a command line with synonyms means, e.g. `That is: raft-play --nodes 3`.
+fn print_translated_command(translated_args: &str, matches: &ArgMatches, typed_args: &[OsString]) {
+    let _ = writeln!(stderr(), "That is: raft-play {translated_args}");
+
+    // An option such as `--headless` was taken to mean `run`.
+    let was_run_inserted = matches.subcommand_name() == Some("run") && typed_args[1] != "run";
+    if was_run_inserted {
+        let _ = writeln!(stderr(), "To type commands at a prompt instead: raft-play --repl");
+    }
+}
+
+/// Prints why a command failed. If an argument seems to be mistyped, also suggests a correction.
+fn print_error_with_hint(error: &CliError, command: &Command, matches: &ArgMatches, args: &[OsString]) {
+    // If standard error is closed, only the exit code reports the failure.
+    let _ = writeln!(stderr(), "raft-play: {error}");
+
+    let is_unknown_save = matches!(error, CliError::Save(SaveError::Unknown { .. }));
+    let is_replay = matches.subcommand_name() == Some("replay");
+    if (is_unknown_save || is_replay)
+        && let Some(corrected_line) = corrected(command, args)
     {
-        // The rest of clap's message has guesses that the line makes needless.
+        let _ = writeln!(stderr(), "\nTry: {corrected_line}");
+        return;
+    }
+
+    if is_unknown_save
+        && let Some(file) = matches.get_one::<String>("file")
+        && let Some(subcommand) = guess_mistyped_subcommand(file)
+    {
+        let _ = writeln!(stderr(), "\nOr did you mean the subcommand '{subcommand}'?");
+    }
+}
+
+/// Prints clap's error with the best available hint, and exits. clap also returns the help as an
+/// error.
+fn exit_with_parse_error(command: &Command, args: &[OsString], mut error: clap::Error) -> ! {
+    let is_help_or_version = !error.use_stderr();
+    if !is_help_or_version && let Some(corrected_line) = corrected(command, args) {
+        // Keep only the first line of clap's message. The corrected line replaces its guesses.
         let message = error.to_string();
         let problem = match error.kind() {
             ErrorKind::InvalidSubcommand | ErrorKind::ArgumentConflict => {
@@ -104,52 +124,59 @@ fn refuse(command: &Command, words: &[OsString], mut error: clap::Error) -> ! {
             }
             _ => message.lines().next().unwrap_or_default(),
         };
-        let _ = writeln!(std::io::stderr(), "{problem}\n\nTry: {line}");
+        let _ = writeln!(stderr(), "{problem}\n\nTry: {corrected_line}");
         std::process::exit(error.exit_code());
     }
 
     // A mistyped subcommand counts as `FILE`, so clap objects only to the arguments after it.
-    let is_unexpected = matches!(
+    let has_unexpected_argument = matches!(
         error.kind(),
         ErrorKind::UnknownArgument | ErrorKind::InvalidSubcommand | ErrorKind::ArgumentConflict
     );
-    let first = words
-        .get(1)
-        .map(|first| first.to_string_lossy())
-        .unwrap_or_default();
-    if is_unexpected && let Some(meant) = subcommand_like(&first) {
+    let first_arg = args.get(1).map(|arg| arg.to_string_lossy()).unwrap_or_default();
+    if has_unexpected_argument && let Some(subcommand) = guess_mistyped_subcommand(&first_arg) {
         let problem = format!(
-            "unrecognized subcommand '{}'. Did you mean '{meant}'?",
-            first.escape_debug()
+            "unrecognized subcommand '{}'. Did you mean '{subcommand}'?",
+            first_arg.escape_debug()
         );
         CommandLine::command()
             .error(ErrorKind::InvalidSubcommand, problem)
             .exit();
     }
 
-    // clap would advise to open an unknown option as a file.
-    if first == "run" || command.find_subcommand(&*first).is_none() {
+    // For `run` and the screen, clap would advise passing an unknown option as `FILE`.
+    if first_arg == "run" || command.find_subcommand(&*first_arg).is_none() {
         error.remove(ContextKind::Suggested);
     }
     error.exit()
 }
 
-/// Returns the subcommand that a word is a mistyped form of, or `None` if it is more likely meant as `FILE`.
-fn subcommand_like(word: &str) -> Option<String> {
+/// Returns the subcommand that `word` probably means, e.g. `fuzz` for `fuz`. Returns `None` if
+/// `word` is more likely meant as `FILE`.
+fn guess_mistyped_subcommand(word: &str) -> Option<String> {
     let command = CommandLine::command();
-    let included = command.get_positionals().next()?.get_possible_values();
-    let is_file =
-        Path::new(word).exists() || nearest(word, included.iter().map(PossibleValue::get_name)).is_some();
+
+    // Rule out files, near misses of included names, options and correct subcommands.
+    let file_argument = command.get_positionals().next()?;
+    let included = file_argument.get_possible_values();
+    let included_names = included.iter().map(PossibleValue::get_name);
+    let is_file = Path::new(word).exists() || nearest(word, included_names).is_some();
     if is_file || word.starts_with('-') || command.find_subcommand(word).is_some() {
         return None;
     }
-    if let Some(near) = nearest(word, command.get_subcommands().map(Command::get_name)) {
-        return Some(near.to_owned());
+
+    let subcommand_names = command.get_subcommands().map(Command::get_name);
+    if let Some(subcommand) = nearest(word, subcommand_names) {
+        return Some(subcommand.to_owned());
     }
 
-    // clap also recognises abbreviations, but only if no argument takes the word. Its best guess is the last.
-    let without_file = command.mut_arg("file", |file| file.long("file"));
-    let error = without_file.try_get_matches_from(["raft-play", word]).err()?;
+    // clap also recognises abbreviations, but only if no positional argument takes the word. So
+    // turn `FILE` into an option, and read the suggestions in clap's error. The last one is the
+    // best.
+    let without_positional = command.mut_arg("file", |file| file.long("file"));
+    let error = without_positional
+        .try_get_matches_from(["raft-play", word])
+        .err()?;
     match error.get(ContextKind::SuggestedSubcommand)? {
         ContextValue::Strings(names) => names.last().cloned(),
         _ => None,

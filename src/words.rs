@@ -10,7 +10,7 @@ pub(crate) fn counted(count: impl std::fmt::Display, noun: &str) -> String {
     format!("{count} {noun}{plural}")
 }
 
-/// Returns a name or path as one word of a command that the user may copy.
+/// Quotes a name or path if necessary, so that the user can copy it into a shell as one argument.
 pub(crate) fn shell_word(path: impl AsRef<Path>) -> String {
     SHELL.quote(&path.as_ref().to_string_lossy())
 }

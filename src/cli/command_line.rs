@@ -1,7 +1,8 @@
-//! The whole command line: each subcommand with the structs of its options, and the function that executes it.
+//! Defines each subcommand with the structs of its options, and dispatches it.
 //!
-//! If all fields of a struct are public, as in `RunArgs`, programs can build it, so it can't get another field.
-//! Its variant then has a private struct beside it, such as `AddedRunArgs`. A new option is a field there.
+//! If all fields of a struct are public, as in `RunArgs`, other programs can construct it, so it
+//! can't get another field. Its variant then has a second, private struct, such as `AddedRunArgs`.
+//! Add new options there.
 
 use std::io;
 use std::path::Path;
@@ -64,7 +65,7 @@ pub(crate) enum Subcommand {
     /// Run a cluster non-interactively, and print what happened
     #[command(after_help = run::EXAMPLES)]
     Run {
-        // This comes first, because `args` takes the values away.
+        // This must come first, because parsing `args` removes the values from the matches.
         #[command(flatten)]
         explicit: ExplicitRunOptions,
         #[command(flatten)]
@@ -74,9 +75,9 @@ pub(crate) enum Subcommand {
     },
     /// Inject random faults into many clusters to find violations
     #[command(after_help = with_python(fuzz::EXAMPLES))]
-    #[command(mut_arg("rules", |rules| rules.value_parser(values::any_rule_name())))]
+    #[command(mut_arg("rules", |rules| rules.value_parser(values::enclosing_rule_parser())))]
     Fuzz {
-        // This comes first, because `args` takes the values of `--break` away.
+        // This must come first, because parsing `args` removes the values of `--break`.
         #[command(flatten)]
         broken: fuzz::RulesToBreak,
         #[command(flatten)]
@@ -177,7 +178,7 @@ pub(crate) enum Subcommand {
 }
 
 impl CommandLine {
-    /// Returns a command line without any of the added options of the screen.
+    /// Creates a command line without `FILE`, and with the defaults of `AddedScreenArgs`.
     pub(crate) fn new(subcommand: Option<Subcommand>, screen: ScreenArgs) -> Self {
         Self {
             file: FileArg::default(),
@@ -196,7 +197,7 @@ impl CommandLine {
         outputs::check(MachineVtable::key_value(), &self)?;
 
         let result = match &self.subcommand {
-            Some(subcommand) => subcommand.perform(),
+            Some(subcommand) => subcommand.execute(),
             None => self.open::<KeyValue>(MachineVtable::key_value()),
         };
 
@@ -209,41 +210,52 @@ impl CommandLine {
         result
     }
 
-    /// Opens the screen, or hands a file without one to its subcommand.
+    /// Opens the screen. If `FILE` belongs to a subcommand, e.g. an experiment, runs that instead.
     pub(super) fn open<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {
-        let saves = shelf_for(vtable, &self.screen)?;
-        match RunStartSpec::read(&saves, self.screen.options(&self.added, &self.file))? {
-            Ok(start) => screen::<M>(saves, &self.screen, start, self.added.is_prompt),
-            Err(suggestion) => match self
-                .subcommand_for(&suggestion)
-                .filter(|_| !vtable.is_custom_machine())
-            {
-                Some(subcommand) => subcommand.perform(),
+        let save_store = shelf_for(vtable, &self.screen)?;
+        let start_args = self.screen.to_start_args(&self.added, &self.file);
+
+        match RunStartSpec::read(&save_store, start_args)? {
+            Ok(start) => screen::<M>(save_store, &self.screen, start, self.added.is_prompt),
+            // Only raft-play itself has these subcommands.
+            Err(suggestion) if vtable.is_custom_machine() => Err(suggestion.into()),
+            Err(suggestion) => match self.parse_suggested_subcommand(&suggestion) {
+                Some(subcommand) => subcommand.execute(),
                 None => Err(suggestion.into()),
             },
         }
     }
 
-    /// Returns `None` if the file needs more than a subcommand, or if that would drop an option of the
-    /// screen.
-    fn subcommand_for(
-        &self,
-        SuggestedCommand { file, command, .. }: &SuggestedCommand,
-    ) -> Option<Subcommand> {
-        // A pipe has been read already.
-        let is_readable = file != STDIN && (Path::new(file).is_file() || !Path::new(file).exists());
-        let line = Self::try_parse_from(["raft-play", command, "--", file]).ok()?;
-        line.subcommand.filter(|_| self.file.is_alone && is_readable)
+    /// Parses `raft-play COMMAND -- FILE`. Returns `None` if that can't replace this command line.
+    fn parse_suggested_subcommand(&self, suggestion: &SuggestedCommand) -> Option<Subcommand> {
+        let SuggestedCommand { file, command, .. } = suggestion;
+
+        // The subcommand would ignore the options of the screen.
+        if !self.file.is_alone {
+            return None;
+        }
+
+        // A pipe was already consumed to detect the kind of its contents.
+        let path = Path::new(file);
+        let is_pipe = file == STDIN || (!path.is_file() && path.exists());
+        if is_pipe {
+            return None;
+        }
+
+        // This fails if the file needs more than a subcommand, as in `replay LOG --mapping FILE`.
+        let command_line = Self::try_parse_from(["raft-play", command, "--", file]).ok()?;
+        command_line.subcommand
     }
 }
 
 impl Subcommand {
-    fn perform(&self) -> Result<ExitCode, CliError> {
+    /// Calls the handler of the subcommand, and returns the exit code.
+    fn execute(&self) -> Result<ExitCode, CliError> {
         let out = || io::stdout().lock();
-        let complaints = || io::stderr().lock();
+        let stderr = || io::stderr().lock();
         let vtable = MachineVtable::key_value();
 
         match self {
@@ -255,10 +267,10 @@ impl Subcommand {
                 explicit,
                 args,
                 added,
-            } => run::run::<KeyValue>(vtable, args, (added, *explicit), &mut out(), &mut complaints()),
+            } => run::run::<KeyValue>(vtable, args, (added, *explicit), &mut out(), &mut stderr()),
             Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(vtable, args, &broken.0, &mut out()),
             Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
-            Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut complaints()),
+            Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut stderr()),
             Self::Experiment { args, rules } => match (&args.experiment, &args.open) {
                 (Some(name), Some(trial)) => show(experiment::trial(name, trial, rules)?),
                 (Some(_) | None, _) => experiment::run(args, rules, &mut out()),
@@ -288,9 +300,9 @@ impl Subcommand {
             Self::Watch(args) => watch::watch(args),
             Self::Bench(args) => bench::bench(args, &mut out()),
             #[cfg(not(feature = "serve"))]
-            Self::MissingServe(_) => Err(missing("serve", "")),
+            Self::MissingServe(_) => Err(missing_feature_error("serve", "")),
             #[cfg(not(feature = "web"))]
-            Self::MissingWeb(_) => Err(missing("web", "    web/build\n")),
+            Self::MissingWeb(_) => Err(missing_feature_error("web", "    web/build\n")),
             Self::Drill(args) => drill::drill(args, &mut out()),
             Self::Without(args) => without::without(args, &mut out()),
             #[cfg(feature = "tui")]
@@ -300,11 +312,13 @@ impl Subcommand {
     }
 }
 
-/// Returns the error for a feature that this build lacks.
+/// Returns the error for a feature that this build lacks. It shows how to install the feature.
+///
+/// `preparation` is empty, or has the indented command lines that must precede `cargo install`.
 #[cfg(not(all(feature = "serve", feature = "web")))]
-fn missing(feature: &str, first_step: &str) -> CliError {
+fn missing_feature_error(feature: &str, preparation: &str) -> CliError {
     CliError::Usage(format!(
         "this build lacks the feature `{feature}`. To add it, run this in the \
-         source folder:\n{first_step}    cargo install --locked --path . --features {feature}"
+         source folder:\n{preparation}    cargo install --locked --path . --features {feature}"
     ))
 }

@@ -17,20 +17,19 @@ use std::time::Duration;
 use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::played_by;
-use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::save::{Overwrite, Shelf};
 use raft_play_files::{possible, save};
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::{MachineVtable, ServerNames, error_with_names, history_in, new_diagram};
 use raft_simulator::check::Property;
-use raft_simulator::playground::{Spacetime, TimedCommand, World};
+use raft_simulator::playground::{Spacetime, World};
 
 pub(super) use self::line::{print_line, terminal_columns};
+use self::long_notes::warn_about_long_notes;
 use self::output::RunOutputWriter;
-use self::plan::{RunPlan, options, without_files};
+use self::plan::{RunPlan, collect_start_args, without_output_files};
 use self::playing::HeadlessRun;
-use super::progress::ProgressLine;
 use super::report::{hash_text, json_of};
 use super::start::{
     self, ExplicitRunOptions, OpenArgs, RuleArgs, RunStartSpec, SceneTexts, StartedCluster, WorldSource,
@@ -66,7 +65,7 @@ Exit codes:
 #[command(group(clap::ArgGroup::new("drawn").multiple(true)))]
 pub struct RunArgs {
     /// A scene, a save, `last`, a script, a lecture, or any other file that raft-play can open
-    #[arg(value_name = "FILE", value_parser = values::save_name(), hide_possible_values = true)]
+    #[arg(value_name = "FILE", value_parser = values::save_name_parser(), hide_possible_values = true)]
     pub save_to_load: Option<String>,
     /// Number of servers, 1 to 25 [default: 5, or as many as --data-dir holds]
     #[arg(long, short, value_name = "N", value_parser = values::nodes)]
@@ -117,11 +116,11 @@ pub struct RunArgs {
     #[arg(long, requires = "record")]
     pub steps: bool,
     /// Draw or record only this time range of the run, in simulated seconds
-    #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::stretch)]
+    #[arg(long, value_name = "FROM..TO", requires = "drawn", value_parser = values::parse_time_range)]
     pub stretch: Option<(VirtualTime, VirtualTime)>,
     /// The result that gives exit code 0: `none` for no violation, or a violation such as
     /// `violation:LeaderCompleteness`
-    #[arg(long, value_name = "WHAT", default_value = "none", value_parser = values::expectation)]
+    #[arg(long, value_name = "WHAT", default_value = "none", value_parser = values::parse_expectation)]
     pub expect: Expectation,
 }
 
@@ -141,101 +140,105 @@ pub(crate) struct AddedRunArgs {
     first_lines: Vec<String>,
 }
 
-/// Runs the clusters of a start and prints the output. The exit code depends on the expected result.
+/// Executes `raft-play run`: runs each cluster that the options describe, and prints its events.
+///
+/// The exit code is 0 if nothing failed and the violations match `--expect`.
 pub(super) fn run<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     args: &RunArgs,
     (added, explicit): (&AddedRunArgs, ExplicitRunOptions),
     out: &mut impl Write,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
     if added.story && args.format == Format::Json {
         return Err(CliError::Usage(
             "--story prints text. Leave out --format json".to_owned(),
         ));
     }
+
     let shelf = start::shelf(vtable, args.save_limit);
-    let mut start = RunStartSpec::read(&shelf, options(args, added, explicit))??;
-    start.script_first_lines(&shelf)?;
+    let mut start = RunStartSpec::read(&shelf, collect_start_args(args, added, explicit))??;
+    start.move_do_lines_into_script(&shelf)?;
+
     #[cfg(feature = "tui")]
     if let start::RunSubject::Recording(path) = &start.subject {
-        return recorded::run(path, args, added, out);
+        return recorded::print_recording(path, args, added, out);
     }
 
     let clusters = start.clusters::<M>(&shelf)?;
     for remark in &start.remarks {
-        writeln!(complaints, "warning: {remark}")?;
+        writeln!(stderr, "warning: {remark}")?;
     }
 
-    let count = clusters.len();
-    let mut outcome = RunOutcome::default();
+    // A lesson can have several clusters. Each one then gets a heading.
+    let cluster_count = clusters.len();
+    let prints_titles = cluster_count > 1 && args.format == Format::Text;
+    let mut total = RunOutcome::default();
     for (cluster, number) in clusters.into_iter().zip(1..) {
-        if let (WorldSource::Save(save, _), true) =
-            (&cluster.source, count > 1 && args.format == Format::Text)
-        {
-            let gap = if number > 1 { "\n" } else { "" };
-            writeln!(out, "{gap}{}", save.title.as_deref().unwrap_or_default())?;
+        if prints_titles && let WorldSource::Save(save, _) = &cluster.source {
+            let separator = if number > 1 { "\n" } else { "" };
+            writeln!(out, "{separator}{}", save.title.as_deref().unwrap_or_default())?;
         }
 
-        let args = if number == count {
+        // An output file can describe only one cluster, so only the last cluster writes files.
+        let is_last = number == cluster_count;
+        let args = if is_last {
             args
         } else {
-            &without_files(args)
+            &without_output_files(args)
         };
-        let plan = RunPlan::of::<M>(cluster, &shelf, args, explicit, complaints)?;
-        let own = run_cluster::<M>(plan, &shelf, args, added, out, complaints)?;
-        outcome.has_failed |= own.has_failed;
-        outcome.violated.extend(own.violated);
+        let plan = RunPlan::new::<M>(cluster, &shelf, args, explicit, stderr)?;
+        let outcome = run_cluster::<M>(plan, &shelf, args, added, out, stderr)?;
+        total.has_failed |= outcome.has_failed;
+        total.violated.extend(outcome.violated);
     }
 
-    let is_expected = !outcome.has_failed && is_expected(args.expect, &outcome.violated, complaints)?;
-    Ok(if is_expected {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    if total.has_failed {
+        return Ok(ExitCode::FAILURE);
+    }
+    Ok(check_expectation(args.expect, &total.violated, stderr)?)
 }
 
 /// The result of a run.
 #[derive(Default)]
 struct RunOutcome {
-    /// True if a command or the servers' files have failed.
+    /// True if a command was refused, or the servers' files could not be written.
     has_failed: bool,
     violated: Vec<Property>,
 }
 
+/// Starts one cluster, plays its commands, and writes the output files that `args` asks for.
 fn run_cluster<M: Inspect + Default>(
     plan: RunPlan,
     shelf: &Shelf,
     args: &RunArgs,
     added: &AddedRunArgs,
     out: &mut impl Write,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
     let vtable = played_by(shelf);
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
-        record::<M>(vtable, path, &plan, args)?;
+        write_animation::<M>(vtable, path, &plan, args)?;
     }
 
+    // Start the cluster. That consumes its source, so the past for `--save` is built first.
     let RunPlan {
         cluster,
-        commands,
-        statuses,
-        end,
-        events,
-        stops_at_violations,
-        unread,
-        path,
+        timeline,
         programs,
         interrupted,
     } = plan;
-    let mut past = args.save.as_ref().and_then(|_| cluster.past_until(end));
+    let mut past = if args.save.is_some() {
+        cluster.past_for_new_save(timeline.end)
+    } else {
+        None
+    };
     let StartedCluster {
         mut world,
         narrator,
         scene,
-        then,
+        scheduled,
     } = start::begin::<M>(
         vtable,
         cluster.source,
@@ -243,155 +246,164 @@ fn run_cluster<M: Inspect + Default>(
         args.host.into(),
         cluster.data_dir,
     )?;
-    let is_impossible = warn_of_start(&mut world, &scene, &cluster.name, complaints)?;
-    if commands.is_empty() {
-        point_to_slides(&scene, &cluster.name, complaints)?;
+
+    warn_about_long_notes(&scene.notes, &cluster.name, stderr)?;
+    let is_start_impossible = warn_if_start_is_impossible(&mut world, &scene, stderr)?;
+    if timeline.commands.is_empty() {
+        suggest_lecture_option(&scene, &cluster.name, stderr)?;
     }
+
+    // Set up the output.
     let seed = world.snapshot().seed;
+    configure_event_recording(&mut world, args)?;
+    let diagram = args.lamport.as_ref().map(|_| {
+        let (from, to) = args.stretch.unwrap_or((world.now(), timeline.end));
+        new_diagram::<M>(
+            &world.snapshot(),
+            from,
+            to.min(timeline.end),
+            vtable,
+            scene.server_names(),
+        )
+    });
+    let output = RunOutputWriter::new(args, added, narrator, diagram, out);
+    let mut run = HeadlessRun::new(output, &timeline, &scheduled, programs, interrupted, args.format);
+    run.output.print_earlier_violations(&world)?;
+
+    // Commands that the save has scheduled for after the end go into the new save. Late commands of
+    // the script don't.
+    let mut postponed = scheduled;
+    postponed.retain(|command| command.at > timeline.end);
+    let play_result = run.play_timeline(&mut world, &timeline, &scene, postponed.len(), stderr);
+
+    // Flush before reporting an error, because the last rows can explain why a command failed.
+    run.output.flush_story()?;
+    drop(run.progress);
+
+    // `CliError::Command` would say `S1`, so it is formatted here if the servers have custom names.
+    let names = scene.server_names();
+    if let Err(CliError::Command { path, at, source }) = &play_result
+        && !names.is_empty()
+    {
+        let reason = error_with_names(source, &names);
+        writeln!(stderr, "{}: the command at {at}: {reason}", path.display())?;
+        return Ok(RunOutcome {
+            has_failed: true,
+            violated: Vec::new(),
+        });
+    }
+    play_result?;
+
+    // Write the results.
+    if let (Some(path), Some(diagram)) = (&args.lamport, run.output.diagram) {
+        let title = scene.title.clone().unwrap_or_else(|| format!("Seed {seed}"));
+        write_diagram(path, diagram, &title, stderr)?;
+    }
+    if let Some(path) = &args.save {
+        if let Some(past) = &mut past {
+            past.extend(run.executed, world.now(), world.carried_out());
+        }
+        start::save(
+            &mut world,
+            scene,
+            (postponed, past, cluster.joined_commands),
+            (path, shelf),
+        )?;
+    }
+    if is_start_impossible && !world.violations().is_empty() {
+        writeln!(stderr, "A guarantee is violated. {}", possible::CAUSE)?;
+    }
+    finish_run(world, &names, args, out, stderr)
+}
+
+/// Makes the world record client calls for `--history`, and discard events that no output reads.
+fn configure_event_recording<M: Inspect + Default>(
+    world: &mut World<M>,
+    args: &RunArgs,
+) -> Result<(), CliError> {
     if args.history.is_some() {
         world.keep_calls().map_err(CliError::NoHistory)?;
     }
     if args.format == Format::Json && args.lamport.is_none() {
         world.keep_no_records();
     }
-    let diagram = args.lamport.as_ref().map(|_| {
-        let (from, to) = args.stretch.unwrap_or((world.now(), end));
-        new_diagram::<M>(&world.snapshot(), from, to.min(end), vtable, scene.names())
-    });
-    let mut run = HeadlessRun {
-        output: RunOutputWriter::new(args, added, narrator, diagram, out),
-        scripted: commands
-            .iter()
-            .filter(|timed| start::is_scheduled(timed, &then))
-            .cloned()
-            .collect(),
-        early: Vec::new(),
-        done: Vec::new(),
-        interrupted,
-        programs,
-        line: ProgressLine::new(args.format == Format::Json || !io::stdout().is_terminal()),
-    };
-    run.output.tell_earlier_violations(&world)?;
-
-    // If the save contains commands for a later time, they are written to the new save. Commands of
-    // the script are not.
-    let still: Vec<TimedCommand> = then.iter().filter(|timed| timed.at > end).cloned().collect();
-    let due = commands.partition_point(|timed| timed.at <= end);
-    let to_the_end = CommandPlayer::to(end, events).stopping_at_violations(stops_at_violations);
-    let ran = run
-        .print_statuses(&mut world, &statuses, &commands, &scene, &path)
-        .and_then(|()| run.play(&mut world, to_the_end, &commands[..due], &path))
-        .and_then(|is_whole| {
-            let late = if is_whole { commands.len() - due } else { 0 };
-            let left = unread + late.saturating_sub(still.len());
-            Ok(run.complain_of_commands((left, end), &path, complaints)?)
-        });
-
-    // The last rows can explain why a command has failed.
-    run.output.finish()?;
-    drop(run.line);
-
-    let names = scene.names();
-    // The released error would say `S1`.
-    if let (Err(CliError::Command { path, at, source }), false) = (&ran, names.is_empty()) {
-        let reason = error_with_names(source, &names);
-        writeln!(complaints, "{}: the command at {at}: {reason}", path.display())?;
-        return Ok(RunOutcome {
-            has_failed: true,
-            violated: Vec::new(),
-        });
-    }
-    ran?;
-
-    if let (Some(path), Some(diagram)) = (&args.lamport, run.output.diagram) {
-        let title = scene.title.clone();
-        let title = title.unwrap_or_else(|| format!("Seed {seed}"));
-        write_diagram(path, diagram, &title, complaints)?;
-    }
-    if let Some(path) = &args.save {
-        if let Some(past) = &mut past {
-            past.extend(run.done, world.now(), world.carried_out());
-        }
-        start::save(&mut world, scene, (still, past, cluster.joined), (path, shelf))?;
-    }
-    if is_impossible && !world.violations().is_empty() {
-        writeln!(complaints, "A guarantee is violated. {}", possible::CAUSE)?;
-    }
-    finish(world, &names, args, out, complaints)
+    Ok(())
 }
 
-/// Tells a person how to see more than heartbeats of a scene that waits for their actions.
-fn point_to_slides(scene: &SceneTexts, name: &str, complaints: &mut impl Write) -> io::Result<()> {
+/// Suggests `run --lecture` for a scene that waits for the user's actions, and would otherwise show
+/// only heartbeats. The hint is printed only on a terminal.
+fn suggest_lecture_option(scene: &SceneTexts, save_name: &str, stderr: &mut impl Write) -> io::Result<()> {
+    if !io::stderr().is_terminal() {
+        return Ok(());
+    }
+
     let mut slides = scene.notes.iter().filter_map(|note| note.lecture.as_deref());
-    if io::stderr().is_terminal() && slides.any(|slide| !slide.commands.is_empty()) {
-        let name = shell_word(name);
+    let has_actions = slides.any(|slide| !slide.commands.is_empty());
+    if has_actions {
+        let quoted_name = shell_word(save_name);
         writeln!(
-            complaints,
-            "This scene waits for your actions. To play them: raft-play run --lecture {name}"
+            stderr,
+            "This scene waits for your actions. To play them: raft-play run --lecture {quoted_name}"
         )?;
     }
     Ok(())
 }
 
-/// Prints what is amiss with the start of a run. Returns true if Raft can't reach it.
-fn warn_of_start<M: Inspect + Default>(
+/// Prints a warning and returns true if Raft can't reach the initial state of the cluster.
+fn warn_if_start_is_impossible<M: Inspect + Default>(
     world: &mut World<M>,
     scene: &SceneTexts,
-    name: &str,
-    complaints: &mut impl Write,
-) -> Result<bool, CliError> {
-    long_notes::warn(
-        &scene.notes,
-        Some(name).filter(|name| !name.is_empty()),
-        complaints,
-    )?;
-
-    // Only a state that was written by hand can be impossible, and that has no events yet.
-    let warning = (world.happened() == 0).then(|| possible::warning(&world.snapshot()));
-    let Some(warning) = warning.flatten() else {
+    stderr: &mut impl Write,
+) -> io::Result<bool> {
+    // Only a state that was written by hand can be impossible, and such a state has no events yet.
+    if world.happened() != 0 {
+        return Ok(false);
+    }
+    let Some(warning) = possible::warning(&world.snapshot()) else {
         return Ok(false);
     };
+
     writeln!(
-        complaints,
+        stderr,
         "warning: {}",
-        scene.names().replace_usual_names(&warning)
+        scene.server_names().replace_usual_names(&warning)
     )?;
     Ok(true)
 }
 
-/// Writes the client history and the result, and returns its outcome.
-fn finish<M: Inspect + Default>(
+/// Writes the client history, prints the final state, and syncs the servers' files.
+fn finish_run<M: Inspect + Default>(
     mut world: World<M>,
     names: &ServerNames,
     args: &RunArgs,
     out: &mut impl Write,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<RunOutcome, CliError> {
     if let (Some(path), Some(history)) = (&args.history, history_in(&world)) {
-        write_history(path, &history, complaints)?;
+        write_history(path, &history, stderr)?;
     }
+
     match args.format {
-        Format::Text => sum_up(&mut world, names, out)?,
+        Format::Text => print_summary(&mut world, names, out)?,
         Format::Json => writeln!(out, "{}", json_of(&mut world, names))?,
     }
+
     world.sync_mirrors();
-    let failures = world.drain_complaints();
-    for failure in &failures {
-        writeln!(complaints, "{failure}")?;
+    let file_errors = world.drain_complaints();
+    for error in &file_errors {
+        writeln!(stderr, "{error}")?;
     }
+
+    let violations = world.violations();
     Ok(RunOutcome {
-        has_failed: !failures.is_empty(),
-        violated: world
-            .violations()
-            .iter()
-            .map(|violation| violation.property)
-            .collect(),
+        has_failed: !file_errors.is_empty(),
+        violated: violations.iter().map(|violation| violation.property).collect(),
     })
 }
 
-/// Records the run, or a part of it, in presenter mode.
+/// Writes the animation for `--record`. It shows a copy of the cluster in presenter mode.
 #[cfg(feature = "tui")]
-fn record<M: Inspect + Default>(
+fn write_animation<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     path: &Path,
     plan: &RunPlan,
@@ -402,61 +414,71 @@ fn record<M: Inspect + Default>(
     use raft_play_screen::export::animation::{self, Shot};
     use raft_play_screen::state::action::Size;
     use raft_play_screen::state::view::View;
+
+    const SCREEN_SIZE: Size = Size {
+        width: 120,
+        height: 36,
+    };
+
     let format = animation::Format::of(path).map_err(CliError::Usage)?;
-    let (started, end) = (plan.cluster.copy::<M>(vtable, None)?, plan.end);
-    let (from, to) = args.stretch.unwrap_or((started.world.now(), end));
-    let mut world = NarratedWorld::new(started.world, started.narrator).followed_by(plan.commands.clone());
-    raft_play_screen::__private::label(&mut world, started.scene.labels);
+    let copy = plan.cluster.start_copy::<M>(vtable, None)?;
+
+    let end = plan.timeline.end;
+    let (from, to) = args.stretch.unwrap_or((copy.world.now(), end));
     let shot = Shot {
         from,
         to: to.min(end),
         steps: args.steps,
-        size: Size {
-            width: 120,
-            height: 36,
-        },
+        size: SCREEN_SIZE,
         view: View {
             presents: true,
             ..View::default()
         },
     };
-    let film = animation::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
-    save::write_text(path, &film, Overwrite::Replace)?;
+
+    let commands = plan.timeline.commands.clone();
+    let mut world = NarratedWorld::new(copy.world, copy.narrator).followed_by(commands);
+    raft_play_screen::__private::label(&mut world, copy.scene.labels);
+
+    let contents = animation::record(Session::new(world), &shot, format).map_err(CliError::Usage)?;
+    save::write_text(path, &contents, Overwrite::Replace)?;
     Ok(())
 }
 
-/// Writes the space-time diagram.
+/// Writes the space-time diagram as SVG. Warns if the diagram is cut short.
 fn write_diagram(
     path: &Path,
     diagram: Spacetime,
     title: &str,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<(), CliError> {
-    if let Some(at) = diagram.full_at() {
+    if let Some(cutoff_time) = diagram.full_at() {
         writeln!(
-            complaints,
-            "{}: the diagram is full and ends at {at} s. --stretch FROM..TO draws another part",
+            stderr,
+            "{}: the diagram is full and ends at {cutoff_time} s. --stretch FROM..TO draws another part",
             path.display()
         )?;
     }
+
     save::write_text(path, &diagram.svg(title), Overwrite::Replace)?;
     Ok(())
 }
 
-/// Writes the client history.
-fn write_history(path: &Path, history: &History, complaints: &mut impl Write) -> Result<(), CliError> {
+/// Writes the client history as JSON or RON, depending on the file extension.
+fn write_history(path: &Path, history: &History, stderr: &mut impl Write) -> Result<(), CliError> {
     let is_json = path
         .extension()
-        .is_some_and(|ending| ending.eq_ignore_ascii_case("json"));
+        .is_some_and(|extension| extension.eq_ignore_ascii_case("json"));
     let text = if is_json {
         json_text(history)
     } else {
         ron_text(history)
     };
     save::write_text(path, &text, Overwrite::Replace)?;
+
     if text.len() as u64 > save::BYTES_MAX {
         writeln!(
-            complaints,
+            stderr,
             "{}: this history is large. check-history needs --max-bytes {} to read it",
             path.display(),
             text.len()
@@ -465,28 +487,27 @@ fn write_history(path: &Path, history: &History, complaints: &mut impl Write) ->
     Ok(())
 }
 
-fn sum_up<M: Inspect + Default>(
+/// Prints e.g. `0.300  end: S5 leads term 1, committed up to 1, trace 935f…`. A second line counts
+/// the steps that broke a rule, if there were any.
+fn print_summary<M: Inspect + Default>(
     world: &mut World<M>,
     names: &ServerNames,
     out: &mut impl Write,
 ) -> io::Result<()> {
     let cluster = world.snapshot();
-    let leader = match cluster.leaders().first() {
+    let leadership = match cluster.leaders().first() {
         Some(leader) => format!("{} leads term {}", names.of(leader.id), leader.term),
         None => "no leader".to_owned(),
     };
-    let commit = cluster
-        .nodes
-        .iter()
-        .map(|node| node.commit)
-        .max()
-        .unwrap_or_default();
-    let hash = hash_text(world.trace_hash());
+    let commit_indexes = cluster.nodes.iter().map(|node| node.commit);
+    let highest_commit = commit_indexes.max().unwrap_or_default();
+    let trace_hash = hash_text(world.trace_hash());
     writeln!(
         out,
-        "{:>9}  end: {leader}, committed up to {commit}, trace {hash}",
+        "{:>9}  end: {leadership}, committed up to {highest_commit}, trace {trace_hash}",
         cluster.now
     )?;
+
     match world.wrong_steps().len() {
         0 => Ok(()),
         1 => writeln!(
@@ -502,18 +523,20 @@ fn sum_up<M: Inspect + Default>(
     }
 }
 
-/// Returns true if the run ended as expected. If a violation is missing, says so.
-fn is_expected(
-    expected: Expectation,
+/// Compares the violations with `--expect`, and returns the exit code. Prints a message if the
+/// expected violation did not occur.
+fn check_expectation(
+    expectation: Expectation,
     violated: &[Property],
-    complaints: &mut impl Write,
-) -> io::Result<bool> {
-    let Expectation::Violation(property) = expected else {
-        return Ok(violated.is_empty());
-    };
-    let is_violated = violated.contains(&property);
-    if !is_violated {
-        writeln!(complaints, "{property} was not violated, but --expect demands it")?;
+    stderr: &mut impl Write,
+) -> io::Result<ExitCode> {
+    match expectation {
+        Expectation::None if violated.is_empty() => Ok(ExitCode::SUCCESS),
+        Expectation::None => Ok(ExitCode::FAILURE),
+        Expectation::Violation(property) if violated.contains(&property) => Ok(ExitCode::SUCCESS),
+        Expectation::Violation(property) => {
+            writeln!(stderr, "{property} was not violated, but --expect demands it")?;
+            Ok(ExitCode::FAILURE)
+        }
     }
-    Ok(is_violated)
 }

@@ -2,11 +2,13 @@
 
 mod first;
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::{played_by, playing};
 use raft_play_files::lecture::Lecture;
 use raft_play_files::recording;
@@ -34,6 +36,7 @@ use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ProgramSource as _};
+use tempfile::TempDir;
 
 use self::first::ScreenStartupPlan;
 use super::config::{self, ScreenConfig};
@@ -61,71 +64,73 @@ pub struct AppearanceArgs {
     config: Option<PathBuf>,
 }
 
-/// Shows a real cluster until the user quits. Prints `farewell` then.
+/// Shows a real cluster, live or recorded, until the user quits. Then prints `farewell`.
 pub(super) fn show_observed(
     world: ObservedWorld,
     is_live: bool,
     appearance: &AppearanceArgs,
     farewell: String,
 ) -> Result<ExitCode, CliError> {
+    const REAL_TIME: Speed = Speed::Times {
+        numerator: 1,
+        denominator: 1,
+    };
+
     let config = config::read(appearance.config.as_deref())?;
-    let options = ScreenOptions {
-        mouse: mouse(appearance.no_mouse, &config),
+    let screen_options = ScreenOptions {
+        mouse: choose_mouse_mode(appearance.no_mouse, &config),
         log: None,
         headless: String::new(),
     };
-    let start = Start {
-        speed: Some(Speed::Times {
-            numerator: 1,
-            denominator: 1,
-        }),
+    let start_options = Start {
+        speed: Some(REAL_TIME),
         theme: theme(appearance.theme.or(config.theme)),
-        ascii: appearance.ascii || config.ascii || !shows_unicode(|name| std::env::var(name).ok()),
-        motion: motion(config.motion),
+        ascii: appearance.ascii || config.ascii || !supports_unicode(read_env_var),
+        motion: choose_motion(config.motion),
         ..Start::default()
     };
     keymap::install(config.keys);
-    let end = world.known_until();
+
+    let recording_end = world.known_until();
     let desk = ObservedDesk {
         store: start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
         farewell,
     };
-    let mut app = observing(world, desk, start);
-    advise_on_signs(&mut app);
+    let mut app = observing(world, desk, start_options);
+    warn_about_wide_symbols(&mut app);
+
+    // A recording is played to its end once, so that the user can go to any moment.
     if !is_live {
-        // The whole recording is read once, so that the user can go to any moment.
-        app.repeat_later(Repeat {
-            until: end,
-            events: u32::MAX,
-            ..Repeat::default()
-        });
+        schedule_fast_forward(&mut app, recording_end);
     }
-    let exit = play(&mut app, &options)?;
+
+    let exit = play(&mut app, &screen_options)?;
     Ok(ExitCode::from(exit.code()))
 }
 
-/// Shows a recording of a real cluster.
+/// Reads a recording of a real cluster, and shows it until the user quits.
 fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> {
     if let Some(missing) = terminal::missing() {
         let headless = format!("raft-play run {}", shell_word(path));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
+
+    let recording = recording::read(path).map_err(|problem| CliError::Recording {
+        path: path.to_owned(),
+        problem,
+    })?;
+
     let appearance = AppearanceArgs {
         theme: args.theme,
         ascii: args.ascii,
         no_mouse: args.no_mouse,
         config: args.config.clone(),
     };
-    let wrong = |problem| CliError::Recording {
-        path: path.to_owned(),
-        problem,
-    };
-    let world = ObservedWorld::recorded(recording::read(path).map_err(wrong)?);
     let farewell = format!("To see it again: raft-play --load {}", shell_word(path));
-    show_observed(world, false, &appearance, farewell)
+    show_observed(ObservedWorld::recorded(recording), false, &appearance, farewell)
 }
 
-/// Runs the screen or the prompt until the user quits.
+/// Opens `start` on the full screen or at the prompt, and runs until the user quits.
 pub(super) fn screen<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
@@ -133,7 +138,7 @@ pub(super) fn screen<M: Inspect + Default>(
     is_prompt: bool,
 ) -> Result<ExitCode, CliError> {
     if let RunSubject::Recording(path) = &start.subject {
-        if is_prompt || !start.first_lines.is_empty() {
+        if is_prompt || !start.do_lines.is_empty() {
             return Err(CliError::Usage(format!(
                 "a recording takes no commands. This prints it: raft-play run {}",
                 shell_word(path)
@@ -141,49 +146,46 @@ pub(super) fn screen<M: Inspect + Default>(
         }
         return show_recording(path, args);
     }
+
     let replayed = args
         .replay
         .as_ref()
         .map(|recording| ReplayedCluster::new(recording, Vec::new()));
 
-    let usual_nodes = config::read(args.config.as_deref())?.nodes;
+    let configured_nodes = config::read(args.config.as_deref())?.nodes;
     let file_warnings = start.file_warnings.clone();
-    let mut first = ScreenStartupPlan {
-        is_prompt,
-        ..ScreenStartupPlan::of::<M>(start, &shelf, args, usual_nodes)?
-    };
+    let mut plan = ScreenStartupPlan::new::<M>(start, &shelf, args, configured_nodes)?;
+    plan.is_prompt = is_prompt;
     if !is_prompt {
-        // The full screen covers standard error.
-        first.remarks.extend(file_warnings);
+        // These warnings were printed to standard error, but the full screen covers them.
+        plan.remarks.extend(file_warnings);
     }
 
-    let mut shown = screen_of::<M>(shelf, args, first, replayed.as_ref());
-    if let Err(CliError::Screen(ScreenError::NoTerminal { headless, .. })) = &mut shown {
+    let mut result = run_app::<M>(shelf, args, plan, replayed.as_ref());
+    if let Err(CliError::Screen(ScreenError::NoTerminal { headless, .. })) = &mut result {
         headless.push_str("\nOr add --repl to your command, for a prompt that also works through pipes");
     }
-    shown
+    result
 }
 
-/// Returns the store for saves, with the limit of the options or of the configuration.
+/// Returns the store for saves, with the size limit from `--save-limit` or the configuration.
 pub(super) fn shelf_for(vtable: &'static MachineVtable, args: &ScreenArgs) -> Result<Shelf, CliError> {
     let config = config::read(args.config.as_deref())?;
-    Ok(start::shelf(
-        vtable,
-        args.save_limit.unwrap_or(config.save_limit()),
-    ))
+    let limit_mib = args.save_limit.unwrap_or(config.save_limit());
+    Ok(start::shelf(vtable, limit_mib))
 }
 
 /// Shows the log of another implementation, up to its first violation.
 pub(super) fn show_replay(args: &ScreenArgs, replayed: &ReplayedCluster) -> Result<ExitCode, CliError> {
-    show_with(args, Opening::New(args.nodes, args.seed), Some(replayed))
+    run_key_value_app(args, Opening::New(args.nodes, args.seed), Some(replayed))
 }
 
 /// Shows a save that is not in a file, for example a trial of an experiment.
 pub(super) fn show(save: impl Into<SavedRun>) -> Result<ExitCode, CliError> {
-    show_with(&ScreenArgs::default(), Opening::Run(Box::new(save.into())), None)
+    run_key_value_app(&ScreenArgs::default(), Opening::Run(Box::new(save.into())), None)
 }
 
-/// Shows something for a subcommand.
+/// Opens the screen for a subcommand, for example on the course or on a quiz.
 pub(super) fn show_opening(appearance: &AppearanceArgs, opening: Opening) -> Result<ExitCode, CliError> {
     let args = ScreenArgs {
         theme: appearance.theme,
@@ -192,171 +194,226 @@ pub(super) fn show_opening(appearance: &AppearanceArgs, opening: Opening) -> Res
         config: appearance.config.clone(),
         ..ScreenArgs::default()
     };
-    show_with(&args, opening, None)
+    run_key_value_app(&args, opening, None)
 }
 
-fn show_with(
+/// Shows `opening` on the full screen, with the built-in key-value store as the state machine.
+fn run_key_value_app(
     args: &ScreenArgs,
     opening: Opening,
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
-    screen_of::<KeyValue>(
-        shelf_for(MachineVtable::key_value(), args)?,
-        args,
-        opening.into(),
-        replayed,
-    )
+    let shelf = shelf_for(MachineVtable::key_value(), args)?;
+    run_app::<KeyValue>(shelf, args, opening.into(), replayed)
 }
 
-fn screen_of<M: Inspect + Default>(
+/// Builds the app from `plan`, and runs the full screen or the prompt until the user quits.
+fn run_app<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
-    mut first: ScreenStartupPlan,
+    mut plan: ScreenStartupPlan,
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
     let config = config::read(args.config.as_deref())?;
-    let options = ScreenOptions {
-        mouse: mouse(args.no_mouse, &config),
+    let screen_options = ScreenOptions {
+        mouse: choose_mouse_mode(args.no_mouse, &config),
         log: args.log_file.clone(),
-        headless: headless(args, &first, &shelf),
+        headless: suggest_headless_command(args, &plan, &shelf),
     };
-    let mut start = start_of(args, &config)?;
-    let is_paused = start.is_paused;
-    start.first_steps &= first.scripted.is_none() && first.lines.is_empty() && !first.is_prompt;
-    start.is_paused |= first.typed.is_some();
+    let mut start_options = build_start_options(args, &config)?;
+    let is_paused_by_user = start_options.is_paused;
+    plan.adjust_start_options(&mut start_options);
 
-    if !first.is_prompt
+    if !plan.is_prompt
         && let Some(missing) = terminal::missing()
     {
-        check_opening::<M>(shelf, args, first.opening, start)?;
-        // Only the input is redirected, so the user probably sends commands.
-        let headless = match missing {
-            Missing::Input => format!(
-                "{}. For commands on standard input, add: --commands -",
-                options.headless
-            ),
-            Missing::Output => options.headless,
-        };
-        return Err(ScreenError::NoTerminal { missing, headless }.into());
+        // A wrong name or file is the first thing to correct, so that error takes precedence.
+        validate_opening::<M>(shelf, args, plan.opening, start_options)?;
+        return Err(no_terminal_error(missing, screen_options.headless));
     }
 
-    let typed_lines = first.is_prompt.then(|| prepare_line_editor(&shelf)).flatten();
-    let script = first.rehearse::<M>(&shelf, args)?;
-    let is_lecture = matches!(first.opening, Opening::Lecture(..));
-    let place = first.slide_address()?;
+    // This must precede the rehearsal and the app, which start the servers' threads.
+    let prompt_history = if plan.is_prompt {
+        prepare_line_editor(&shelf)
+    } else {
+        None
+    };
+    let rehearsed = plan.rehearse_script::<M>(&shelf, args)?;
+    let opens_lecture = matches!(plan.opening, Opening::Lecture(..));
+    let slide = plan.slide_to_jump_to()?;
     keymap::install(config.keys);
-    // Declared before the cluster, so that the folder is deleted after its files are closed.
-    let temporary = args.data_dir.is_none().then(tempfile::tempdir);
-    let desk = desk(args, shelf.clone(), replayed);
-    let history: Arc<dyn Slots> = Arc::new(shelf);
-    let mut app =
-        showing::<M, _>(first.opening, desk, Some(history), first.folder, start).map_err(refused)?;
-    if let Some(place) = place {
-        raft_play_screen::__private::show_place(&mut app, place).map_err(CliError::Usage)?;
+
+    // Declared before `app`, so that the folder is deleted after the servers' files are closed.
+    let temp_dir = args.data_dir.is_none().then(tempfile::tempdir);
+    let desk = build_desk(args, shelf.clone(), replayed);
+    let slots: Arc<dyn Slots> = Arc::new(shelf);
+    let mut app = showing::<M, _>(plan.opening, desk, Some(slots), plan.data_folder, start_options)
+        .map_err(convert_open_error)?;
+
+    // Apply the options to the opened cluster.
+    if let Some(slide) = slide {
+        raft_play_screen::__private::show_place(&mut app, slide).map_err(CliError::Usage)?;
     }
     if let Some(folder) = &args.data_dir {
-        start::labels::write(folder, labels_on(&app))?;
+        start::labels::write_labels(folder, labels_on(&app))?;
     }
-    if let Some(state) = first.typed {
+    if let Some(state) = plan.typed_logs {
         show_as_typed(&mut app, state);
     }
-    advise_on_signs(&mut app);
-    if !first.remarks.is_empty() {
-        app.warn(&first.remarks.join(" · "));
+    warn_about_wide_symbols(&mut app);
+    if !plan.remarks.is_empty() {
+        app.warn(&plan.remarks.join(" · "));
     }
-    if let Some(folder) = &temporary {
-        let folder = folder.as_ref().map_err(ToString::to_string);
-        if let Err(reason) = folder.and_then(|folder| mirror_to_temporary(&mut app, folder.path().to_owned()))
-        {
-            app.warn(&format!(
-                "The servers run without files. The temporary folder fails: {reason}"
-            ));
-        }
+    if let Some(temp_dir) = &temp_dir {
+        mirror_disks_or_warn(&mut app, temp_dir);
     }
     if args.log_file.is_some() {
         app.keep_journal();
     }
-    if let Some((script, view)) = script {
-        app.repeat_script(script);
-        arrange_view(&mut app, &view);
+
+    // Queue the part of the run that is played before the user takes over.
+    if let Some(rehearsed) = rehearsed {
+        app.repeat_script(rehearsed.script);
+        arrange_view(&mut app, &rehearsed.view_commands);
     }
     if let Some(replayed) = replayed {
-        let until = match replayed.fails_at {
-            Some(at) => {
-                raft_play_screen::__private::show_as_failed(&mut app);
-                at
-            }
-            None => replayed.first_violation()?.0,
-        };
-        app.repeat_later(Repeat {
-            until,
-            events: u32::MAX,
-            ..Repeat::default()
-        });
+        fast_forward_to_failure(&mut app, replayed)?;
     }
-    let code = if first.is_prompt {
-        let options = ReplOptions::<NarratedWorld<M>> {
-            is_paused,
-            first_lines: &first.lines,
+
+    let result = if plan.is_prompt {
+        let repl_options = ReplOptions::<NarratedWorld<M>> {
+            is_paused: is_paused_by_user,
+            first_lines: &plan.do_lines,
             log: args.log_file.as_ref(),
-            history: typed_lines,
+            history: prompt_history,
             report: |world, names| json_of(world.world_mut(), names),
         };
-        converse(&mut app, &options)
+        converse(&mut app, &repl_options)
     } else {
-        give_first(&mut app, &first.lines).map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
-        play(&mut app, &options).map(Exit::code)
+        give_first(&mut app, &plan.do_lines).map_err(|mistake| CliError::Usage(format!("--do {mistake}")))?;
+        play(&mut app, &screen_options).map(Exit::code)
     };
-    if is_lecture || app.next_turn().is_some() && app.scene().view.course.is_none() {
+
+    // Tell `raft-play notes` that the lecture is over, even after an error.
+    if opens_lecture || is_giving_lecture(&app) {
         raft_play_screen::hosts::speaker::withdraw();
     }
-    Ok(match code? {
-        0 if app.unsaved().is_some() => ExitCode::FAILURE,
-        code => ExitCode::from(code),
-    })
+
+    // Losing the user's work counts as a failure.
+    let exit_code = result?;
+    if exit_code == 0 && app.unsaved().is_some() {
+        return Ok(ExitCode::FAILURE);
+    }
+    Ok(ExitCode::from(exit_code))
 }
 
-/// Returns the file for the history of the prompt. This must be called before the servers start their threads, so
-/// that only the thread of the line editor gets the signal for a resized terminal.
+/// Returns true if the app shows slides that are not part of the course.
+fn is_giving_lecture<W: Playable>(app: &App<W>) -> bool {
+    app.next_turn().is_some() && app.scene().view.course.is_none()
+}
+
+/// Returns the error for a missing terminal. It suggests `headless_command` instead.
+fn no_terminal_error(missing: Missing, headless_command: String) -> CliError {
+    let headless = match missing {
+        // Only the input is redirected, so the user probably pipes in commands.
+        Missing::Input => format!("{headless_command}. For commands on standard input, add: --commands -"),
+        Missing::Output => headless_command,
+    };
+    ScreenError::NoTerminal { missing, headless }.into()
+}
+
+/// Mirrors the servers' disks to a temporary folder. Shows a warning if the folder could not be
+/// created or used.
+fn mirror_disks_or_warn<M: Inspect + Default>(
+    app: &mut App<NarratedWorld<M>>,
+    temp_dir: &io::Result<TempDir>,
+) {
+    let result = match temp_dir {
+        Ok(folder) => mirror_to_temporary(app, folder.path().to_owned()),
+        Err(error) => Err(error.to_string()),
+    };
+
+    if let Err(reason) = result {
+        app.warn(&format!(
+            "The servers run without files. The temporary folder fails: {reason}"
+        ));
+    }
+}
+
+/// Makes the app play a replayed log up to its failed test, or else its first violation or its end.
+fn fast_forward_to_failure<W: Playable>(
+    app: &mut App<W>,
+    replayed: &ReplayedCluster,
+) -> Result<(), CliError> {
+    let stop_time = if let Some(failure_time) = replayed.fails_at {
+        raft_play_screen::__private::show_as_failed(app);
+        failure_time
+    } else {
+        let (violation_or_end_time, _) = replayed.first_violation()?;
+        violation_or_end_time
+    };
+
+    schedule_fast_forward(app, stop_time);
+    Ok(())
+}
+
+/// Makes the app play all events up to and including the time `until` when it starts.
+fn schedule_fast_forward<W: Playable>(app: &mut App<W>, until: VirtualTime) {
+    app.repeat_later(Repeat {
+        until,
+        events: u32::MAX,
+        ..Repeat::default()
+    });
+}
+
+/// Reserves the terminal's resize signal for the line editor, and returns the path of its history.
+///
+/// Must be called before the servers start their threads, so that only the line editor's thread
+/// gets the signal.
 fn prepare_line_editor(shelf: &Shelf) -> Option<PathBuf> {
     raft_play_system::__private::accept_resize_signal(false);
-    Some(shelf.automatic("prompt-history")?.with_extension("txt"))
+
+    let history_path = shelf.automatic("prompt-history")?;
+    Some(history_path.with_extension("txt"))
 }
 
-/// Finds a wrong name or file, which is the first thing to correct if there is no terminal either. Nothing is
-/// written, and no program starts.
-fn check_opening<M: Inspect + Default>(
+/// Returns an error if `opening` has a wrong name or file. Writes nothing, and starts no program.
+fn validate_opening<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
     opening: Opening,
-    start: Start,
+    start_options: Start,
 ) -> Result<(), CliError> {
     let shelf = match opening {
+        // These name no file.
         Opening::New(..) | Opening::Course(None) | Opening::Quiz(..) => return Ok(()),
         Opening::Name(_) => shelf,
-        _ => playing(
-            Shelf::new(std::env::current_dir().unwrap_or_default(), None),
-            played_by(&shelf),
-        ),
+        // All others get a store without the user's data folder.
+        _ => {
+            let current_dir = std::env::current_dir().unwrap_or_default();
+            playing(Shelf::new(current_dir, None), played_by(&shelf))
+        }
     };
-    showing::<M, _>(opening, desk(args, shelf, None), None, None, start)
-        .map(drop)
-        .map_err(refused)
+
+    // Open it in an app that is dropped at once.
+    let desk = build_desk(args, shelf, None);
+    showing::<M, _>(opening, desk, None, None, start_options).map_err(convert_open_error)?;
+    Ok(())
 }
 
-/// Returns a desk on which nothing is open yet.
-fn desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&ReplayedCluster>) -> Desk<Shelf> {
+/// Returns a desk on which nothing is open yet. Its servers follow `replayed` or `--program`.
+fn build_desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&ReplayedCluster>) -> Desk<Shelf> {
     Desk {
         student: args.student.clone(),
         programs: match replayed {
             Some(replayed) => Some(Arc::clone(&replayed.source)),
-            None => programs_of(&args.programs).into_source(),
+            None => programs_with_time_travel(&args.programs).into_source(),
         },
         ..blank_desk(shelf, HostKind::Threads)
     }
 }
 
-fn refused(error: OpenError) -> CliError {
+fn convert_open_error(error: OpenError) -> CliError {
     match error {
         OpenError::World(error) => error.into(),
         OpenError::Image(error) => error.into(),
@@ -364,39 +421,44 @@ fn refused(error: OpenError) -> CliError {
     }
 }
 
-/// Returns the start options that do not depend on the cluster.
-fn start_of(args: &ScreenArgs, config: &ScreenConfig) -> Result<Start, CliError> {
-    let pace = config.speed.as_deref().unwrap_or("auto");
-    let pace = parse_speed(args.speed.as_deref().unwrap_or(pace)).map_err(CliError::Usage)?;
+/// Returns the start options that do not depend on the cluster. `args` overrides `config`.
+fn build_start_options(args: &ScreenArgs, config: &ScreenConfig) -> Result<Start, CliError> {
+    let configured_speed = config.speed.as_deref().unwrap_or("auto");
+    let speed_text = args.speed.as_deref().unwrap_or(configured_speed);
+    let speed = parse_speed(speed_text).map_err(CliError::Usage)?;
+
     Ok(Start {
         is_paused: args.paused || config.paused,
         first_steps: args.replay.is_none(),
         notes: args.replay_notes.iter().map(Into::into).collect(),
-        speed: Some(pace),
+        speed: Some(speed),
         host: view::Host::Terminal,
         theme: theme(args.theme.or(config.theme)),
-        ascii: args.ascii || config.ascii || !shows_unicode(|name| std::env::var(name).ok()),
-        motion: motion(args.motion.or(config.motion)),
+        ascii: args.ascii || config.ascii || !supports_unicode(read_env_var),
+        motion: choose_motion(args.motion.or(config.motion)),
         ..Start::default()
     })
 }
 
-fn mouse(is_off: bool, config: &ScreenConfig) -> Mouse {
-    if is_off || config.mouse == Some(false) {
+/// Captures the mouse, unless `--no-mouse` or the configuration leaves it to the terminal.
+fn choose_mouse_mode(no_mouse: bool, config: &ScreenConfig) -> Mouse {
+    if no_mouse || config.mouse == Some(false) {
         Mouse::Left
     } else {
         Mouse::Captured
     }
 }
 
-/// Returns the command that comes closest without a screen.
-fn headless(args: &ScreenArgs, first: &ScreenStartupPlan, shelf: &Shelf) -> String {
-    let programs = programs_of(&args.programs).options();
-    if let Some(options) = &first.options {
-        return format!("{} run {options}{programs} --for 10s", played_by(shelf).program);
+/// Returns the closest command that needs no screen, e.g. `raft-play run --seed 42 --for 10s`.
+fn suggest_headless_command(args: &ScreenArgs, plan: &ScreenStartupPlan, shelf: &Shelf) -> String {
+    let program_options = programs_with_time_travel(&args.programs).options();
+    let executable = &played_by(shelf).program;
+    if let Some(run_options) = &plan.run_options {
+        return format!("{executable} run {run_options}{program_options} --for 10s");
     }
 
-    let start = match &first.opening {
+    let run_options = match &plan.opening {
+        // For these, another subcommand is closer than `run`.
         Opening::Task(task) => return format!("raft-play grade {} SOLUTION.ron", task.name()),
         Opening::Name(name) | Opening::Lecture(name, _) if lesson::text_of(shelf, name).is_some() => {
             return format!("raft-play check {}", shell_word(name));
@@ -404,60 +466,81 @@ fn headless(args: &ScreenArgs, first: &ScreenStartupPlan, shelf: &Shelf) -> Stri
         Opening::Quiz(..) => return "raft-play quiz --sheet quiz.html".to_owned(),
         Opening::Story(rule) => return format!("raft-play without {rule} --format text"),
         Opening::Logs(state, _) => return format!("raft-play possible --logs \"{state:#}\""),
-        Opening::New(Some(nodes), Some(seed)) => format!("--nodes {nodes} --seed {seed}{programs}"),
-        Opening::New(None, Some(seed)) => format!("--seed {seed}{programs}"),
-        Opening::Name(name) | Opening::Lecture(name, _) => shell_word(
-            Lecture::named(name).map_or_else(|_| name.clone(), |lecture| lecture.scenes[0].name.clone()),
-        ),
+
+        Opening::New(Some(nodes), Some(seed)) => format!("--nodes {nodes} --seed {seed}{program_options}"),
+        Opening::New(None, Some(seed)) => format!("--seed {seed}{program_options}"),
+        Opening::Name(name) | Opening::Lecture(name, _) => match Lecture::named(name) {
+            Ok(lecture) => shell_word(&lecture.scenes[0].name),
+            Err(_) => shell_word(name),
+        },
         Opening::Course(_) => "election".to_owned(),
         _ => "SAVE".to_owned(),
     };
-    format!("{} run {start} --for 10s", played_by(shelf).program)
+    format!("{executable} run {run_options} --for 10s")
 }
 
-/// Returns the programs that the user named. The user can go back in time.
-fn programs_of(named: &[NamedProgram]) -> Programs {
-    Programs::new(named.to_vec(), TimeTravel::Possible, Arc::default())
+/// Returns the programs of `--program`, set up so that the user can go back in time.
+fn programs_with_time_travel(programs: &[NamedProgram]) -> Programs {
+    Programs::new(programs.to_vec(), TimeTravel::Possible, Arc::default())
 }
 
-fn motion(chosen: Option<Motion>) -> view::Motion {
-    match chosen {
+fn choose_motion(requested: Option<Motion>) -> view::Motion {
+    match requested {
         Some(Motion::Reduced) => view::Motion::Reduced,
         Some(Motion::Smooth) | None => view::Motion::Smooth,
     }
 }
 
-/// Returns true if the terminal can show our signs, according to the environment variables. Without a
-/// locale, UTF-8 is assumed. The font of the Linux console lacks many of them.
-fn shows_unicode(variable: impl Fn(&str) -> Option<String>) -> bool {
-    let is_plain = variable("TERM").is_some_and(|term| term == "dumb" || term == "linux");
-    let is_utf8 = |locale: String| locale.to_lowercase().replace('-', "").contains("utf8");
-    !is_plain && locale(variable).is_none_or(is_utf8)
+fn read_env_var(name: &str) -> Option<String> {
+    std::env::var(name).ok()
 }
 
-/// Returns true if the terminal may draw our signs two columns wide, as is the custom in East Asia.
-fn may_widen_signs(variable: impl Fn(&str) -> Option<String>) -> bool {
-    locale(variable).is_some_and(|locale| matches!(locale.split('_').next(), Some("ja" | "ko" | "zh")))
+/// Returns true if the terminal can show our Unicode symbols, according to the environment.
+fn supports_unicode(env_var: impl Fn(&str) -> Option<String>) -> bool {
+    // The font of the Linux console lacks many of the symbols.
+    let is_basic_terminal = env_var("TERM").is_some_and(|term| term == "dumb" || term == "linux");
+    if is_basic_terminal {
+        return false;
+    }
+
+    // Without a locale, assume UTF-8.
+    let Some(locale) = find_locale(env_var) else {
+        return true;
+    };
+    locale.to_lowercase().replace('-', "").contains("utf8")
 }
 
-fn locale(variable: impl Fn(&str) -> Option<String>) -> Option<String> {
-    let mut values = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().filter_map(variable);
+/// Returns true for a Japanese, Korean or Chinese locale, such as `ja_JP.UTF-8`.
+fn has_east_asian_locale(env_var: impl Fn(&str) -> Option<String>) -> bool {
+    let Some(locale) = find_locale(env_var) else {
+        return false;
+    };
+
+    let language = locale.split('_').next();
+    matches!(language, Some("ja" | "ko" | "zh"))
+}
+
+/// Returns the value of the first locale variable that is set and not empty.
+fn find_locale(env_var: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let mut values = ["LC_ALL", "LC_CTYPE", "LANG"].into_iter().filter_map(env_var);
     values.find(|value| !value.is_empty())
 }
 
-fn advise_on_signs<W: Playable>(app: &mut App<W>) {
-    if !app.scene().view.ascii && may_widen_signs(|name| std::env::var(name).ok()) {
+/// Suggests `--ascii` in East Asian locales, where terminals may draw our symbols two columns wide.
+fn warn_about_wide_symbols<W: Playable>(app: &mut App<W>) {
+    if !app.scene().view.ascii && has_east_asian_locale(read_env_var) {
         app.warn("If the picture looks torn, start with --ascii.");
     }
 }
 
-pub(super) fn theme(chosen: Option<Theme>) -> ThemeName {
-    let is_colourless = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-    match chosen {
+/// Returns the requested theme. The default is mono if `NO_COLOR` is set, and otherwise dark.
+pub(super) fn theme(requested: Option<Theme>) -> ThemeName {
+    let is_no_color_set = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
+    match requested {
         Some(Theme::Light) => ThemeName::Light,
         Some(Theme::HighContrast) => ThemeName::HighContrast,
         Some(Theme::Mono) => ThemeName::Mono,
-        None if is_colourless => ThemeName::Mono,
+        None if is_no_color_set => ThemeName::Mono,
         Some(Theme::Dark) | None => ThemeName::Dark,
     }
 }
@@ -467,7 +550,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_locale_that_is_set_decides() {
+    fn detects_unicode_support_from_terminal_and_first_set_locale() {
         let table: &[(&[(&str, &str)], bool)] = &[
             (&[], true),
             (&[("LANG", "en_US.UTF-8")], true),
@@ -483,22 +566,26 @@ mod tests {
             (&[("TERM", "xterm"), ("LANG", "en_US.UTF-8")], true),
         ];
         for (environment, expected) in table {
-            let variable = |name: &str| {
-                let found = environment.iter().find(|(own, _)| *own == name);
-                found.map(|(_, value)| (*value).to_owned())
+            let env_var = |name: &str| {
+                let (_, value) = environment.iter().find(|(key, _)| *key == name)?;
+                Some((*value).to_owned())
             };
-            assert_eq!(shows_unicode(variable), *expected, "{environment:?}");
+            assert_eq!(supports_unicode(env_var), *expected, "{environment:?}");
         }
     }
 
     #[test]
-    fn only_east_asian_locales_may_widen_signs() {
+    fn recognises_east_asian_locales_by_language() {
         for (locale, expected) in [
             ("ja_JP.UTF-8", true),
             ("zh_TW.utf8", true),
             ("kok_IN.UTF-8", false),
         ] {
-            assert_eq!(may_widen_signs(|_| Some(locale.to_owned())), expected, "{locale}");
+            assert_eq!(
+                has_east_asian_locale(|_| Some(locale.to_owned())),
+                expected,
+                "{locale}"
+            );
         }
     }
 }

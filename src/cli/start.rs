@@ -1,4 +1,4 @@
-//! The one way from a command line to a run, for the screen, `run` and `check`.
+//! Turns a command line into a running cluster. The screen, `run` and `check` share this code.
 //!
 //! | step | module |
 //! |---|---|
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::played_by;
 use raft_play_files::__private::slides::{
-    ClusterOrigin, ClusterSetup, ParsedCommandScript, SlideAddress, SlideContentProblem,
+    ClusterOrigin, ParsedCommandScript, SlideAddress, SlideContentProblem,
 };
 use raft_play_files::homework::{Solution, TaskText};
 use raft_play_files::save::Shelf;
@@ -32,17 +32,20 @@ pub(crate) use self::args::{ExplicitRunOptions, OpenArgs, RuleArgs};
 pub(super) use self::cluster::PreparedCluster;
 use self::script::ScriptText;
 pub(super) use self::script::{ScriptCommands, ScriptForm, is_scheduled};
-use self::subject::{ResolvedFileArgument, named, warning_about, warning_about_lecture};
+use self::subject::{
+    ResolvedFileArgument, resolve_file_argument, warning_about_ambiguous_name, warning_about_lecture,
+};
 pub(super) use self::subject::{RunSubject, SuggestedCommand};
 pub(super) use self::world::{SceneTexts, StartedCluster, WorldSource, begin, save, shelf};
 use crate::error::CliError;
 
 /// Default number of servers.
 pub(super) const NODES: u64 = 5;
-/// The seed of new servers, except on a screen, which draws one.
-const SEED: u64 = 1;
+/// The seed of a new cluster, except on the screen, which draws a random one.
+const DEFAULT_SEED: u64 = 1;
 
-/// The start of a run. The first lines of a plain script are part of it, like the options that they mean.
+/// Describes how a run starts. It merges the options with the setup lines of a plain script, such
+/// as `nodes 3`.
 #[cfg_attr(
     not(feature = "tui"),
     expect(dead_code, reason = "only the screen reads some fields")
@@ -52,131 +55,114 @@ pub(super) struct RunStartSpec {
     pub(super) nodes: Option<u64>,
     pub(super) seed: Option<u64>,
     pub(super) rules: RuleArgs,
-    /// True after the line `figure-2 off`.
-    is_whole_raft: bool,
+    /// True if the script has the line `figure-2 off`.
+    turns_figure_2_off: bool,
     pub(super) commands: Option<ScriptCommands>,
-    /// True if a plain script was given, even one that only begins a cluster.
-    pub(super) has_lines: bool,
-    /// The file of the script, and true if its first lines name the subject.
-    script: Option<PathBuf>,
-    is_begun_by_script: bool,
+    /// True if a plain script was given, even one that has only setup lines.
+    pub(super) has_plain_script: bool,
+    script_path: Option<PathBuf>,
+    /// True if the setup lines of the script name the subject.
+    is_subject_from_script: bool,
     /// The solution that `commands` are from.
     solution: Option<Solution>,
     student: Option<String>,
     data_dir: Option<PathBuf>,
-    /// The first slide to show.
-    pub(super) from: Option<SlideAddress>,
-    /// The lines of `--do`, unless they have become a part of `commands`.
-    pub(super) first_lines: Vec<String>,
-    /// The warnings about its files, which are on standard error already.
+    /// The slide that `--from` names.
+    pub(super) first_slide: Option<SlideAddress>,
+    /// The lines of `--do`, unless they were moved into `commands`.
+    pub(super) do_lines: Vec<String>,
+    /// Warnings about the files. They were already printed to standard error.
     pub(super) file_warnings: Vec<String>,
     /// Other warnings for the user.
     pub(super) remarks: Vec<String>,
 }
 
 impl RunStartSpec {
-    /// Finds what the options name. The inner error is a file that another command reads.
+    /// Reads the files that `args` names, and checks that the options fit together.
+    ///
+    /// Returns `Ok(Err(suggestion))` if a file belongs to another command, e.g. an experiment.
     pub(super) fn read(
         shelf: &Shelf,
-        options: StartArgs<'_>,
+        args: StartArgs<'_>,
     ) -> Result<Result<Self, SuggestedCommand>, CliError> {
-        let mut subjects = subjects_in(&options.open)?;
-        let mut script = options.commands.map(ScriptText::read).transpose()?;
-        let (mut is_solution, mut is_named) = (false, false);
+        let inputs = match read_inputs(shelf, &args)? {
+            Ok(inputs) => inputs,
+            Err(suggestion) => return Ok(Err(suggestion)),
+        };
 
-        let lecture = options.open.lecture.as_deref();
-        let mut file_warnings = Vec::from_iter(lecture.and_then(|name| warning_about_lecture(shelf, name)));
-
-        for name in options.file.into_iter().chain(options.open.load.as_deref()) {
-            let found = named(shelf, name)?;
-            file_warnings.extend(warning_about(shelf, name, &found));
-            is_solution |= matches!(found, ResolvedFileArgument::Solution(_));
-            match found {
-                ResolvedFileArgument::Other(suggestion) => return Ok(Err(suggestion)),
-                ResolvedFileArgument::Subject(subject) => {
-                    subjects.push((format!("`{}`", neutralised(name)), subject));
-                }
-                ResolvedFileArgument::Script(text) | ResolvedFileArgument::Solution(text) => {
-                    if let Some(other) = script.replace(text) {
-                        let (name, other) = (neutralised(name), other.path.display());
-                        return Err(CliError::Usage(format!(
-                            "{name} and {other} are both scripts. Keep only one"
-                        )));
-                    }
-                    is_named = true;
-                }
-            }
-        }
-
+        let do_lines = args.do_lines.iter().flat_map(|text| text.lines());
         let mut start = Self {
             subject: RunSubject::New,
-            nodes: options.nodes,
-            seed: options.seed,
-            rules: options.rules,
-            is_whole_raft: false,
+            nodes: args.nodes,
+            seed: args.seed,
+            rules: args.rules,
+            turns_figure_2_off: false,
             commands: None,
-            has_lines: false,
-            script: script.as_ref().map(|text| text.path.clone()),
-            is_begun_by_script: false,
+            has_plain_script: false,
+            script_path: inputs.script.as_ref().map(|script| script.path.clone()),
+            is_subject_from_script: false,
             solution: None,
-            student: options.open.student,
-            data_dir: options.data_dir.map(Path::to_owned),
-            from: options.from,
-            first_lines: options
-                .first_lines
-                .iter()
-                .flat_map(|text| text.lines())
-                .map(str::to_owned)
-                .collect(),
-            file_warnings,
+            student: args.open.student,
+            data_dir: args.data_dir.map(Path::to_owned),
+            first_slide: args.first_slide,
+            do_lines: do_lines.map(str::to_owned).collect(),
+            file_warnings: inputs.file_warnings,
             remarks: Vec::new(),
         };
-        let has_task = subjects
-            .iter()
-            .any(|(_, subject)| matches!(subject, RunSubject::Task(_)));
-        match script {
-            Some(text) if is_solution || has_task && kind::is_ron(&text.text) => {
-                start.solve(text, &mut subjects)?;
-            }
-            Some(text) => start.follow(text.parse(shelf)?, &mut subjects)?,
-            None => {}
-        }
 
-        // A script that the screen has recorded names its cluster only in a comment.
-        if let Some(ScriptCommands {
-            path,
-            form: ScriptForm::Timed(written),
-        }) = &start.commands
-            && is_named
-            && written.script.trace.is_some()
-            && subjects.is_empty()
-            && start.seed.is_none()
-        {
-            return Err(CliError::Usage(format!(
-                "{} was recorded on a cluster that it does not contain. Add its --nodes and --seed, or --load",
-                path.display()
-            )));
+        // The script can name a further subject. For a task, any script in RON counts as a
+        // solution.
+        let mut subjects = inputs.subjects;
+        if let Some(script) = inputs.script {
+            let has_task = subjects
+                .iter()
+                .any(|named| matches!(named.subject, RunSubject::Task(_)));
+            if inputs.is_solution || (has_task && kind::is_ron(&script.text)) {
+                start.apply_solution(script, &mut subjects)?;
+            } else {
+                start.apply_script(script.parse(shelf)?, &mut subjects)?;
+            }
+        }
+        if inputs.is_script_opened_as_file && subjects.is_empty() && start.seed.is_none() {
+            start.reject_recorded_script()?;
         }
 
         for warning in &start.file_warnings {
             super::warn(warning);
         }
 
-        start.choose(subjects)?;
-        start.check(shelf, options.has_programs)?;
+        start.set_only_subject(subjects)?;
+        start.check_option_conflicts(shelf, args.has_programs)?;
         if start.commands.is_some() {
-            start.script_first_lines(shelf)?;
+            start.move_do_lines_into_script(shelf)?;
         }
         Ok(Ok(start))
     }
 
+    /// Fails if the screen has recorded the script. Such a script names its cluster only in a
+    /// comment, so it can't be played without further options.
+    fn reject_recorded_script(&self) -> Result<(), CliError> {
+        if let Some(commands) = &self.commands
+            && let ScriptForm::Timed(timed) = &commands.form
+            && timed.script.trace.is_some()
+        {
+            return Err(CliError::Usage(format!(
+                "{} was recorded on a cluster that it does not contain. Add its --nodes and --seed, or --load",
+                commands.path.display()
+            )));
+        }
+        Ok(())
+    }
+
     /// Puts the lines of `--do` before those of the script. Without a script, they become one.
-    pub(super) fn script_first_lines(&mut self, saves: &Shelf) -> Result<(), CliError> {
-        if self.first_lines.is_empty() {
+    ///
+    /// Only a plain script can be extended in this way.
+    pub(super) fn move_do_lines_into_script(&mut self, save_store: &Shelf) -> Result<(), CliError> {
+        if self.do_lines.is_empty() {
             return Ok(());
         }
 
-        let has_own_run = matches!(
+        let has_fixed_run = matches!(
             self.subject,
             RunSubject::Slides(_) | RunSubject::Code(_) | RunSubject::Recording(_)
         );
@@ -184,139 +170,170 @@ impl RunStartSpec {
             path: "--do".into(),
             form: ScriptForm::Plain(ParsedCommandScript::default()),
         });
-        let (ScriptForm::Plain(plain), false) = (&mut commands.form, has_own_run) else {
-            return Err(CliError::Usage(
-                "this run is planned or recorded, so no command can come before it. Leave out --do"
-                    .to_owned(),
-            ));
+        let plain_script = match &mut commands.form {
+            ScriptForm::Plain(script) if !has_fixed_run => script,
+            _ => {
+                return Err(CliError::Usage(
+                    "this run is planned or recorded, so no command can come before it. Leave out --do"
+                        .to_owned(),
+                ));
+            }
         };
 
-        let text = std::mem::take(&mut self.first_lines).join("\n");
-        slides::around(saves, "", |around| plain.begin_with(&text, around))
+        let do_text = std::mem::take(&mut self.do_lines).join("\n");
+        slides::with_compile_host(save_store, "", |host| plain_script.begin_with(&do_text, host))
     }
 
-    /// True if nothing is added to the subject, so that it can be opened as it is.
+    /// Returns true if no script, seed or rule changes the subject, so that it can be opened as it
+    /// is.
     pub(super) fn is_plain(&self) -> bool {
-        self.commands.is_none() && !self.changes_cluster()
+        self.commands.is_none() && !self.overrides_seed_or_rules()
     }
 
-    /// Returns the options that give `run` this start.
+    /// Returns the options that give `run` this start, e.g. `--nodes 3 --seed 42 --figure-2`.
     #[cfg(feature = "tui")]
-    pub(super) fn options(&self) -> String {
+    pub(super) fn format_as_run_options(&self) -> String {
         use crate::words::shell_word;
 
-        // The first lines of a script must not be said twice.
-        let subject = match &self.subject {
-            _ if self.is_begun_by_script => None,
+        let subject_option = match &self.subject {
+            // The subject must not be named twice.
+            _ if self.is_subject_from_script => None,
             RunSubject::New => self.nodes.map(|nodes| format!("--nodes {nodes}")),
             RunSubject::Logs(state) => Some(format!("--logs \"{state:#}\"")),
             RunSubject::Save(name) => Some(shell_word(name)),
             RunSubject::Task(text) => Some(format!("--task {}", shell_word(text.name()))),
             _ => Some("SAVE".to_owned()),
         };
-        let seed = self.seed.map(|seed| format!("--seed {seed}"));
-        let script = self
-            .script
+        let seed_option = self.seed.map(|seed| format!("--seed {seed}"));
+        let script_option = self
+            .script_path
             .as_ref()
             .map(|path| format!("--commands {}", shell_word(path)));
-        let words: Vec<String> = [subject, seed, script].into_iter().flatten().collect();
-        (words.join(" ") + &self.rules.options()).trim_start().to_owned()
+        let options: Vec<String> = [subject_option, seed_option, script_option]
+            .into_iter()
+            .flatten()
+            .collect();
+
+        // Each rule option begins with a space, which is unwanted if no other option precedes it.
+        let text = options.join(" ") + &self.rules.options();
+        text.trim_start().to_owned()
     }
 
-    fn changes_cluster(&self) -> bool {
-        self.seed.is_some() || !self.rules.is_empty() || self.is_whole_raft
+    fn overrides_seed_or_rules(&self) -> bool {
+        self.seed.is_some() || !self.rules.is_empty() || self.turns_figure_2_off
     }
 
-    /// Takes the commands of a solution. Without another subject, it begins with the task that it names.
-    fn solve(&mut self, text: ScriptText, subjects: &mut NamedSubjects) -> Result<(), CliError> {
-        let written = text.timed()?;
-        if let (Some(name), true) = (&written.script.task, subjects.is_empty()) {
-            let beside = text.path.with_file_name(name).display().to_string();
-            let task = TaskText::named(name).or_else(|error| TaskText::named(&beside).map_err(|_| error));
-            let task = task.map_err(|error| {
-                let path = text.path.display();
-                CliError::Usage(format!(
-                    "{path} is a solution. Name its task with --task: {error}"
-                ))
-            })?;
-            subjects.push((text.path.display().to_string(), RunSubject::Task(task)));
+    /// Uses the commands of a solution. If there is no subject yet, adds the solution's task.
+    fn apply_solution(&mut self, file: ScriptText, subjects: &mut Vec<NamedSubject>) -> Result<(), CliError> {
+        let timed = file.parse_timed()?;
+
+        if let Some(task_name) = &timed.script.task {
+            if subjects.is_empty() {
+                let task = find_task_of_solution(task_name, &file.path)?;
+                subjects.push(NamedSubject::new(
+                    file.path.display().to_string(),
+                    RunSubject::Task(task),
+                ));
+            }
+            self.solution = Some(Solution::parse(&file.text, &file.path)?);
         }
 
-        if written.script.task.is_some() {
-            self.solution = Some(Solution::parse(&text.text, &text.path)?);
-        }
         self.commands = Some(ScriptCommands {
-            path: text.path,
-            form: ScriptForm::Recorded(written),
+            path: file.path,
+            form: ScriptForm::Recorded(timed),
         });
         Ok(())
     }
 
-    /// Takes the commands of a script, and what its first lines say. An option overrides its seed.
-    fn follow(&mut self, mut commands: ScriptCommands, subjects: &mut NamedSubjects) -> Result<(), CliError> {
-        let ScriptForm::Plain(plain) = &mut commands.form else {
+    /// Uses the commands of a script, and applies the setup lines of a plain script.
+    fn apply_script(
+        &mut self,
+        mut commands: ScriptCommands,
+        subjects: &mut Vec<NamedSubject>,
+    ) -> Result<(), CliError> {
+        let ScriptForm::Plain(plain_script) = &mut commands.form else {
             self.commands = Some(commands);
             return Ok(());
         };
+        self.has_plain_script = true;
 
-        let about_files = plain
+        // Findings about file names are reported with the other file warnings.
+        let file_findings = plain_script
             .findings
-            .extract_if(.., |it| it.loss == Some(SlideContentProblem::OtherFile));
-        self.file_warnings.extend(about_files.map(|it| it.text));
+            .extract_if(.., |finding| finding.loss == Some(SlideContentProblem::OtherFile));
+        self.file_warnings
+            .extend(file_findings.map(|finding| finding.text));
 
-        let ClusterSetup {
-            origin,
-            seed,
-            is_figure_2,
-        } = std::mem::take(&mut plain.setup);
-        (self.has_lines, self.is_begun_by_script) = (true, origin.is_some());
-        self.seed = self.seed.or(seed);
-        self.rules.is_figure_2 |= is_figure_2 == Some(true);
-        self.is_whole_raft = is_figure_2 == Some(false);
+        // `--seed` overrides the seed of the script.
+        let setup = std::mem::take(&mut plain_script.setup);
+        self.seed = self.seed.or(setup.seed);
+        self.rules.is_figure_2 |= setup.is_figure_2 == Some(true);
+        self.turns_figure_2_off = setup.is_figure_2 == Some(false);
 
-        let source = format!("the script {}", commands.path.display());
-        match origin {
-            Some(ClusterOrigin::Nodes(own)) => {
-                if let Some(nodes) = self.nodes.replace(own).filter(|nodes| *nodes != own) {
-                    return Err(CliError::Usage(format!(
-                        "{source} has {own} servers. Leave out --nodes {nodes}"
-                    )));
+        self.is_subject_from_script = setup.origin.is_some();
+        if let Some(origin) = setup.origin {
+            let name = format!("the script {}", commands.path.display());
+            let subject = match origin {
+                ClusterOrigin::Nodes(script_nodes) => {
+                    self.set_nodes_from_script(script_nodes, &name)?;
+                    RunSubject::New
                 }
-                subjects.push((source, RunSubject::New));
-            }
-            Some(ClusterOrigin::Logs(state)) => subjects.push((source, RunSubject::Logs(state))),
-            Some(ClusterOrigin::Scene(name)) => subjects.push((source, RunSubject::Scene(name))),
-            Some(ClusterOrigin::File(_, run)) => subjects.push((source, RunSubject::Loaded(run))),
-            None => {}
+                ClusterOrigin::Logs(state) => RunSubject::Logs(state),
+                ClusterOrigin::Scene(scene_name) => RunSubject::Scene(scene_name),
+                ClusterOrigin::File(_, run) => RunSubject::Loaded(run),
+            };
+            subjects.push(NamedSubject::new(name, subject));
         }
 
-        self.commands = (!plain.is_only_start()).then_some(commands);
+        self.commands = if plain_script.is_only_start() {
+            None
+        } else {
+            Some(commands)
+        };
         Ok(())
     }
 
-    fn choose(&mut self, subjects: NamedSubjects) -> Result<(), CliError> {
+    /// Applies the line `nodes N` of a script. Fails if `--nodes` gives another number.
+    fn set_nodes_from_script(&mut self, script_nodes: u64, script_name: &str) -> Result<(), CliError> {
+        if let Some(option_nodes) = self.nodes
+            && option_nodes != script_nodes
+        {
+            return Err(CliError::Usage(format!(
+                "{script_name} has {script_nodes} servers. Leave out --nodes {option_nodes}"
+            )));
+        }
+
+        self.nodes = Some(script_nodes);
+        Ok(())
+    }
+
+    /// Sets the subject, if there is one. Fails if there are several, or if it contradicts
+    /// `--nodes`.
+    fn set_only_subject(&mut self, subjects: Vec<NamedSubject>) -> Result<(), CliError> {
         let mut subjects = subjects.into_iter();
-        let Some((source, subject)) = subjects.next() else {
+        let Some(NamedSubject { name, subject }) = subjects.next() else {
             return Ok(());
         };
 
-        if let Some((other, _)) = subjects.next() {
+        if let Some(second) = subjects.next() {
             return Err(CliError::Usage(format!(
-                "{source} and {other} each begin a cluster. Keep only one"
+                "{name} and {} each begin a cluster. Keep only one",
+                second.name
             )));
         }
         if self.nodes.is_some() && !matches!(subject, RunSubject::New) {
             return Err(CliError::Usage(format!(
-                "{source} already sets the number of servers. Leave out --nodes"
+                "{name} already sets the number of servers. Leave out --nodes"
             )));
         }
+
         self.subject = subject;
         Ok(())
     }
 
-    /// Refuses the combinations that have no meaning.
-    fn check(&self, saves: &Shelf, has_programs: bool) -> Result<(), CliError> {
-        let is_for_any_machine = match self.subject {
+    /// Rejects options that make no sense for the subject or for the state machine.
+    fn check_option_conflicts(&self, save_store: &Shelf, has_programs: bool) -> Result<(), CliError> {
+        let supports_custom_machine = match self.subject {
             RunSubject::New | RunSubject::Save(_) | RunSubject::Loaded(_) | RunSubject::Recording(_) => true,
             RunSubject::Logs(_)
             | RunSubject::Scene(_)
@@ -326,7 +343,7 @@ impl RunStartSpec {
         };
 
         let problem = match self.subject {
-            _ if played_by(saves).is_custom_machine() && !is_for_any_machine => {
+            _ if played_by(save_store).is_custom_machine() && !supports_custom_machine => {
                 "only raft-play itself opens typed logs, included scenes, tasks, lectures and share codes"
             }
             RunSubject::New if has_programs && self.data_dir.is_some() => {
@@ -339,7 +356,7 @@ impl RunStartSpec {
             _ if has_programs => {
                 "your program can only begin with an empty log. Leave out --program, or the other start"
             }
-            RunSubject::Task(_) if self.changes_cluster() => {
+            RunSubject::Task(_) if self.overrides_seed_or_rules() => {
                 "a task is graded with its own seed and rules. Leave out --seed, --figure-2 and --break"
             }
             RunSubject::Slides(_) if !self.is_plain() => {
@@ -359,26 +376,120 @@ impl RunStartSpec {
     }
 }
 
-/// Subjects, each with the words that name it in an error.
-type NamedSubjects = Vec<(String, RunSubject)>;
+/// A subject, and how error messages refer to it, e.g. `--logs` or `the script faults.txt`.
+struct NamedSubject {
+    name: String,
+    subject: RunSubject,
+}
 
-/// Returns the subjects of the options that take only one kind.
-fn subjects_in(open: &OpenArgs) -> Result<NamedSubjects, CliError> {
+impl NamedSubject {
+    fn new(name: impl Into<String>, subject: RunSubject) -> Self {
+        Self {
+            name: name.into(),
+            subject,
+        }
+    }
+}
+
+/// The subjects and the script that a command line names. They can still contradict each other.
+struct StartInputs {
+    subjects: Vec<NamedSubject>,
+    script: Option<ScriptText>,
+    /// True if the script was given as `FILE` or with `--load`, and not with `--commands`.
+    is_script_opened_as_file: bool,
+    /// True if the script was opened as a file, and names its task.
+    is_solution: bool,
+    file_warnings: Vec<String>,
+}
+
+/// Reads the subjects and the script that `args` names.
+///
+/// Returns `Ok(Err(suggestion))` if a file belongs to another command.
+fn read_inputs(
+    shelf: &Shelf,
+    args: &StartArgs<'_>,
+) -> Result<Result<StartInputs, SuggestedCommand>, CliError> {
+    let mut inputs = StartInputs {
+        subjects: collect_subjects_from_options(&args.open)?,
+        script: args.commands.map(ScriptText::read).transpose()?,
+        is_script_opened_as_file: false,
+        is_solution: false,
+        file_warnings: Vec::new(),
+    };
+    if let Some(name) = &args.open.lecture
+        && let Some(warning) = warning_about_lecture(shelf, name)
+    {
+        inputs.file_warnings.push(warning);
+    }
+
+    // `FILE` and `--load` accept any kind of file, so its content decides what it means.
+    let file_names = [args.file, args.open.load.as_deref()];
+    for name in file_names.into_iter().flatten() {
+        let resolved = resolve_file_argument(shelf, name)?;
+        if let Some(warning) = warning_about_ambiguous_name(shelf, name, &resolved) {
+            inputs.file_warnings.push(warning);
+        }
+        inputs.is_solution |= matches!(resolved, ResolvedFileArgument::Solution(_));
+
+        match resolved {
+            ResolvedFileArgument::OtherCommand(suggestion) => return Ok(Err(suggestion)),
+            ResolvedFileArgument::Subject(subject) => {
+                let quoted_name = format!("`{}`", neutralised(name));
+                inputs.subjects.push(NamedSubject::new(quoted_name, subject));
+            }
+            ResolvedFileArgument::Script(script) | ResolvedFileArgument::Solution(script) => {
+                if let Some(earlier_script) = &inputs.script {
+                    return Err(CliError::Usage(format!(
+                        "{} and {} are both scripts. Keep only one",
+                        neutralised(name),
+                        earlier_script.path.display()
+                    )));
+                }
+                inputs.script = Some(script);
+                inputs.is_script_opened_as_file = true;
+            }
+        }
+    }
+    Ok(Ok(inputs))
+}
+
+/// Returns the subjects of `--logs`, `--task`, `--lecture` and `--share`.
+fn collect_subjects_from_options(open: &OpenArgs) -> Result<Vec<NamedSubject>, CliError> {
     let mut subjects = Vec::new();
     if let Some(logs) = &open.logs {
-        subjects.push((
-            "--logs".to_owned(),
-            RunSubject::Logs(logs.parse().map_err(CliError::Usage)?),
-        ));
+        let state = logs.parse().map_err(CliError::Usage)?;
+        subjects.push(NamedSubject::new("--logs", RunSubject::Logs(state)));
     }
     if let Some(task) = &open.task {
-        subjects.push(("--task".to_owned(), RunSubject::Task(TaskText::named(task)?)));
+        subjects.push(NamedSubject::new(
+            "--task",
+            RunSubject::Task(TaskText::named(task)?),
+        ));
     }
     if let Some(lecture) = &open.lecture {
-        subjects.push(("--lecture".to_owned(), RunSubject::Slides(lecture.clone())));
+        subjects.push(NamedSubject::new(
+            "--lecture",
+            RunSubject::Slides(lecture.clone()),
+        ));
     }
     if let Some(code) = &open.share {
-        subjects.push(("--share".to_owned(), RunSubject::Code(code.clone())));
+        subjects.push(NamedSubject::new("--share", RunSubject::Code(code.clone())));
     }
     Ok(subjects)
+}
+
+/// Finds the task that a solution names. Falls back to a file in the solution's folder.
+fn find_task_of_solution(task_name: &str, solution_path: &Path) -> Result<TaskText, CliError> {
+    let first_error = match TaskText::named(task_name) {
+        Ok(task) => return Ok(task),
+        Err(error) => error,
+    };
+
+    let sibling_path = solution_path.with_file_name(task_name).display().to_string();
+    TaskText::named(&sibling_path).map_err(|_| {
+        CliError::Usage(format!(
+            "{} is a solution. Name its task with --task: {first_error}",
+            solution_path.display()
+        ))
+    })
 }

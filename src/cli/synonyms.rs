@@ -1,6 +1,7 @@
-//! Other words for our options, which people know from other programs. Help shows none of them.
+//! Synonyms of our options, which users know from other programs. The help shows none of them.
 //!
-//! They count only after the parser has refused them, so no valid command line can change its meaning.
+//! A synonym is replaced only after the parser has rejected it, so no valid command line can change
+//! its meaning.
 
 use std::ffi::OsString;
 
@@ -9,7 +10,7 @@ use clap::{ArgMatches, Command, Error};
 
 use crate::words::shell_word;
 
-/// The words for each option.
+/// Each option, and its synonyms separated by spaces.
 const SYNONYMS: [(&str, &str); 10] = [
     (
         "load",
@@ -25,105 +26,131 @@ const SYNONYMS: [(&str, &str); 10] = [
     ("for", "duration time time-limit"),
     ("data-dir", "datadir dir"),
 ];
-/// Without a value, these continue the last run.
-const LAST: [&str; 2] = ["resume", "continue"];
-/// These mean the subcommand `run`.
+/// Without a value, these options continue the last run.
+const RESUME_OPTIONS: [&str; 2] = ["resume", "continue"];
+/// These options mean the subcommand `run`.
 pub(super) const HEADLESS: [&str; 4] = ["headless", "no-ui", "no-tui", "batch"];
-/// These ask for random faults.
-const FAULTS: [&str; 3] = ["nemesis", "chaos", "faults"];
+/// These options ask for random faults.
+const FAULT_OPTIONS: [&str; 3] = ["nemesis", "chaos", "faults"];
 
-/// Parses a command line that can have synonyms. If it has any, also returns its arguments in our own words.
-pub fn matches_of(
-    program: &Command,
-    mut words: Vec<OsString>,
-) -> Result<(ArgMatches, Option<String>), Error> {
+/// Parses a command line that may have synonyms, such as `raft-play --servers 3`.
+///
+/// If it has any, also returns the translated arguments, e.g. `--nodes 3`.
+pub fn matches_of(program: &Command, mut args: Vec<OsString>) -> Result<(ArgMatches, Option<String>), Error> {
     let mut is_translated = false;
 
-    // Each round replaces one word by a known one.
-    loop {
-        let error = match program.clone().try_get_matches_from(&words) {
-            Ok(matches) => {
-                let arguments: Vec<String> = words.iter().skip(1).map(shell_word).collect();
-                return Ok((matches, is_translated.then(|| arguments.join(" "))));
-            }
+    // Each round replaces one synonym, until the parser accepts the line.
+    let matches = loop {
+        let error = match program.clone().try_get_matches_from(&args) {
+            Ok(matches) => break matches,
             Err(error) => error,
         };
-        let Some(option) = unknown_option(&error) else {
+        let Some(option) = unknown_option_name(&error) else {
             return Err(error);
         };
+        let Some(translated_args) = replace_synonym(program, &args, option) else {
+            return Err(suggest_subcommand_for_option(program, &args, option).unwrap_or(error));
+        };
 
-        match translated(program, &words, option) {
-            Some(ours) => (words, is_translated) = (ours, true),
-            None => return Err(advice(program, &words, option).unwrap_or(error)),
-        }
+        args = translated_args;
+        is_translated = true;
+    };
+
+    if !is_translated {
+        return Ok((matches, None));
     }
+    let quoted_args: Vec<String> = args.iter().skip(1).map(shell_word).collect();
+    Ok((matches, Some(quoted_args.join(" "))))
 }
 
-/// Returns the name of the option that the parser has refused, without its dashes.
-fn unknown_option(error: &Error) -> Option<&str> {
+/// Returns the name of the option that the parser has rejected, without its dashes.
+fn unknown_option_name(error: &Error) -> Option<&str> {
     match (error.kind(), error.get(ContextKind::InvalidArg)?) {
-        (ErrorKind::UnknownArgument, ContextValue::String(word)) => word.strip_prefix("--"),
+        (ErrorKind::UnknownArgument, ContextValue::String(argument)) => argument.strip_prefix("--"),
         _ => None,
     }
 }
 
-pub(super) fn our_word(option: &str) -> Option<&'static str> {
-    let means_it = |(_, others): &&(&str, &str)| others.split(' ').any(|other| other == option);
-    SYNONYMS.iter().find(means_it).map(|(name, _)| *name)
+/// Returns the option that `synonym` stands for, e.g. `nodes` for `servers`.
+pub(super) fn our_word(synonym: &str) -> Option<&'static str> {
+    for (option, synonyms) in SYNONYMS {
+        if synonyms.split(' ').any(|candidate| candidate == synonym) {
+            return Some(option);
+        }
+    }
+    None
 }
 
-fn subcommand_in<'a>(program: &'a Command, words: &[OsString]) -> Option<&'a Command> {
-    program.find_subcommand(words.get(1)?)
+/// Returns the subcommand that the first argument after the program's name selects.
+fn find_subcommand<'a>(program: &'a Command, args: &[OsString]) -> Option<&'a Command> {
+    program.find_subcommand(args.get(1)?)
 }
 
 fn has_option(command: &Command, name: &str) -> bool {
     command.get_arguments().any(|arg| arg.get_long() == Some(name))
 }
 
-/// Returns the command line with our word for an option, or `None` if its command has no such option.
-fn translated(program: &Command, words: &[OsString], option: &str) -> Option<Vec<OsString>> {
-    let (place, value) = words.iter().enumerate().find_map(|(place, word)| {
-        let value = word.to_str()?.strip_prefix("--")?.strip_prefix(option)?;
-        (value.is_empty() || value.starts_with('=')).then_some((place, value))
-    })?;
-    let subcommand = subcommand_in(program, words);
-    let mut ours = words.to_vec();
-
-    if HEADLESS.contains(&option) && value.is_empty() {
-        ours.remove(place);
-        return match subcommand.map(Command::get_name) {
-            None => Some([&ours[..1], &["run".into()], &ours[1..]].concat()),
-            Some(name) => (name == "run").then_some(ours),
-        };
-    }
-
-    let name = our_word(option)?;
-    ours[place] = format!("--{name}{value}").into();
-
-    let next = words.get(place + 1).map(|next| next.to_string_lossy());
-    let has_value = !value.is_empty() || next.is_some_and(|next| !next.starts_with('-'));
-    if LAST.contains(&option) && !has_value {
-        ours.insert(place + 1, "last".into());
-    }
-    has_option(subcommand.unwrap_or(program), name).then_some(ours)
+/// Finds `--option` or `--option=value` in `args`. Returns its index, and `=value` or an empty
+/// string.
+fn find_option<'a>(args: &'a [OsString], option: &str) -> Option<(usize, &'a str)> {
+    args.iter().enumerate().find_map(|(index, argument)| {
+        let suffix = argument.to_str()?.strip_prefix("--")?.strip_prefix(option)?;
+        let is_whole_name = suffix.is_empty() || suffix.starts_with('=');
+        is_whole_name.then_some((index, suffix))
+    })
 }
 
-/// Names the subcommand that has an option which the screen lacks.
-fn advice(program: &Command, words: &[OsString], option: &str) -> Option<Error> {
-    let subcommand = subcommand_in(program, words).map(Command::get_name);
-    let run = program.find_subcommand("run")?;
+/// Replaces the option `synonym` in `args`, e.g. `--servers=3` by `--nodes=3`.
+///
+/// Returns `None` if it is not a synonym, or if the command lacks the option that it stands for.
+fn replace_synonym(program: &Command, args: &[OsString], synonym: &str) -> Option<Vec<OsString>> {
+    let (index, inline_value) = find_option(args, synonym)?;
+    let subcommand = find_subcommand(program, args);
+    let mut new_args = args.to_vec();
 
-    let name = our_word(option).unwrap_or(option);
+    // `--headless` becomes the subcommand `run`.
+    if HEADLESS.contains(&synonym) && inline_value.is_empty() {
+        new_args.remove(index);
+        match subcommand.map(Command::get_name) {
+            None => new_args.insert(1, "run".into()),
+            Some("run") => {}
+            Some(_) => return None,
+        }
+        return Some(new_args);
+    }
 
-    let advice = match subcommand {
-        None | Some("run") if FAULTS.contains(&option) => {
+    let option = our_word(synonym)?;
+    if !has_option(subcommand.unwrap_or(program), option) {
+        return None;
+    }
+    new_args[index] = format!("--{option}{inline_value}").into();
+
+    // `--resume` without a value becomes `--load last`.
+    let next_argument = args.get(index + 1);
+    let has_separate_value = next_argument.is_some_and(|next| !next.to_string_lossy().starts_with('-'));
+    if RESUME_OPTIONS.contains(&synonym) && inline_value.is_empty() && !has_separate_value {
+        new_args.insert(index + 1, "last".into());
+    }
+    Some(new_args)
+}
+
+/// Returns an error that points to `run` or `fuzz`, if one of them does what the unknown `option`
+/// asks for.
+fn suggest_subcommand_for_option(program: &Command, args: &[OsString], option: &str) -> Option<Error> {
+    let subcommand_name = find_subcommand(program, args).map(Command::get_name);
+    let run_command = program.find_subcommand("run")?;
+    let canonical_name = our_word(option).unwrap_or(option);
+
+    let advice = match subcommand_name {
+        None | Some("run") if FAULT_OPTIONS.contains(&option) => {
             "For random faults, use `raft-play fuzz`. For your own, use --commands FILE".to_owned()
         }
-        None if has_option(run, name) => {
-            format!("Only a run without a screen has it: raft-play run --{name}")
+        None if has_option(run_command, canonical_name) => {
+            format!("Only a run without a screen has it: raft-play run --{canonical_name}")
         }
         None | Some(_) => return None,
     };
+
     let problem = format!("unexpected argument '--{option}' found. {advice}");
     Some(program.clone().error(ErrorKind::UnknownArgument, problem))
 }

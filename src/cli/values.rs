@@ -18,8 +18,8 @@ use raft_simulator::playground::NODES_MAX;
 
 use crate::experiment;
 
-/// An option for which shells suggest names. Other values, such as paths, are accepted too if
-/// `parser` accepts them.
+/// Wraps `parser`, and gives shells `names` to complete. Other values, such as paths, are accepted
+/// too if `parser` accepts them.
 #[derive(Clone)]
 pub(super) struct ShellCompletionParser<P> {
     pub(super) names: fn() -> Vec<&'static str>,
@@ -39,11 +39,12 @@ impl<P: TypedValueParser> TypedValueParser for ShellCompletionParser<P> {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new((self.names)().into_iter().map(PossibleValue::new)))
+        let names = (self.names)();
+        Some(Box::new(names.into_iter().map(PossibleValue::new)))
     }
 }
 
-/// Returns the names of the built-in scenes, and `last`.
+/// Returns the names of the built-in scenes, and `last` and `previous`.
 pub(super) fn scenes() -> Vec<&'static str> {
     save::shipped_names().chain(["last", "previous"]).collect()
 }
@@ -55,13 +56,19 @@ pub(super) fn tasks() -> Vec<&'static str> {
 
 /// Returns the names of the built-in lectures.
 #[cfg(feature = "tui")]
-pub(super) fn lectures() -> Vec<&'static str> {
+fn list_lecture_names() -> Vec<&'static str> {
     raft_play_files::__private::slides::lecture_names().collect()
 }
 
+/// Returns no names, because a build without the screen can't open lectures.
 #[cfg(not(feature = "tui"))]
-pub(super) fn lectures() -> Vec<&'static str> {
+fn list_lecture_names() -> Vec<&'static str> {
     Vec::new()
+}
+
+/// Returns the names of the built-in experiments.
+fn list_experiment_names() -> Vec<&'static str> {
+    experiment::shipped().collect()
 }
 
 /// Returns the names of all rules of Raft that can be broken.
@@ -69,83 +76,88 @@ pub(super) fn rules() -> Vec<&'static str> {
     AnyRule::all().map(AnyRule::word).collect()
 }
 
-/// Parses a save: a path, or one of [`scenes`].
-pub(super) fn save_name() -> ShellCompletionParser<StringValueParser> {
-    let (names, parser) = (scenes as fn() -> _, StringValueParser::new());
-    ShellCompletionParser { names, parser }
-}
-
-/// Parses anything that opens on the screen: a path, or the name of something included.
-pub(super) fn file_name() -> ShellCompletionParser<StringValueParser> {
+/// Returns a parser that accepts any string, and offers `names` for shell completion.
+fn string_parser_with_completions(
+    names: fn() -> Vec<&'static str>,
+) -> ShellCompletionParser<StringValueParser> {
     ShellCompletionParser {
-        names: || [scenes(), tasks(), lectures()].concat(),
+        names,
         parser: StringValueParser::new(),
     }
 }
 
-/// Parses a task: a path, or one of [`tasks`].
+/// Returns the parser for a save: a path, or the name of a scene.
+pub(super) fn save_name_parser() -> ShellCompletionParser<StringValueParser> {
+    string_parser_with_completions(scenes)
+}
+
+/// Returns the parser for `FILE`: a path, or the name of a built-in scene, task or lecture.
+pub(super) fn file_name_parser() -> ShellCompletionParser<StringValueParser> {
+    string_parser_with_completions(|| [scenes(), tasks(), list_lecture_names()].concat())
+}
+
+/// Returns the parser for a task: a path, or the name of a built-in task.
 pub(super) fn task_name() -> ShellCompletionParser<StringValueParser> {
-    let (names, parser) = (tasks as fn() -> _, StringValueParser::new());
-    ShellCompletionParser { names, parser }
+    string_parser_with_completions(tasks)
 }
 
-/// Returns the names of the built-in experiments.
-pub(super) fn experiments() -> Vec<&'static str> {
-    experiment::shipped().collect()
-}
-
-/// Parses an experiment: a path, or one of [`experiments`].
+/// Returns the parser for an experiment: a path, or the name of a built-in experiment.
 pub(super) fn experiment_name() -> ShellCompletionParser<StringValueParser> {
-    let (names, parser) = (experiments as fn() -> _, StringValueParser::new());
-    ShellCompletionParser { names, parser }
+    string_parser_with_completions(list_experiment_names)
 }
 
-/// Parses the name of a student.
-pub(super) fn student(text: &str) -> Result<String, String> {
+/// Returns the parser for a lecture: a path, a list of scenes, or the name of a built-in lecture.
+pub(super) fn lecture_name_parser() -> ShellCompletionParser<StringValueParser> {
+    string_parser_with_completions(list_lecture_names)
+}
+
+/// Validates and trims the name of a student, such as `anna`.
+pub(super) fn parse_student_name(text: &str) -> Result<String, String> {
     match check_student(text) {
         Ok(()) => Ok(text.trim().to_owned()),
         Err(error) => Err(error.to_string()),
     }
 }
 
-/// Parses a lecture: a path, names of scenes, or one of [`lectures`].
-pub(super) fn lecture_name() -> ShellCompletionParser<StringValueParser> {
-    let (names, parser) = (lectures as fn() -> _, StringValueParser::new());
-    ShellCompletionParser { names, parser }
-}
+/// Parses `3.2` into the numbers of a scene and its slide. `3` means `3.1`.
+///
+/// `3.2a` is accepted too. The released type has no room for the `a`, so `FileArg` reads that.
+pub(super) fn parse_slide_number(text: &str) -> Result<(usize, usize), String> {
+    let numbers = text.strip_suffix('a').unwrap_or(text);
+    let (scene, slide) = numbers.split_once('.').unwrap_or((numbers, "1"));
 
-/// Parses a scene of a lecture and its note, such as `3.2`. Without a note, it is the first one. The released
-/// type has no room for the `a` of `3.2a`, so `FileArg` reads that.
-pub(super) fn lecture_place(text: &str) -> Result<(usize, usize), String> {
-    let text = text.strip_suffix('a').unwrap_or(text);
-    let (scene, note) = text.split_once('.').unwrap_or((text, "1"));
-    let number = |text: &str| text.parse().ok().filter(|number| *number > 0);
-    let place = number(scene).zip(number(note));
-    place.ok_or_else(|| {
-        "this must be the number of a slide, such as 3 or 3.2, or of its answer, such as 3.2a".to_owned()
-    })
+    match (scene.parse(), slide.parse()) {
+        (Ok(scene), Ok(slide)) if scene > 0 && slide > 0 => Ok((scene, slide)),
+        _ => Err(
+            "this must be the number of a slide, such as 3 or 3.2, or of its answer, such as 3.2a".to_owned(),
+        ),
+    }
 }
 
 type ParseValueFn<T> = fn(&str) -> Result<T, String>;
 
-/// Parses the name of a rule.
+/// Returns the parser for a rule, such as `up-to-date-check`. It rejects the parts of a rule.
 pub(super) fn rule_name() -> ShellCompletionParser<ParseValueFn<Rule>> {
-    let (names, parser) = (rules as fn() -> _, rule_named as ParseValueFn<Rule>);
-    ShellCompletionParser { names, parser }
+    ShellCompletionParser {
+        names: rules,
+        parser: rule_named,
+    }
 }
 
-/// Parses the name of any rule. A part of a released rule gives that rule.
-pub(super) fn any_rule_name() -> ShellCompletionParser<ParseValueFn<Rule>> {
+/// Returns a parser that accepts a rule or a part of a rule, and yields the whole rule for both.
+pub(super) fn enclosing_rule_parser() -> ShellCompletionParser<ParseValueFn<Rule>> {
     ShellCompletionParser {
         names: rules,
         parser: |text| any_rule_named(text).map(AnyRule::whole),
     }
 }
 
-/// Like [`any_rule_name`], without losing the part.
-pub(super) fn any_rule() -> ShellCompletionParser<ParseValueFn<AnyRule>> {
-    let (names, parser) = (rules as fn() -> _, any_rule_named as ParseValueFn<AnyRule>);
-    ShellCompletionParser { names, parser }
+/// Returns the parser for a rule or a part of a rule.
+pub(super) fn any_rule_parser() -> ShellCompletionParser<ParseValueFn<AnyRule>> {
+    ShellCompletionParser {
+        names: rules,
+        parser: any_rule_named,
+    }
 }
 
 /// The expected result of a run.
@@ -166,92 +178,114 @@ pub struct Seeds {
     pub end: Option<u64>,
 }
 
-/// Parses `1..1000` or `1..`.
+/// Parses a range of seeds, such as `1..1000` or `1..`. The range must not be empty.
 pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
-    let seeds = text.split_once("..").and_then(|(first, end)| {
-        let first = first.parse().ok()?;
-        let end = if end.is_empty() {
-            None
-        } else {
-            Some(end.parse().ok().filter(|end| *end > first)?)
-        };
-        Some(Seeds { first, end })
-    });
-    seeds.ok_or_else(|| format!("`{text}` is not a range of seeds. Examples: 1..1000, or 1.. without an end"))
+    let invalid = || format!("`{text}` is not a range of seeds. Examples: 1..1000, or 1.. without an end");
+
+    let (first, end) = text.split_once("..").ok_or_else(invalid)?;
+    let first = first.parse().map_err(|_| invalid())?;
+    if end.is_empty() {
+        return Ok(Seeds { first, end: None });
+    }
+
+    match end.parse() {
+        Ok(end) if end > first => Ok(Seeds {
+            first,
+            end: Some(end),
+        }),
+        _ => Err(invalid()),
+    }
 }
 
-/// Parses the number of servers: `5`.
+/// Parses the number of servers, such as `5`.
 pub(super) fn nodes(text: &str) -> Result<u64, String> {
-    let number = text
-        .parse()
-        .ok()
-        .filter(|number| (1..=NODES_MAX).contains(number));
-    number.ok_or_else(|| format!("a cluster has 1 to {NODES_MAX} servers"))
+    match text.parse() {
+        Ok(count) if (1..=NODES_MAX).contains(&count) => Ok(count),
+        _ => Err(format!("a cluster has 1 to {NODES_MAX} servers")),
+    }
 }
 
-/// Parses the maximum size of a save in MiB: 1 to 4096.
+/// Parses the maximum size of a save in MiB, such as `128`.
 pub(super) fn save_limit(text: &str) -> Result<u64, String> {
-    let number = text.parse().ok().filter(|number| (1..=4096).contains(number));
-    number.ok_or_else(|| "the limit for saves is 1 to 4096 MiB".to_owned())
+    match text.parse() {
+        Ok(mebibytes) if (1..=4096).contains(&mebibytes) => Ok(mebibytes),
+        _ => Err("the limit for saves is 1 to 4096 MiB".to_owned()),
+    }
 }
 
-/// Parses a range of simulated time in seconds: `1.5..2`.
-pub(super) fn stretch(text: &str) -> Result<(VirtualTime, VirtualTime), String> {
-    let at = |text: &str| seconds::parse(text).ok();
-    let stretch = text
-        .split_once("..")
-        .and_then(|(from, to)| Some((at(from)?, at(to)?)));
-    stretch
-        .filter(|(from, to)| from < to)
-        .ok_or_else(|| format!("`{text}` is not a part of a run. Write it in seconds, as in 1.5..2"))
+/// Parses a range of simulated time in seconds, such as `1.5..2`. The range must not be empty.
+pub(super) fn parse_time_range(text: &str) -> Result<(VirtualTime, VirtualTime), String> {
+    if let Some((from, to)) = text.split_once("..")
+        && let Ok(from) = seconds::parse(from)
+        && let Ok(to) = seconds::parse(to)
+        && from < to
+    {
+        return Ok((from, to));
+    }
+    Err(format!(
+        "`{text}` is not a part of a run. Write it in seconds, as in 1.5..2"
+    ))
 }
 
-/// Parses a duration: `500ms`, `10s`, `1.5s`, `2m`, `1h`. Uses no floating-point numbers, so the
-/// result is exact.
+/// Parses a duration, such as `500ms`, `10s`, `1.5s`, `2m` or `1h`. Uses no floating-point numbers,
+/// so the result is exact.
 pub(super) fn duration(text: &str) -> Result<Duration, String> {
-    let error = || format!("`{text}` is not a length of time. Examples: 500ms, 10s, 2m");
-    let digits = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
-    let nanos_per_unit: u64 = match &text[digits.len()..] {
+    const MAX_DECIMALS: usize = 9;
+
+    let invalid = || format!("`{text}` is not a length of time. Examples: 500ms, 10s, 2m");
+
+    // Split off the unit.
+    let number = text.trim_end_matches(|character: char| character.is_ascii_alphabetic());
+    let nanos_per_unit: u128 = match &text[number.len()..] {
         "us" => 1_000,
         "ms" => 1_000_000,
         "s" => 1_000_000_000,
         "m" => 60_000_000_000,
         "h" => 3_600_000_000_000,
-        _ => return Err(error()),
+        _ => return Err(invalid()),
     };
-    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
+
+    let (integer, decimals) = number.split_once('.').unwrap_or((number, ""));
     let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
-    if whole.is_empty() || !is_digits(whole) || !is_digits(fraction) || fraction.len() > 9 {
-        return Err(error());
+    if integer.is_empty() || !is_digits(integer) || !is_digits(decimals) || decimals.len() > MAX_DECIMALS {
+        return Err(invalid());
     }
-    let number = |digits: &str| digits.parse::<u64>().map_err(|_| error());
-    let billionths = number(&format!("{fraction:0<9}"))?;
-    let fraction = u128::from(billionths) * u128::from(nanos_per_unit) / 1_000_000_000;
-    let whole = u128::from(number(whole)?) * u128::from(nanos_per_unit);
-    u64::try_from(whole + fraction)
-        .map(Duration::from_nanos)
-        .map_err(|_| error())
+
+    // Padding the decimals with zeros turns them into billionths of the unit.
+    let parse_digits = |digits: &str| digits.parse::<u64>().map(u128::from).map_err(|_| invalid());
+    let units = parse_digits(integer)?;
+    let billionths = parse_digits(&format!("{decimals:0<MAX_DECIMALS$}"))?;
+
+    let nanos = units * nanos_per_unit + billionths * nanos_per_unit / 1_000_000_000;
+    let nanos = u64::try_from(nanos).map_err(|_| invalid())?;
+    Ok(Duration::from_nanos(nanos))
 }
 
-/// Parses `none` or `violation:LeaderCompleteness`. Case and hyphens are ignored.
-pub(super) fn expectation(text: &str) -> Result<Expectation, String> {
+/// Parses `none`, or a violation such as `violation:LeaderCompleteness`.
+pub(super) fn parse_expectation(text: &str) -> Result<Expectation, String> {
     if text == "none" {
         return Ok(Expectation::None);
     }
-    let plain = |name: &str| name.replace(['-', '_', ' '], "").to_lowercase();
-    let named = |name: &str| {
-        let properties = Property::ALL.iter().copied();
-        properties
-            .into_iter()
-            .find(|property| plain(property.name()) == plain(name))
-    };
-    text.strip_prefix("violation:")
-        .and_then(named)
-        .map(Expectation::Violation)
-        .ok_or_else(|| {
-            let all: Vec<&str> = Property::ALL.iter().map(|property| property.name()).collect();
-            format!("write `none`, or `violation:` and one of {}", all.join(", "))
-        })
+    if let Some(name) = text.strip_prefix("violation:")
+        && let Some(property) = find_property(name)
+    {
+        return Ok(Expectation::Violation(property));
+    }
+
+    let names: Vec<&str> = Property::ALL.iter().map(|property| property.name()).collect();
+    Err(format!(
+        "write `none`, or `violation:` and one of {}",
+        names.join(", ")
+    ))
+}
+
+/// Finds a property by a name such as `leader-completeness`. Ignores case, `-`, `_` and spaces.
+fn find_property(name: &str) -> Option<Property> {
+    let normalize = |name: &str| name.replace(['-', '_', ' '], "").to_lowercase();
+
+    let wanted_name = normalize(name);
+    let mut properties = Property::ALL.iter().copied();
+    properties.find(|property| normalize(property.name()) == wanted_name)
 }
 
 #[cfg(test)]
@@ -259,7 +293,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lengths_of_time_are_exact() {
+    fn parses_durations_exactly_and_rejects_malformed_ones() {
         let nanos = |text| duration(text).map(|length| length.as_nanos()).ok();
         assert_eq!(nanos("500ms"), Some(500_000_000));
         assert_eq!(nanos("1.5s"), Some(1_500_000_000));
@@ -283,8 +317,9 @@ mod tests {
     }
 
     #[test]
-    fn seeds_have_a_beginning_and_may_have_an_end() {
-        let (first, end) = (3, Some(9));
+    fn parses_seed_ranges_with_optional_end() {
+        let first = 3;
+        let end = Some(9);
         assert_eq!(seeds("3..9"), Ok(Seeds { first, end }));
         assert_eq!(seeds("3.."), Ok(Seeds { first, end: None }));
         for wrong in ["", "3", "..", "..9", "9..3", "3..3", "3..=9", "-1..3", "a..b"] {
@@ -293,12 +328,12 @@ mod tests {
     }
 
     #[test]
-    fn expectations_are_named_as_people_write_them() {
+    fn parses_expectations_ignoring_case_and_hyphens() {
         let expected = Ok(Expectation::Violation(Property::LeaderCompleteness));
-        assert_eq!(expectation("violation:LeaderCompleteness"), expected);
-        assert_eq!(expectation("violation:leader-completeness"), expected);
-        assert_eq!(expectation("none"), Ok(Expectation::None));
-        assert!(expectation("violation:").is_err());
-        assert!(expectation("LeaderCompleteness").is_err());
+        assert_eq!(parse_expectation("violation:LeaderCompleteness"), expected);
+        assert_eq!(parse_expectation("violation:leader-completeness"), expected);
+        assert_eq!(parse_expectation("none"), Ok(Expectation::None));
+        assert!(parse_expectation("violation:").is_err());
+        assert!(parse_expectation("LeaderCompleteness").is_err());
     }
 }

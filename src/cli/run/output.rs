@@ -16,10 +16,11 @@ use crate::cli::report::json_of;
 use crate::cli::start::SceneTexts;
 use crate::cli::{Format, RunArgs};
 
+/// Prints the events of a run, and adds them to its diagram.
 pub(super) struct RunOutputWriter<'a, O> {
     out: &'a mut O,
     printer: EventPrinter,
-    /// Tells the Story and the diagram.
+    /// Describes the events for the Story and the diagram.
     narrator: Narrator,
     pub(super) diagram: Option<Spacetime>,
     /// The width of the terminal. `None` if standard output is a file or a pipe.
@@ -27,13 +28,17 @@ pub(super) struct RunOutputWriter<'a, O> {
 }
 
 enum EventPrinter {
-    Nothing,
-    /// Prints the events of at least this importance.
-    Lines(Box<Narrator>, Weight),
+    Silent,
+    /// Prints a line for each event that is at least as important as `min_weight`.
+    Lines {
+        narrator: Box<Narrator>,
+        min_weight: Weight,
+    },
     Story(StoryPrinter),
 }
 
 impl<'a, O: Write> RunOutputWriter<'a, O> {
+    /// Creates a writer for the output that `--format`, `--story` and `--all` select.
     pub(super) fn new(
         args: &RunArgs,
         added: &AddedRunArgs,
@@ -41,12 +46,15 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         diagram: Option<Spacetime>,
         out: &'a mut O,
     ) -> Self {
-        let least = if args.all { Weight::Routine } else { Weight::Step };
         let printer = match args.format {
             Format::Text if added.story => EventPrinter::Story(StoryPrinter::new()),
-            Format::Text => EventPrinter::Lines(Box::new(narrator.clone()), least),
-            Format::Json => EventPrinter::Nothing,
+            Format::Text => EventPrinter::Lines {
+                narrator: Box::new(narrator.clone()),
+                min_weight: if args.all { Weight::Routine } else { Weight::Step },
+            },
+            Format::Json => EventPrinter::Silent,
         };
+
         Self {
             out,
             printer,
@@ -56,14 +64,16 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         }
     }
 
-    /// Prints the violations from before the run. Its events do not mention them.
-    pub(super) fn tell_earlier_violations<M: Inspect + Default>(
+    /// Prints the violations from before the run, which its events do not mention.
+    pub(super) fn print_earlier_violations<M: Inspect + Default>(
         &mut self,
         world: &World<M>,
     ) -> io::Result<()> {
-        if matches!(self.printer, EventPrinter::Nothing) {
+        if matches!(self.printer, EventPrinter::Silent) {
             return Ok(());
         }
+
+        // The narrator describes only records, so each violation is wrapped in one.
         for (ordinal, violation) in (0..).zip(world.violations()) {
             let record = Record {
                 at: world.now(),
@@ -80,8 +90,10 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         Ok(())
     }
 
-    /// Tells what has happened since the last call. `is_scripted` is true after a command of a scene.
-    pub(super) fn tell<M: Inspect + Default>(
+    /// Prints the events since the last call, and adds them to the diagram.
+    ///
+    /// `is_scripted` is true after a command of a scene, which must not be credited to the user.
+    pub(super) fn print_new_events<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
         is_scripted: bool,
@@ -89,39 +101,45 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         let requests = request_ids(world);
         let records = world.drain_records();
 
-        let mut told = Vec::new();
+        // Only the diagram and the Story need the meaning of each line.
+        let mut narrated_lines = Vec::new();
         if self.diagram.is_some() || matches!(self.printer, EventPrinter::Story(_)) {
-            told = tell_with_meanings(&mut self.narrator, &records, &requests);
+            narrated_lines = tell_with_meanings(&mut self.narrator, &records, &requests);
         }
         if is_scripted {
-            credit_to_script(&mut told);
+            credit_to_script(&mut narrated_lines);
         }
+
         if let Some(diagram) = &mut self.diagram {
-            add_to_diagram(diagram, &records, &told);
+            add_to_diagram(diagram, &records, &narrated_lines);
         }
 
         match &mut self.printer {
-            EventPrinter::Nothing => Ok(()),
-            EventPrinter::Story(story) => story.add(&told, self.out),
-            EventPrinter::Lines(narrator, least) => {
+            EventPrinter::Silent => {}
+            EventPrinter::Story(story) => story.add_lines(&narrated_lines, self.out)?,
+            EventPrinter::Lines { narrator, min_weight } => {
                 // The narrator needs all records, including those of hidden lines.
-                let lines = records.iter().filter_map(|record| narrator.tell(record));
-                let mut shown = lines.filter(|line| line.weight >= *least);
-                shown.try_for_each(|line| print_line(self.out, &line, self.columns))
+                for line in records.iter().filter_map(|record| narrator.tell(record)) {
+                    if line.weight >= *min_weight {
+                        print_line(self.out, &line, self.columns)?;
+                    }
+                }
             }
         }
+        Ok(())
     }
 
-    /// Prints the cluster, after all that has happened so far.
+    /// Prints the buffered rows of the Story, and then the state of the cluster.
     pub(super) fn print_status<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        form: StatusOutputFormat,
+        format: StatusOutputFormat,
         scene: &SceneTexts,
     ) -> io::Result<()> {
-        self.finish()?;
-        match form {
-            StatusOutputFormat::Json => writeln!(self.out, "{}", json_of(world, &scene.names())),
+        self.flush_story()?;
+
+        match format {
+            StatusOutputFormat::Json => writeln!(self.out, "{}", json_of(world, &scene.server_names())),
             #[cfg(feature = "tui")]
             StatusOutputFormat::Table => {
                 let status = raft_play_screen::__private::status_of(world, scene.labels.as_ref());
@@ -132,11 +150,11 @@ impl<'a, O: Write> RunOutputWriter<'a, O> {
         }
     }
 
-    /// Prints what is left.
-    pub(super) fn finish(&mut self) -> io::Result<()> {
+    /// Prints the buffered rows of the Story. The other printers buffer nothing.
+    pub(super) fn flush_story(&mut self) -> io::Result<()> {
         match &mut self.printer {
-            EventPrinter::Story(story) => story.finish(self.out),
-            EventPrinter::Nothing | EventPrinter::Lines(..) => Ok(()),
+            EventPrinter::Story(story) => story.flush(self.out),
+            EventPrinter::Silent | EventPrinter::Lines { .. } => Ok(()),
         }
     }
 }

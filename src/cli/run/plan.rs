@@ -1,6 +1,6 @@
 //! Decides before a run begins which commands it gets, and when it ends.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -10,109 +10,156 @@ use raft_play_files::__private::slides::ScriptStatusRequest;
 use raft_play_files::save::Shelf;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
-use raft_simulator::playground::TimedCommand;
+use raft_simulator::playground::{ProgramSource, TimedCommand};
 
 use super::{AddedRunArgs, RunArgs};
 use crate::cli::Format;
 use crate::cli::start::{ExplicitRunOptions, PreparedCluster, ScriptCommands, ScriptForm, StartArgs};
 use crate::error::CliError;
 
-/// The run of one cluster.
+/// Everything that is needed to run one cluster.
 pub(super) struct RunPlan {
     pub(super) cluster: PreparedCluster,
-    /// All commands in order, also those after the end.
-    pub(super) commands: Vec<TimedCommand>,
-    /// The moments at which the cluster is printed.
-    pub(super) statuses: Vec<ScriptStatusRequest>,
-    pub(super) end: VirtualTime,
-    /// The number of events that are executed at `end`.
-    pub(super) events: u32,
-    /// False for a lesson, its lines and a share code, whose authors have watched the run go on.
-    pub(super) stops_at_violations: bool,
-    /// The number of typed commands after the end.
-    pub(super) unread: usize,
-    /// The file of the commands, for messages.
-    pub(super) path: PathBuf,
+    pub(super) timeline: RunTimeline,
     pub(super) programs: Programs,
-    /// Set by Ctrl-C if there are programs of the user.
+    /// Set by Ctrl-C if servers run the user's programs.
     pub(super) interrupted: Arc<AtomicBool>,
 }
 
+/// The commands of a run, and its end.
+pub(super) struct RunTimeline {
+    /// All commands in order, including those after the end.
+    pub(super) commands: Vec<TimedCommand>,
+    /// The moments at which the cluster is printed.
+    pub(super) status_requests: Vec<ScriptStatusRequest>,
+    pub(super) end: VirtualTime,
+    /// The number of events that are executed at `end`. `u32::MAX` means all.
+    pub(super) events_at_end: u32,
+    /// False for a lesson, a plain script and a share code, whose authors have watched the run
+    /// continue after the violation.
+    pub(super) stops_at_violations: bool,
+    /// The number of typed commands and `status` lines that were dropped because they follow the
+    /// end.
+    pub(super) dropped_line_count: usize,
+    /// The file of the commands, for messages.
+    pub(super) script_path: PathBuf,
+}
+
 impl RunPlan {
-    pub(super) fn of<M: Inspect + Default>(
+    /// Plans the run of `cluster`, and prints the warnings about its script.
+    pub(super) fn new<M: Inspect + Default>(
         mut cluster: PreparedCluster,
         shelf: &Shelf,
         args: &RunArgs,
         explicit: ExplicitRunOptions,
-        complaints: &mut impl Write,
+        stderr: &mut impl Write,
     ) -> Result<Self, CliError> {
-        let script = cluster.commands.as_ref();
-        let path = script.map_or_else(|| cluster.name.clone().into(), |script| script.path.clone());
-        if let Some(ScriptForm::Timed(written) | ScriptForm::Recorded(written)) =
-            script.map(|script| &script.form)
-            && written.script.is_of_other_simulator()
-        {
-            let path = path.display();
-            writeln!(
-                complaints,
-                "{path}: another version recorded it, so this run can differ from that one"
-            )?;
+        if let Some(script) = &cluster.commands {
+            warn_if_recorded_by_other_version(script, stderr)?;
         }
 
         let interrupted = Arc::new(AtomicBool::new(false));
         if !args.programs.is_empty() {
             interrupt_on_signals(&interrupted)?;
         }
-        let programs_for = |travel| Programs::new(args.programs.clone(), travel, Arc::clone(&interrupted));
+        let new_programs =
+            |time_travel| Programs::new(args.programs.clone(), time_travel, Arc::clone(&interrupted));
 
-        // To find the effect of a plain line, its rehearsal looks ahead and then goes back in time.
-        let rehearsed = programs_for(match script.map(|script| &script.form) {
+        // To find the effect of a plain line, the rehearsal looks ahead and then goes back in time.
+        let script_form = cluster.commands.as_ref().map(|script| &script.form);
+        let rehearsal_time_travel = match script_form {
             Some(ScriptForm::Plain(_)) => TimeTravel::Possible,
             _ => TimeTravel::Impossible,
-        });
-
-        let goes_on = matches!(
-            script.map(|script| &script.form),
-            Some(ScriptForm::Plain(_) | ScriptForm::Exact(_))
-        );
-        let usual_end = cluster.now().after(args.duration);
-        let follows_script = !explicit.has_duration && script.is_some_and(ScriptCommands::has_end);
-        // The lines of `--do` can make a run longer, but not shorter.
-        let is_open_ended = matches!(script.map(|script| &script.form), Some(ScriptForm::Plain(plain)) if plain.is_only_added());
-        let limit = (!follows_script).then_some(usual_end);
-        let schedule = cluster.schedule::<M>(shelf, rehearsed.into_source().as_deref(), limit)?;
-        for remark in &schedule.remarks {
-            writeln!(complaints, "warning: {remark}")?;
-        }
-
-        let (end, events) = schedule
-            .end
-            .filter(|(end, _)| follows_script && (!is_open_ended || *end > usual_end))
-            .unwrap_or((usual_end, u32::MAX));
-
-        let mut statuses = schedule.statuses;
-        if args.format == Format::Json {
-            statuses.clear();
-        }
-        let late = statuses.extract_if(.., |status| status.at > end).count();
+        };
+        let timeline = RunTimeline::new::<M>(
+            &mut cluster,
+            shelf,
+            new_programs(rehearsal_time_travel).into_source().as_deref(),
+            args,
+            explicit,
+            stderr,
+        )?;
 
         Ok(Self {
-            statuses,
-            end: end.max(cluster.now()),
             cluster,
-            commands: schedule.commands,
-            events,
-            stops_at_violations: !goes_on,
-            unread: schedule.unread + late,
-            path,
-            programs: programs_for(TimeTravel::Impossible),
+            timeline,
+            programs: new_programs(TimeTravel::Impossible),
             interrupted,
         })
     }
 }
 
-/// Returns what the command line says about the start.
-pub(super) fn options<'a>(
+impl RunTimeline {
+    /// Takes the script out of `cluster`, schedules its commands, and decides when the run ends.
+    fn new<M: Inspect + Default>(
+        cluster: &mut PreparedCluster,
+        shelf: &Shelf,
+        rehearsal_programs: Option<&dyn ProgramSource>,
+        args: &RunArgs,
+        explicit: ExplicitRunOptions,
+        stderr: &mut impl Write,
+    ) -> Result<Self, CliError> {
+        // Inspect the script first, because scheduling consumes it.
+        let script = cluster.commands.as_ref();
+        let script_path = script.map_or_else(|| cluster.name.clone().into(), |script| script.path.clone());
+        let script_form = script.map(|script| &script.form);
+        let stops_at_violations = !matches!(script_form, Some(ScriptForm::Plain(_) | ScriptForm::Exact(_)));
+        let has_only_do_lines =
+            matches!(script_form, Some(ScriptForm::Plain(plain)) if plain.is_only_added());
+        let script_decides_end = !explicit.has_duration && script.is_some_and(ScriptCommands::has_end);
+
+        let duration_end = cluster.start_time().after(args.duration);
+        let time_limit = if script_decides_end {
+            None
+        } else {
+            Some(duration_end)
+        };
+        let schedule = cluster.take_schedule::<M>(shelf, rehearsal_programs, time_limit)?;
+        for remark in &schedule.remarks {
+            writeln!(stderr, "warning: {remark}")?;
+        }
+
+        let (end, events_at_end) = match schedule.end {
+            // The lines of `--do` can make a run longer, but not shorter.
+            Some((time, _)) if has_only_do_lines && time <= duration_end => (duration_end, u32::MAX),
+            Some(script_end) if script_decides_end => script_end,
+            _ => (duration_end, u32::MAX),
+        };
+
+        // The JSON format prints only one object, at the end.
+        let mut status_requests = schedule.statuses;
+        if args.format == Format::Json {
+            status_requests.clear();
+        }
+        let late_status_count = status_requests.extract_if(.., |status| status.at > end).count();
+
+        Ok(Self {
+            commands: schedule.commands,
+            status_requests,
+            end: end.max(cluster.start_time()),
+            events_at_end,
+            stops_at_violations,
+            dropped_line_count: schedule.dropped_command_count + late_status_count,
+            script_path,
+        })
+    }
+}
+
+fn warn_if_recorded_by_other_version(script: &ScriptCommands, stderr: &mut impl Write) -> io::Result<()> {
+    if let ScriptForm::Timed(timed) | ScriptForm::Recorded(timed) = &script.form
+        && timed.script.is_of_other_simulator()
+    {
+        let path = script.path.display();
+        writeln!(
+            stderr,
+            "{path}: another version recorded it, so this run can differ from that one"
+        )?;
+    }
+    Ok(())
+}
+
+/// Collects the options of `run` that say how the run starts.
+pub(super) fn collect_start_args<'a>(
     args: &'a RunArgs,
     added: &AddedRunArgs,
     explicit: ExplicitRunOptions,
@@ -125,14 +172,14 @@ pub(super) fn options<'a>(
         rules: added.rules.clone(),
         commands: args.commands.as_deref(),
         data_dir: args.data_dir.as_deref(),
-        from: None,
-        first_lines: added.first_lines.clone(),
+        first_slide: None,
+        do_lines: added.first_lines.clone(),
         has_programs: !args.programs.is_empty(),
     }
 }
 
-/// Returns the options for a cluster of a lesson that is not its last one. A file can describe only one.
-pub(super) fn without_files(args: &RunArgs) -> RunArgs {
+/// Returns a copy of `args` that writes no output files.
+pub(super) fn without_output_files(args: &RunArgs) -> RunArgs {
     RunArgs {
         save: None,
         history: None,

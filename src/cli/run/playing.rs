@@ -1,131 +1,188 @@
-//! Lets the player run a cluster, and prints what happens meanwhile.
+//! Plays the commands of a run on a cluster, and prints the events as they happen.
 
 use std::collections::VecDeque;
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
-use raft_play_files::__private::slides::ScriptStatusRequest;
 use raft_play_labs::__private::programs::check_starts;
 use raft_play_labs::programs::Programs;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{Rewind, TimedCommand, World};
 
 use super::output::RunOutputWriter;
+use super::plan::RunTimeline;
+use crate::cli::Format;
 use crate::cli::progress::ProgressLine;
-use crate::cli::start::SceneTexts;
+use crate::cli::start::{SceneTexts, is_scheduled};
 use crate::error::CliError;
 
-/// Number of events between two outputs. Limits the memory that long runs need.
-const EVENTS_AT_ONCE: u32 = 1024;
+/// Events are printed in batches of up to this size, which limits the memory of a long run.
+const EVENTS_PER_BATCH: u32 = 1024;
 
-/// The state of the run.
+/// The state of a run without a screen.
 pub(super) struct HeadlessRun<'a, O> {
     pub(super) output: RunOutputWriter<'a, O>,
-    /// The commands of the save that are still to come. The others are the user's own.
-    pub(super) scripted: VecDeque<TimedCommand>,
+    /// The pending commands that the save has scheduled. All other commands are the user's.
+    scheduled_by_save: VecDeque<TimedCommand>,
     /// The times at which commands were executed early, because manual mode stopped time.
-    pub(super) early: Vec<VirtualTime>,
+    early_command_times: Vec<VirtualTime>,
     /// The executed commands, with the moments at which they were really executed.
-    pub(super) done: Vec<TimedCommand>,
-    /// Set by Ctrl-C if there are programs of the user.
-    pub(super) interrupted: Arc<AtomicBool>,
-    pub(super) programs: Programs,
-    /// Shows the progress if the run prints nothing.
-    pub(super) line: ProgressLine,
+    pub(super) executed: Vec<TimedCommand>,
+    /// Set by Ctrl-C if servers run the user's programs.
+    interrupted: Arc<AtomicBool>,
+    programs: Programs,
+    /// Shown only if the run prints no events to the terminal.
+    pub(super) progress: ProgressLine,
 }
 
-impl<O: Write> HeadlessRun<'_, O> {
-    /// Names the commands that were not executed, or before their time.
-    pub(super) fn complain_of_commands(
-        &self,
-        (left, end): (usize, VirtualTime),
-        path: &Path,
-        complaints: &mut impl Write,
-    ) -> io::Result<()> {
-        if left > 0 {
-            writeln!(
-                complaints,
-                "{}: {} not executed, because the run ended at {end}",
-                path.display(),
-                commands_were(left)
-            )?;
+impl<'a, O: Write> HeadlessRun<'a, O> {
+    /// Creates a run that has executed no command yet. `scheduled` are the save's scheduled
+    /// commands.
+    pub(super) fn new(
+        output: RunOutputWriter<'a, O>,
+        timeline: &RunTimeline,
+        scheduled: &[TimedCommand],
+        programs: Programs,
+        interrupted: Arc<AtomicBool>,
+        format: Format,
+    ) -> Self {
+        // Use the timeline's copies, because a rehearsal may have changed their event counts.
+        let scheduled_by_save = timeline
+            .commands
+            .iter()
+            .filter(|command| is_scheduled(command, scheduled))
+            .cloned()
+            .collect();
+        let is_terminal_free = format == Format::Json || !io::stdout().is_terminal();
+
+        Self {
+            output,
+            scheduled_by_save,
+            early_command_times: Vec::new(),
+            executed: Vec::new(),
+            interrupted,
+            programs,
+            progress: ProgressLine::new(is_terminal_free),
         }
-        let Some(stopped) = self.early.last() else {
-            return Ok(());
-        };
-        writeln!(
-            complaints,
-            "{}: {} executed before their time, because manual mode stopped time at {stopped}",
-            path.display(),
-            commands_were(self.early.len())
-        )
     }
 
-    /// Plays up to each `status` line of the script, and prints the cluster there.
-    pub(super) fn print_statuses<M: Inspect + Default>(
+    /// Plays a timeline to its end. Warns about commands that were skipped or executed early.
+    ///
+    /// `postponed_count` is the number of commands that the save has scheduled for after the end.
+    /// They don't count as skipped.
+    pub(super) fn play_timeline<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        statuses: &[ScriptStatusRequest],
-        commands: &[TimedCommand],
+        timeline: &RunTimeline,
         scene: &SceneTexts,
-        path: &Path,
+        postponed_count: usize,
+        stderr: &mut impl Write,
     ) -> Result<(), CliError> {
-        for status in statuses {
-            self.play(
-                world,
-                CommandPlayer::to(status.at, status.events),
-                &commands[..status.commands],
-                path,
-            )?;
+        let commands = &timeline.commands;
+        let script_path = &timeline.script_path;
+
+        // Stop at each `status` line of the script to print the cluster.
+        for status in &timeline.status_requests {
+            let player = CommandPlayer::to(status.at, status.events);
+            self.play_commands(world, player, &commands[..status.commands], script_path)?;
             self.output.print_status(world, status.form, scene)?;
+        }
+
+        // Play the rest.
+        let due_count = commands.partition_point(|command| command.at <= timeline.end);
+        let player = CommandPlayer::to(timeline.end, timeline.events_at_end)
+            .stopping_at_violations(timeline.stops_at_violations);
+        let executed_all = self.play_commands(world, player, &commands[..due_count], script_path)?;
+
+        let late_count = if executed_all {
+            commands.len() - due_count
+        } else {
+            0
+        };
+        let skipped_count = timeline.dropped_line_count + late_count.saturating_sub(postponed_count);
+        self.warn_about_skipped_and_early_commands(skipped_count, timeline, stderr)?;
+        Ok(())
+    }
+
+    /// Prints e.g. `faults.txt: 2 commands were not executed, because the run ended at 10.000`.
+    fn warn_about_skipped_and_early_commands(
+        &self,
+        skipped_count: usize,
+        timeline: &RunTimeline,
+        stderr: &mut impl Write,
+    ) -> io::Result<()> {
+        let script_path = timeline.script_path.display();
+
+        if skipped_count > 0 {
+            writeln!(
+                stderr,
+                "{script_path}: {} not executed, because the run ended at {}",
+                commands_were(skipped_count),
+                timeline.end
+            )?;
+        }
+
+        if let Some(stop_time) = self.early_command_times.last() {
+            writeln!(
+                stderr,
+                "{script_path}: {} executed before their time, because manual mode stopped time at {stop_time}",
+                commands_were(self.early_command_times.len())
+            )?;
         }
         Ok(())
     }
 
-    /// Gives the commands that are not done yet, plays to the end, and prints what happens. Returns true if
-    /// no command is left.
-    pub(super) fn play<M: Inspect + Default>(
+    /// Runs the cluster until `player` stops, and prints the events. Returns true if all `commands`
+    /// were executed.
+    ///
+    /// `commands` counts from the start of the run. The ones that were already executed are
+    /// skipped.
+    fn play_commands<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
         player: CommandPlayer,
         commands: &[TimedCommand],
-        path: &Path,
+        script_path: &Path,
     ) -> Result<bool, CliError> {
         let now = world.now();
-        let left = &commands[self.done.len()..];
-        if let Some(first) = left.first().filter(|first| first.at < now) {
+        let pending = &commands[self.executed.len()..];
+        if let Some(first) = pending.first()
+            && first.at < now
+        {
             return Err(CliError::Past {
-                path: path.to_owned(),
+                path: script_path.to_owned(),
                 at: first.at,
                 now,
             });
         }
 
-        self.tell(world)?;
+        self.flush_events(world)?;
 
-        let mut player = player.after(left.iter().cloned());
-        let mut events: u32 = 0;
-        let mut told = Ok(());
-        let stop = player.play_while(world, |world, step| {
-            told = match step {
+        // The callback can only return whether to continue, so its error is stored in
+        // `step_result`.
+        let mut player = player.after(pending.iter().cloned());
+        let mut event_count: u32 = 0;
+        let mut step_result = Ok(());
+        let stop_reason = player.play_while(world, |world, step| {
+            step_result = match step {
                 PlayerStep::Event => {
-                    events = events.wrapping_add(1);
-                    self.after_event(world, commands, events)
+                    event_count = event_count.wrapping_add(1);
+                    self.flush_events_if_due(world, commands, event_count)
                 }
-                PlayerStep::Command(timed) => self.after_command(world, timed),
+                PlayerStep::Command(command) => self.on_command_executed(world, command),
             };
-            told.is_ok()
+            step_result.is_ok()
         });
-        told?;
-        self.tell(world)?;
+        step_result?;
+        self.flush_events(world)?;
 
-        match stop {
+        match stop_reason {
             PlayerStopReason::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
-                path: path.to_owned(),
+                path: script_path.to_owned(),
                 at,
                 source,
             }),
@@ -136,51 +193,61 @@ impl<O: Write> HeadlessRun<'_, O> {
         }
     }
 
-    fn after_event<M: Inspect + Default>(
+    /// Prints the buffered events if the batch is full, or if a command is executed next.
+    fn flush_events_if_due<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
         commands: &[TimedCommand],
-        events: u32,
+        event_count: u32,
     ) -> Result<(), CliError> {
-        // The lines before a command must not be credited to it.
-        let next = commands.get(self.done.len());
-        let is_before_command = next.is_some_and(|next| !Rewind::is_due_before(world, next.at, next.after));
-        if is_before_command || events.is_multiple_of(EVENTS_AT_ONCE) {
-            self.tell(world)?;
-            self.line.show(|| format!("running: {} s", world.now()));
+        // Events from before a command must not be credited to it, so they are printed first.
+        let next_command = commands.get(self.executed.len());
+        let is_command_next =
+            next_command.is_some_and(|command| !Rewind::is_due_before(world, command.at, command.after));
+        let is_batch_full = event_count.is_multiple_of(EVENTS_PER_BATCH);
+
+        if is_command_next || is_batch_full {
+            self.flush_events(world)?;
+            self.progress.show(|| format!("running: {} s", world.now()));
         }
         Ok(())
     }
 
-    fn after_command<M: Inspect + Default>(
+    /// Records the moment at which `command` was really executed, and prints its events.
+    fn on_command_executed<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        timed: &TimedCommand,
+        command: &TimedCommand,
     ) -> Result<(), CliError> {
-        self.early.extend((world.now() < timed.at).then(|| world.now()));
-        self.done.push(TimedCommand {
-            at: world.now(),
+        let now = world.now();
+        if now < command.at {
+            self.early_command_times.push(now);
+        }
+        self.executed.push(TimedCommand {
+            at: now,
             after: world.carried_out(),
-            command: timed.command.clone(),
+            command: command.command.clone(),
         });
 
-        let is_scripted = self.scripted.front() == Some(timed);
-        if is_scripted {
-            self.scripted.pop_front();
+        let is_from_save = self.scheduled_by_save.front() == Some(command);
+        if is_from_save {
+            self.scheduled_by_save.pop_front();
         }
-        Ok(self.output.tell(world, is_scripted)?)
+        Ok(self.output.print_new_events(world, is_from_save)?)
     }
 
-    /// Prints what has happened since the last call. Fails if a program of the user was stopped.
-    fn tell<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Result<(), CliError> {
+    /// Prints the buffered events. Fails after Ctrl-C, or if a user's program could not start.
+    fn flush_events<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Result<(), CliError> {
         if self.interrupted.load(Ordering::Relaxed) {
             return Err(CliError::Interrupted);
         }
         check_starts(&self.programs)?;
-        Ok(self.output.tell(world, false)?)
+
+        Ok(self.output.print_new_events(world, false)?)
     }
 }
 
+/// Returns e.g. `1 command was` or `2 commands were`.
 fn commands_were(count: usize) -> String {
     match count {
         1 => "1 command was".to_owned(),

@@ -1,10 +1,11 @@
 //! `raft-play run RECORDING`: prints what a real cluster has done, and runs the checks.
 
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
 use raft_play_files::recording;
+use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable as _;
 use raft_simulator::playground::{Rewind as _, Weight};
 
@@ -15,7 +16,9 @@ use crate::cli::{Format, RunArgs};
 use crate::error::CliError;
 use crate::words::shell_word;
 
-pub(super) fn run(
+/// Prints the events of a recording, and a summary. The exit code is 0 if the violations match
+/// `--expect`.
+pub(super) fn print_recording(
     path: &Path,
     args: &RunArgs,
     added: &AddedRunArgs,
@@ -28,25 +31,57 @@ pub(super) fn run(
             shell_word(path)
         )));
     }
-    let wrong = |problem| CliError::Recording {
+
+    let recording = recording::read(path).map_err(|problem| CliError::Recording {
         path: path.to_owned(),
         problem,
+    })?;
+    let mut world = raft_play_screen::__private::printed_recording(recording);
+    print_all_events(&mut world, added.story, out)?;
+
+    let cluster = world.snapshot();
+    let leadership = match cluster.leaders().first() {
+        Some(leader) => format!("{} leads term {}", leader.id, leader.term),
+        None => "no leader".to_owned(),
     };
-    let mut world = raft_play_screen::__private::printed_recording(recording::read(path).map_err(wrong)?);
+    let violated: Vec<_> = world.broken().collect();
+    let verdict = match violated.len() {
+        0 => "no guarantee was violated".to_owned(),
+        count => format!("{count} guarantees were violated"),
+    };
+    writeln!(out, "{:>9}  end: {leadership}, {verdict}", cluster.now)?;
+
+    let is_expected = match args.expect {
+        Expectation::None => violated.is_empty(),
+        Expectation::Violation(property) => violated.contains(&property),
+    };
+    Ok(if is_expected {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+/// Steps through the whole recording, and prints its violations and its events or its Story.
+fn print_all_events(world: &mut ObservedWorld, prints_story: bool, out: &mut impl Write) -> io::Result<()> {
     let columns = terminal_columns();
-    let mut story = added.story.then(StoryPrinter::new);
+    let mut story = prints_story.then(StoryPrinter::new);
+
     while world.step() || world.is_halted() {
-        let told = raft_play_screen::__private::drain_told(&mut world);
+        let lines = raft_play_screen::__private::drain_told(world);
         if let Some(story) = &mut story {
-            story.add(&told, out)?;
+            story.add_lines(&lines, out)?;
         } else {
-            for (line, _) in told.iter().filter(|(line, _)| line.weight > Weight::Routine) {
+            for (line, _) in lines.iter().filter(|(line, _)| line.weight > Weight::Routine) {
                 print_line(out, line, columns)?;
             }
         }
 
+        // A violation halts the world. Print it after the rows that led to it, and resume.
         if let Some(violation) = world.violation() {
-            story.iter_mut().try_for_each(|story| story.finish(out))?;
+            if let Some(story) = &mut story {
+                story.flush(out)?;
+            }
             writeln!(
                 out,
                 "{:>9}  {}: {}",
@@ -55,26 +90,9 @@ pub(super) fn run(
             world.go_on();
         }
     }
-    story.iter_mut().try_for_each(|story| story.finish(out))?;
 
-    let cluster = world.snapshot();
-    let leader = match cluster.leaders().first() {
-        Some(leader) => format!("{} leads term {}", leader.id, leader.term),
-        None => "no leader".to_owned(),
-    };
-    let broken: Vec<_> = world.broken().collect();
-    let safe = match broken.len() {
-        0 => "no guarantee was violated".to_owned(),
-        count => format!("{count} guarantees were violated"),
-    };
-    writeln!(out, "{:>9}  end: {leader}, {safe}", cluster.now)?;
-    let is_expected = match args.expect {
-        Expectation::None => broken.is_empty(),
-        Expectation::Violation(property) => broken.contains(&property),
-    };
-    Ok(if is_expected {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    if let Some(story) = &mut story {
+        story.flush(out)?;
+    }
+    Ok(())
 }

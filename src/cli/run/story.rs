@@ -4,37 +4,41 @@ use std::io::{self, Write};
 
 use raft_simulator::__private::story::{NarratedLine, StoryRows};
 
-use super::line::{print_text, terminal_columns};
+use super::line::{print_timestamped_text, terminal_columns};
 
-/// The rows that are not printed yet.
+/// Buffers the rows of the Story until they are final.
 pub(super) struct StoryPrinter {
-    rows: Box<StoryRows>,
+    pending_rows: Box<StoryRows>,
     columns: Option<u16>,
 }
 
 impl StoryPrinter {
     pub(super) fn new() -> Self {
         Self {
-            rows: Box::new(StoryRows::without_past()),
+            pending_rows: Box::new(StoryRows::without_past()),
             columns: terminal_columns(),
         }
     }
 
-    /// Adds lines, and prints the rows that they close.
-    pub(super) fn add(&mut self, lines: &[NarratedLine], out: &mut impl Write) -> io::Result<()> {
+    /// Adds lines to the Story, and prints the rows that can no longer change.
+    pub(super) fn add_lines(&mut self, lines: &[NarratedLine], out: &mut impl Write) -> io::Result<()> {
         for (line, meaning) in lines {
-            self.rows.add(line, meaning);
+            self.pending_rows.add(line, meaning);
         }
-        for row in self.rows.take_closed() {
-            let (at, _) = row.place(usize::MAX);
-            print_text(out, at, &row.text(), self.columns)?;
-        }
-        Ok(())
+        self.print_closed_rows(out)
     }
 
-    /// Prints the rows that are still open.
-    pub(super) fn finish(&mut self, out: &mut impl Write) -> io::Result<()> {
-        self.rows.close();
-        self.add(&[], out)
+    /// Closes all open rows, and prints them.
+    pub(super) fn flush(&mut self, out: &mut impl Write) -> io::Result<()> {
+        self.pending_rows.close();
+        self.print_closed_rows(out)
+    }
+
+    fn print_closed_rows(&mut self, out: &mut impl Write) -> io::Result<()> {
+        for row in self.pending_rows.take_closed() {
+            let (time, _) = row.place(usize::MAX);
+            print_timestamped_text(out, time, &row.text(), self.columns)?;
+        }
+        Ok(())
     }
 }

@@ -1,6 +1,6 @@
-//! From a [`RunStartSpec`] to the first thing on the screen.
+//! Turns a [`RunStartSpec`] into the first thing that the screen shows.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::slides::{SlideAddress, included_text};
 use raft_play_files::__private::{TaskLimitEnforcer, labelled, played_by, with_machine};
@@ -8,12 +8,13 @@ use raft_play_files::possible::State;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{SavedRun, Shelf};
 use raft_play_screen::__private::ClusterDataFolder;
+use raft_play_screen::app::Start;
 use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::state::opening::Opening;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
-use super::programs_of;
+use super::programs_with_time_travel;
 use crate::cli::ScreenArgs;
 use crate::cli::start::{PreparedCluster, RunStartSpec, RunSubject, WorldSource, labels};
 use crate::error::CliError;
@@ -21,190 +22,269 @@ use crate::error::CliError;
 /// The first cluster or activity of a screen.
 pub(super) struct ScreenStartupPlan {
     pub(super) opening: Opening,
-    pub(super) folder: Option<ClusterDataFolder>,
-    /// The cluster of `opening`, if commands follow. They are played only when there is a terminal.
-    pub(super) scripted: Option<PreparedCluster>,
-    /// The typed logs that `opening` is, with another seed or other rules.
-    pub(super) typed: Option<State>,
+    pub(super) data_folder: Option<ClusterDataFolder>,
+    /// The cluster of `opening`, if it has a script. The script is played only if there is a
+    /// terminal.
+    scripted_cluster: Option<PreparedCluster>,
+    /// The typed logs that `opening` was built from, if it has another seed or other rules.
+    pub(super) typed_logs: Option<State>,
     /// The slide that `--from` names.
-    pub(super) from: Option<SlideAddress>,
+    first_slide: Option<SlideAddress>,
     pub(super) remarks: Vec<String>,
-    /// The options that give `run` the same start, if `opening` can't say them.
-    pub(super) options: Option<String>,
+    /// The options that give `run` the same start, if they can't be derived from `opening`.
+    pub(super) run_options: Option<String>,
     /// The lines of `--do`.
-    pub(super) lines: Vec<String>,
+    pub(super) do_lines: Vec<String>,
     /// True if a prompt takes the place of the full screen.
     pub(super) is_prompt: bool,
+}
+
+/// A script whose commands have exact moments, so that the screen can play it.
+pub(super) struct RehearsedScript {
+    pub(super) script: Script,
+    /// The lines that change the view instead of the cluster.
+    pub(super) view_commands: Vec<String>,
 }
 
 impl From<Opening> for ScreenStartupPlan {
     fn from(opening: Opening) -> Self {
         Self {
             opening,
-            folder: None,
-            scripted: None,
-            typed: None,
-            from: None,
+            data_folder: None,
+            scripted_cluster: None,
+            typed_logs: None,
+            first_slide: None,
             remarks: Vec::new(),
-            options: None,
-            lines: Vec::new(),
+            run_options: None,
+            do_lines: Vec::new(),
             is_prompt: false,
         }
     }
 }
 
 impl ScreenStartupPlan {
-    /// `usual_nodes` is the number of servers in the user's configuration.
-    pub(super) fn of<M: Inspect + Default>(
+    /// Decides what the screen opens for `start`.
+    ///
+    /// `configured_nodes` is the number of servers in the user's configuration.
+    pub(super) fn new<M: Inspect + Default>(
         mut start: RunStartSpec,
         shelf: &Shelf,
         args: &ScreenArgs,
-        usual_nodes: Option<u64>,
+        configured_nodes: Option<u64>,
     ) -> Result<Self, CliError> {
-        if args.from.is_some() && !matches!(start.subject, RunSubject::Slides(_) | RunSubject::Code(_)) {
+        let can_have_slides = matches!(start.subject, RunSubject::Slides(_) | RunSubject::Code(_));
+        if args.from.is_some() && !can_have_slides {
             return Err(CliError::Usage(
                 "--from needs a lecture, as in: --lecture raft-basics".to_owned(),
             ));
         }
 
-        // Plain lines mean the same run everywhere, as they do in a lesson.
-        if matches!(start.subject, RunSubject::New) && !start.has_lines {
+        // A new cluster gets a random seed and the configured size. A plain script gets neither,
+        // because it must give the same run everywhere, as it does in a lesson.
+        if matches!(start.subject, RunSubject::New) && !start.has_plain_script {
             start.seed.get_or_insert_with(drawn_seed);
-            start.nodes = start.nodes.or(usual_nodes.filter(|_| args.data_dir.is_none()));
+            if args.data_dir.is_none() {
+                start.nodes = start.nodes.or(configured_nodes);
+            }
         }
 
-        let mut folder = args.data_dir.clone().map(ClusterDataFolder::from);
-        if let Some(opening) = as_it_is(&start, args) {
-            return Ok(Self {
-                folder,
-                from: start.from,
-                lines: start.first_lines,
-                ..opening.into()
-            });
-        }
+        let data_folder = args.data_dir.clone().map(ClusterDataFolder::from);
+        let Some(opening) = find_direct_opening(&start, args) else {
+            return Self::with_prepared_cluster::<M>(start, shelf, data_folder);
+        };
+        Ok(Self {
+            data_folder,
+            first_slide: start.first_slide,
+            do_lines: start.do_lines,
+            ..opening.into()
+        })
+    }
 
-        let options = start.options();
-        let typed = match &start.subject {
+    /// Prepares the cluster of `start` as `run` would, and returns a plan that opens that cluster.
+    fn with_prepared_cluster<M: Inspect + Default>(
+        mut start: RunStartSpec,
+        shelf: &Shelf,
+        mut data_folder: Option<ClusterDataFolder>,
+    ) -> Result<Self, CliError> {
+        // Read these first, because preparing the cluster changes `start`.
+        let run_options = start.format_as_run_options();
+        let typed_logs = match &start.subject {
             RunSubject::Logs(state) if start.commands.is_none() => Some(state.clone()),
             _ => None,
         };
+
         let cluster = start.clusters::<M>(shelf)?.pop().expect("a start has a cluster");
         let opening = match &cluster.source {
             &WorldSource::Fresh { nodes, seed, rules } => {
-                if let Some(folder) = &mut folder {
-                    (folder.rules, folder.labels) = (rules, labels::read(&folder.path)?);
+                if let Some(folder) = &mut data_folder {
+                    folder.labels = labels::read_labels(&folder.path)?;
+                    folder.rules = rules;
                 }
                 Opening::New(nodes, Some(seed))
             }
             WorldSource::Save(save, labels) => {
-                let run = with_machine(
-                    SavedRun::new((**save).clone(), cluster.past.clone()),
-                    played_by(shelf),
-                );
+                let run = SavedRun::new((**save).clone(), cluster.past.clone());
+                let run = with_machine(run, played_by(shelf));
                 Opening::Run(Box::new(labelled(run, labels.clone())))
             }
         };
+
+        // For typed logs, the screen's verdict already contains the remarks.
+        let remarks = if typed_logs.is_some() {
+            Vec::new()
+        } else {
+            start.remarks
+        };
+        let has_script = cluster.commands.is_some();
         Ok(Self {
             opening,
-            folder,
-            scripted: cluster.commands.is_some().then_some(cluster),
-            // The screen's verdict on typed logs contains these.
-            remarks: if typed.is_some() {
-                Vec::new()
-            } else {
-                start.remarks
-            },
-            typed,
-            from: start.from,
-            options: Some(options),
-            lines: start.first_lines,
+            data_folder,
+            scripted_cluster: has_script.then_some(cluster),
+            typed_logs,
+            first_slide: start.first_slide,
+            remarks,
+            run_options: Some(run_options),
+            do_lines: start.do_lines,
             is_prompt: false,
         })
     }
 
-    /// Returns the slide to go to after the opening.
-    pub(super) fn slide_address(&self) -> Result<Option<SlideAddress>, CliError> {
-        Ok(match &self.opening {
-            Opening::Code(_) | Opening::Name(_) if self.from.is_some() => self.from,
-            // This opening names its slide itself, but not the answer.
-            Opening::Lecture(..) => self.from.filter(|address| address.is_played),
-            Opening::Code(link) if link.contains("&from=") => {
-                let problem = "The end of this link is damaged. It must look like &from=3.2";
-                Some(SlideAddress::in_link(link).ok_or_else(|| CliError::Usage(problem.to_owned()))?)
-            }
-            _ => None,
-        })
+    /// Hides the hints for beginners if there are commands or a prompt, and pauses on typed logs.
+    pub(super) fn adjust_start_options(&self, options: &mut Start) {
+        let has_commands = self.scripted_cluster.is_some() || !self.do_lines.is_empty();
+        if has_commands || self.is_prompt {
+            options.first_steps = false;
+        }
+        if self.typed_logs.is_some() {
+            options.is_paused = true;
+        }
     }
 
-    /// Rehearses the commands. Returns the script that the screen must repeat, and the commands for its view.
-    pub(super) fn rehearse<M: Inspect + Default>(
+    /// Returns the slide that `--from` or a link names, unless `opening` already goes there.
+    pub(super) fn slide_to_jump_to(&self) -> Result<Option<SlideAddress>, CliError> {
+        match &self.opening {
+            Opening::Code(_) | Opening::Name(_) if self.first_slide.is_some() => Ok(self.first_slide),
+            // This opening contains the slide's number, so only its answer needs a jump.
+            Opening::Lecture(..) => Ok(self.first_slide.filter(|address| address.is_played)),
+            Opening::Code(link) if link.contains("&from=") => match SlideAddress::in_link(link) {
+                Some(address) => Ok(Some(address)),
+                None => Err(CliError::Usage(
+                    "The end of this link is damaged. It must look like &from=3.2".to_owned(),
+                )),
+            },
+            _ => Ok(None),
+        }
+    }
+
+    /// Finds the exact moment of each command of the script. Returns `None` if there is no script.
+    pub(super) fn rehearse_script<M: Inspect + Default>(
         &mut self,
-        saves: &Shelf,
+        save_store: &Shelf,
         args: &ScreenArgs,
-    ) -> Result<Option<(Script, Vec<String>)>, CliError> {
-        let Some(mut cluster) = self.scripted.take() else {
+    ) -> Result<Option<RehearsedScript>, CliError> {
+        let Some(mut cluster) = self.scripted_cluster.take() else {
             return Ok(None);
         };
-        let path = cluster
-            .commands
-            .as_ref()
-            .map(|commands| commands.path.clone())
-            .unwrap_or_default();
+        let script_path = match &cluster.commands {
+            Some(commands) => commands.path.clone(),
+            None => PathBuf::new(),
+        };
 
-        // Unlike `run`, the screen goes on with the task of a save.
-        if let (None, WorldSource::Save(save, _)) = (&cluster.referee, &cluster.source) {
-            cluster.referee = TaskLimitEnforcer::of_save(save);
+        // Unlike `run`, the screen continues the task of a save, so the task's limits apply.
+        if cluster.task_limits.is_none()
+            && let WorldSource::Save(save, _) = &cluster.source
+        {
+            cluster.task_limits = TaskLimitEnforcer::of_save(save);
         }
 
-        let programs = programs_of(&args.programs).into_source();
-        let schedule = cluster.schedule::<M>(saves, programs.as_deref(), None)?;
-        let (commands, mut script) = (schedule.commands, schedule.script);
+        let programs = programs_with_time_travel(&args.programs).into_source();
+        let schedule = cluster.take_schedule::<M>(save_store, programs.as_deref(), None)?;
         self.remarks.extend(schedule.remarks);
 
-        let now = cluster.now();
-        if let Some(first) = commands.first().filter(|first| first.at < now) {
+        let start_time = cluster.start_time();
+        if let Some(first) = schedule.commands.first()
+            && first.at < start_time
+        {
             return Err(CliError::Past {
-                path,
+                path: script_path,
                 at: first.at,
-                now,
+                now: start_time,
             });
         }
+
+        // Make the screen play the save and the script exactly as `run` does.
+        let mut script = schedule.script;
         if let Opening::Run(run) = &mut self.opening {
-            continue_run(run, &mut script, commands);
+            move_scheduled_commands_into_script(run, &mut script, schedule.commands);
+            align_script_with_saved_moment(run, &mut script);
         }
-        Ok(Some((script, schedule.view)))
+        Ok(Some(RehearsedScript {
+            script,
+            view_commands: schedule.view_commands,
+        }))
     }
 }
 
-/// Prepares a save and a script, so that the screen plays them as `run` does. `commands` are those of both.
-fn continue_run(run: &mut SavedRun, script: &mut Script, commands: Vec<TimedCommand>) {
-    // The screen counts scheduled commands as events, and `run` doesn't. So the script takes them over. A task
-    // schedules its own again.
-    if run.save.solution.is_none() && !run.save.then.is_empty() {
-        let end = script.until.or(script.commands.last().map(|last| last.at));
-        let is_due = |timed: &TimedCommand| end.is_some_and(|end| timed.at <= end);
-        (script.commands, run.save.then) = commands.into_iter().partition(is_due);
-        run.past = None;
+/// Moves the commands that the save has scheduled up to the script's end into the script.
+///
+/// The screen counts scheduled commands as events, and `run` doesn't, so their runs would differ.
+/// `all_commands` has the commands of both the save and the script, in order.
+fn move_scheduled_commands_into_script(
+    run: &mut SavedRun,
+    script: &mut Script,
+    all_commands: Vec<TimedCommand>,
+) {
+    // A task schedules its commands again, so they can't be moved.
+    let is_task = run.save.solution.is_some();
+    if is_task || run.save.then.is_empty() {
+        return;
     }
 
-    // The script leaves the commands of a later moment behind, and its events count from the saved moment.
-    if let Some(past) = &mut run.past {
-        let here = past.shown.moment;
-        past.extend(Vec::new(), here.at, 0);
-        for timed in script.commands.iter_mut().filter(|timed| timed.at == here.at) {
-            timed.after = timed.after.saturating_add(here.after);
+    let last_command_time = script.commands.last().map(|command| command.at);
+    let script_end = script.until.or(last_command_time);
+    let (due_commands, later_commands) = all_commands
+        .into_iter()
+        .partition(|command| script_end.is_some_and(|end| command.at <= end));
+
+    script.commands = due_commands;
+    run.save.then = later_commands;
+    run.past = None;
+}
+
+/// Makes `script` continue from the moment at which `run` was saved. Does nothing without a past.
+fn align_script_with_saved_moment(run: &mut SavedRun, script: &mut Script) {
+    let Some(past) = &mut run.past else {
+        return;
+    };
+
+    // The script leaves behind the commands that the past has for later moments.
+    let saved_moment = past.shown.moment;
+    past.extend(Vec::new(), saved_moment.at, 0);
+
+    // The script counts events from the saved moment. Add the events that had already been executed
+    // at that time.
+    for command in &mut script.commands {
+        if command.at == saved_moment.at {
+            command.after = command.after.saturating_add(saved_moment.after);
         }
-        if script.until == Some(here.at) {
-            script.after = script.after.map(|after| after.saturating_add(here.after));
-        }
+    }
+    if script.until == Some(saved_moment.at) {
+        script.after = script
+            .after
+            .map(|events| events.saturating_add(saved_moment.after));
     }
 }
 
-/// Returns the opening for a subject to which the command line adds nothing. The screen then knows where it is
-/// from, as if the user had opened it there.
-fn as_it_is(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
-    Some(match start.subject.clone() {
-        _ if !start.is_plain() => return None,
+/// Returns an opening with which the screen loads the subject itself, as if the user had opened it
+/// there. The screen then knows where the subject is from.
+///
+/// Returns `None` if the command line changes the subject, or if the subject has no such opening.
+fn find_direct_opening(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
+    if !start.is_plain() {
+        return None;
+    }
+
+    let opening = match start.subject.clone() {
         RunSubject::New | RunSubject::Scene(_) | RunSubject::Recording(_) => return None,
         RunSubject::Logs(state) => Opening::Logs(state, None),
         RunSubject::Save(name) => Opening::Name(name),
@@ -212,13 +292,14 @@ fn as_it_is(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
         RunSubject::Task(text) => Opening::Task(text),
         RunSubject::Code(code) => Opening::Code(code),
         RunSubject::Slides(name) => {
-            // A lesson opens for a student, who goes through it alone.
-            let is_listed = included_text(&name).is_none() && !Path::new(&name).exists();
-            if args.lecture.is_some() || is_listed {
-                Opening::Lecture(name, args.from.unwrap_or((1, 1)))
+            // Without `--lecture`, a lesson opens for a student who goes through it alone.
+            let is_scene_list = included_text(&name).is_none() && !Path::new(&name).exists();
+            if args.lecture.is_some() || is_scene_list {
+                Opening::Lecture(name, args.from.unwrap_or(SlideAddress::FIRST.numbers))
             } else {
                 Opening::Name(name)
             }
         }
-    })
+    };
+    Some(opening)
 }

@@ -1,4 +1,5 @@
-//! The options of a start that the released structs lack.
+//! Options that say how a run starts. They are here because the released structs can't get new
+//! fields.
 
 use std::path::Path;
 
@@ -18,26 +19,32 @@ pub(crate) struct RuleArgs {
     #[arg(long = "figure-2")]
     pub(crate) is_figure_2: bool,
     /// Break a rule of Raft from the start. Can be repeated
-    #[arg(long = "break", value_name = "RULE", value_parser = values::any_rule(), hide_possible_values = true)]
+    #[arg(long = "break", value_name = "RULE", value_parser = values::any_rule_parser(), hide_possible_values = true)]
     pub(crate) broken: Vec<AnyRule>,
 }
 
 impl RuleArgs {
-    /// Returns a set of rules with these changes.
-    pub(crate) fn applied_to(&self, mut rules: RuleSet) -> RuleSet {
+    /// Returns `rules`, changed by `--figure-2` and `--break`.
+    pub(crate) fn apply_to(&self, mut rules: RuleSet) -> RuleSet {
         if self.is_figure_2 {
             rules = with_plain_figure_2(rules, true);
         }
-        self.broken
-            .iter()
-            .fold(rules, |rules, rule| rule.removed_from(rules))
+        for broken_rule in &self.broken {
+            rules = broken_rule.removed_from(rules);
+        }
+        rules
     }
 
-    /// Returns the options, each after a space.
+    /// Returns e.g. ` --figure-2 --break up-to-date-check`. Each option begins with a space.
     pub(crate) fn options(&self) -> String {
-        let figure_2 = self.is_figure_2.then(|| " --figure-2".to_owned());
-        let broken = self.broken.iter().map(|rule| format!(" --break {rule}"));
-        figure_2.into_iter().chain(broken).collect()
+        let mut options = Vec::new();
+        if self.is_figure_2 {
+            options.push(" --figure-2".to_owned());
+        }
+        for rule in &self.broken {
+            options.push(format!(" --break {rule}"));
+        }
+        options.concat()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -49,7 +56,7 @@ impl RuleArgs {
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct OpenArgs {
     /// Start from a scene, a save, `last`, or another file
-    #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name(), hide_possible_values = true)]
+    #[arg(long, value_name = "SAVE", num_args = 0..=1, default_missing_value = "", value_parser = values::save_name_parser(), hide_possible_values = true)]
     pub(crate) load: Option<String>,
     /// Start with these logs. Write each entry's term, `/` between servers, and `-` for an empty log.
     /// Example: "1 1 2 / - / 1 3"
@@ -59,10 +66,10 @@ pub(crate) struct OpenArgs {
     #[arg(long, value_name = "TASK", value_parser = values::task_name(), hide_possible_values = true)]
     pub(crate) task: Option<String>,
     /// Use this student's variant of the task
-    #[arg(long, value_name = "NAME", value_parser = values::student)]
+    #[arg(long, value_name = "NAME", value_parser = values::parse_student_name)]
     pub(crate) student: Option<String>,
     /// Play a lecture
-    #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name(), hide_possible_values = true)]
+    #[arg(long, value_name = "LECTURE", value_parser = values::lecture_name_parser(), hide_possible_values = true)]
     pub(crate) lecture: Option<String>,
     /// Replay the run in a share code
     #[arg(long, value_name = "CODE")]
@@ -72,7 +79,7 @@ pub(crate) struct OpenArgs {
 /// Everything that a command line says about the start of its run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct StartArgs<'a> {
-    /// The argument without an option.
+    /// The positional argument `FILE`.
     pub(crate) file: Option<&'a str>,
     pub(crate) open: OpenArgs,
     pub(crate) nodes: Option<u64>,
@@ -80,19 +87,21 @@ pub(crate) struct StartArgs<'a> {
     pub(crate) rules: RuleArgs,
     pub(crate) commands: Option<&'a Path>,
     pub(crate) data_dir: Option<&'a Path>,
-    pub(crate) from: Option<SlideAddress>,
+    /// The slide that `--from` names.
+    pub(crate) first_slide: Option<SlideAddress>,
     /// The lines of `--do`.
-    pub(crate) first_lines: Vec<String>,
+    pub(crate) do_lines: Vec<String>,
     pub(crate) has_programs: bool,
 }
 
-/// Which options of `run` the user has written. `RunArgs` has defaults for them, so it can't tell.
+/// Which options of `run` the user has typed. `RunArgs` has defaults for them, so it can't tell.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ExplicitRunOptions {
     pub(crate) has_seed: bool,
     pub(crate) has_duration: bool,
 }
 
+// This struct adds no arguments. It only inspects those of `RunArgs`.
 impl Args for ExplicitRunOptions {
     fn augment_args(command: Command) -> Command {
         command
@@ -105,17 +114,17 @@ impl Args for ExplicitRunOptions {
 
 impl FromArgMatches for ExplicitRunOptions {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let is_written = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
+        let is_typed_by_user = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
         Ok(Self {
-            has_seed: is_written("seed"),
-            has_duration: is_written("duration"),
+            has_seed: is_typed_by_user("seed"),
+            has_duration: is_typed_by_user("duration"),
         })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        let new = Self::from_arg_matches(matches)?;
-        self.has_seed |= new.has_seed;
-        self.has_duration |= new.has_duration;
+        let update = Self::from_arg_matches(matches)?;
+        self.has_seed |= update.has_seed;
+        self.has_duration |= update.has_duration;
         Ok(())
     }
 }

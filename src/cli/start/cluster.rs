@@ -1,4 +1,4 @@
-//! From a [`RunStartSpec`] to the state with which its run begins.
+//! Turns a [`RunStartSpec`] into the initial state of its run.
 
 use std::path::PathBuf;
 
@@ -21,22 +21,22 @@ use raft_simulator::__private::{MachineVtable, has_figure_2, restore_world, stor
 use raft_simulator::playground::{HostKind, ProgramSource, Settings, TimedCommand};
 
 use super::script::{RunSchedule, ScriptCommands, ScriptForm};
-use super::{NODES, RunStartSpec, RunSubject, SEED, StartedCluster, WorldSource, begin, slides};
+use super::{DEFAULT_SEED, NODES, RunStartSpec, RunSubject, StartedCluster, WorldSource, begin, slides};
 use crate::error::CliError;
 
-/// A cluster that is ready to begin.
+/// A cluster that is ready to start, and its script.
 pub(crate) struct PreparedCluster {
     pub(crate) source: WorldSource,
     pub(crate) commands: Option<ScriptCommands>,
     pub(crate) data_dir: Option<PathBuf>,
-    /// The name of its save, or an empty text.
+    /// The name of its save. Empty if it has none.
     pub(crate) name: String,
-    /// The past of its save.
+    /// The commands that led to the saved state.
     pub(crate) past: Option<Past>,
-    /// The commands of that past that continue a line.
-    pub(crate) joined: JoinedCommandPositions,
-    /// The task that limits its commands.
-    pub(crate) referee: Option<TaskLimitEnforcer>,
+    /// The commands in `past` that continue the typed line of the command before them.
+    pub(crate) joined_commands: JoinedCommandPositions,
+    /// Restricts the commands to those that the cluster's task allows.
+    pub(crate) task_limits: Option<TaskLimitEnforcer>,
 }
 
 impl From<WorldSource> for PreparedCluster {
@@ -47,76 +47,87 @@ impl From<WorldSource> for PreparedCluster {
             data_dir: None,
             name: String::new(),
             past: None,
-            joined: JoinedCommandPositions::new(),
-            referee: None,
+            joined_commands: JoinedCommandPositions::new(),
+            task_limits: None,
         }
     }
 }
 
 impl RunStartSpec {
-    /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one
-    /// gets the data folder.
+    /// Prepares the clusters of the run, in order. Only a lesson or a lecture has several.
+    ///
+    /// The last cluster gets the data folder, and the script is moved out of `self` into it.
     pub(crate) fn clusters<M: Inspect + Default>(
         &mut self,
-        saves: &Shelf,
+        save_store: &Shelf,
     ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = match self.subject.clone() {
             RunSubject::New => {
-                self.adopt_figure_2();
-                vec![self.new_cluster::<M>(played_by(saves))?]
+                self.inherit_figure_2_from_data_dir();
+                vec![self.prepare_new_cluster::<M>(played_by(save_store))?]
             }
             RunSubject::Logs(state) => {
                 self.remarks.extend(remarks_on(&state));
-                vec![self.changed(ClusterOrigin::Logs(state))?]
+                vec![self.prepare_with_seed_and_rules(ClusterOrigin::Logs(state))?]
             }
-            RunSubject::Save(name) => vec![self.saved(saves.load_run(&name)?, name)?],
+            RunSubject::Save(name) => vec![self.prepare_saved_cluster(save_store.load_run(&name)?, name)?],
             RunSubject::Scene(name) => {
                 let scene = save::shipped(&name).expect("the reader of the script has found it")?;
-                vec![self.saved(scene.into(), name)?]
+                vec![self.prepare_saved_cluster(scene.into(), name)?]
             }
-            RunSubject::Loaded(run) => vec![self.saved(*run, String::new())?],
-            RunSubject::Task(text) => vec![self.of_task(&text)?],
-            RunSubject::Code(code) => of_code(&code)?,
-            RunSubject::Slides(name) => {
-                let mut clusters = Vec::new();
-                for lecture in slides::lessons_named(saves, &name)? {
-                    let about_files = lecture
-                        .findings
-                        .iter()
-                        .filter(|it| it.loss == Some(SlideContentProblem::OtherFile));
-                    self.remarks.extend(about_files.map(|it| it.text.clone()));
-                    clusters.extend(slides::clusters_of(lecture, &name)?);
-                }
-                clusters
-            }
+            RunSubject::Loaded(run) => vec![self.prepare_saved_cluster(*run, String::new())?],
+            RunSubject::Task(text) => vec![self.prepare_task_cluster(&text)?],
+            RunSubject::Code(code) => prepare_share_code_clusters(&code)?,
+            RunSubject::Slides(name) => self.prepare_lecture_clusters(save_store, &name)?,
             RunSubject::Recording(path) => {
-                let problem = format!(
+                return Err(CliError::Usage(format!(
                     "{} is a recording of real servers, and begins no cluster",
                     path.display()
-                );
-                return Err(CliError::Usage(problem));
+                )));
             }
         };
 
+        let script = self.commands.take();
         let last = clusters.last_mut().expect("a lesson without mistakes has a part");
-        last.commands = last.commands.take().or(self.commands.take());
+        if last.commands.is_none() {
+            last.commands = script;
+        }
         last.data_dir.clone_from(&self.data_dir);
         Ok(clusters)
     }
 
-    fn rules_from(&self, rules: RuleSet) -> RuleSet {
-        let rules = if self.is_whole_raft {
-            with_plain_figure_2(rules, false)
-        } else {
-            rules
-        };
-        self.rules.applied_to(rules)
+    /// Prepares the clusters of a lesson or a lecture, and adds its warnings about file names to
+    /// `remarks`.
+    fn prepare_lecture_clusters(
+        &mut self,
+        save_store: &Shelf,
+        name: &str,
+    ) -> Result<Vec<PreparedCluster>, CliError> {
+        let mut clusters = Vec::new();
+        for lesson in slides::load_lessons(save_store, name)? {
+            for finding in &lesson.findings {
+                if finding.loss == Some(SlideContentProblem::OtherFile) {
+                    self.remarks.push(finding.text.clone());
+                }
+            }
+            clusters.extend(slides::prepare_lesson_clusters(lesson, name)?);
+        }
+        Ok(clusters)
     }
 
-    /// Goes on with plain Figure 2 if the cluster in the data folder had it, and the user has not chosen.
-    fn adopt_figure_2(&mut self) {
-        let has_chosen = self.rules.is_figure_2 || self.is_whole_raft;
-        if !has_chosen && self.data_dir.as_deref().is_some_and(has_figure_2) {
+    /// Returns `rules`, changed by `figure-2 off`, `--figure-2` and `--break`.
+    fn with_rule_overrides(&self, mut rules: RuleSet) -> RuleSet {
+        if self.turns_figure_2_off {
+            rules = with_plain_figure_2(rules, false);
+        }
+        self.rules.apply_to(rules)
+    }
+
+    /// Turns plain Figure 2 on if the cluster in the data folder had it, and the user has not
+    /// chosen.
+    fn inherit_figure_2_from_data_dir(&mut self) {
+        let user_has_chosen = self.rules.is_figure_2 || self.turns_figure_2_off;
+        if !user_has_chosen && self.data_dir.as_deref().is_some_and(has_figure_2) {
             self.rules.is_figure_2 = true;
             self.remarks.push(
                 "This cluster continues with plain Figure 2. To end that, delete the file `figure-2` in its folder"
@@ -125,39 +136,43 @@ impl RunStartSpec {
         }
     }
 
-    /// True if the data folder has a cluster already.
-    fn continues_folder(&self, vtable: &'static MachineVtable) -> Result<bool, CliError> {
-        let stored = self
-            .data_dir
-            .as_deref()
-            .map(|folder| stored_nodes_of(vtable, folder));
-        Ok(stored.transpose()?.flatten().is_some())
+    fn data_dir_has_cluster(&self, vtable: &'static MachineVtable) -> Result<bool, CliError> {
+        let Some(folder) = &self.data_dir else {
+            return Ok(false);
+        };
+        Ok(stored_nodes_of(vtable, folder)?.is_some())
     }
 
-    fn new_cluster<M: Inspect + Default>(
+    /// Prepares new servers, or those of the data folder.
+    fn prepare_new_cluster<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
     ) -> Result<PreparedCluster, CliError> {
-        // The released `--figure-2` begins from this scene. The events are the same, but a new cluster records
-        // the starts of its servers, so its hash would be another one.
-        let is_option_alone = self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_lines;
-        if is_option_alone && !vtable.is_custom_machine() && !self.continues_folder(vtable)? {
-            let (nodes, seed) = (self.nodes.unwrap_or(NODES), self.seed.unwrap_or(SEED));
+        let seed = self.seed.unwrap_or(DEFAULT_SEED);
+
+        // The released `--figure-2` starts from this minimal scene. A fresh cluster would have the
+        // same events but another trace hash, because it also records the start of each server.
+        let has_only_figure_2_option =
+            self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_plain_script;
+        if has_only_figure_2_option && !vtable.is_custom_machine() && !self.data_dir_has_cluster(vtable)? {
+            let nodes = self.nodes.unwrap_or(NODES);
             let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
-            run.save.image.settings.rules = self.rules_from(run.save.image.settings.rules);
-            return Ok(WorldSource::of(run).into());
+            let settings = &mut run.save.image.settings;
+            settings.rules = self.with_rule_overrides(settings.rules);
+            return Ok(WorldSource::from_saved_run(run).into());
         }
 
         let source = WorldSource::Fresh {
             nodes: self.nodes,
-            seed: self.seed.unwrap_or(SEED),
-            rules: self.rules_from(Settings::default().rules),
+            seed,
+            rules: self.with_rule_overrides(Settings::default().rules),
         };
         if self.rules.is_empty() || self.data_dir.is_some() {
             return Ok(source.into());
         }
 
-        // The past of a save can name new servers only with the usual rules, so these begin as a state.
+        // The past of a save can describe a fresh cluster only with the default rules. So a cluster
+        // with other rules is started once, and the run begins from an image of that state.
         let mut started = begin::<M>(vtable, source, None, HostKind::Inline, None)?;
         let save = Save {
             title: None,
@@ -169,43 +184,56 @@ impl RunStartSpec {
         Ok(WorldSource::Save(Box::new(save), None).into())
     }
 
-    /// Returns an origin with the seed and the rules, as a lesson would begin it.
-    fn changed(&self, origin: ClusterOrigin) -> Result<PreparedCluster, CliError> {
+    /// Builds the cluster of `origin` as a lesson would, with the user's seed and rules.
+    fn prepare_with_seed_and_rules(&self, origin: ClusterOrigin) -> Result<PreparedCluster, CliError> {
         let recipe = RunRecipe {
             seed: self.seed,
             ..origin.into()
         };
         let mut run = recipe.cluster().map_err(CliError::Usage)?;
-        let rules = &mut run.save.image.settings.rules;
-        *rules = self.rules_from(*rules);
-        Ok(WorldSource::of(run).into())
+
+        let settings = &mut run.save.image.settings;
+        settings.rules = self.with_rule_overrides(settings.rules);
+        Ok(WorldSource::from_saved_run(run).into())
     }
 
-    fn saved(&mut self, mut run: SavedRun, mut name: String) -> Result<PreparedCluster, CliError> {
-        // A script belongs to the revision of the scene with which it was recorded.
-        let is_included = matches!(share::Begun::of(&name, &run.save), share::Begun::Shipped(_));
-        if let Some(ScriptCommands {
-            form: ScriptForm::Timed(written),
-            ..
-        }) = &self.commands
-            && let Some(revision) = written.script.recorded_revision().filter(|_| is_included)
-            && let Some(recorded) = save::shipped(&SCENES.name_of(&name, revision))
+    /// Prepares the cluster of a save or a scene. It keeps its past, unless the user changes its
+    /// seed or its rules.
+    fn prepare_saved_cluster(
+        &mut self,
+        mut run: SavedRun,
+        mut name: String,
+    ) -> Result<PreparedCluster, CliError> {
+        // A script belongs to the revision of the scene with which it was recorded, so switch to
+        // that.
+        let is_included_scene = matches!(share::Begun::of(&name, &run.save), share::Begun::Shipped(_));
+        if is_included_scene
+            && let Some(commands) = &self.commands
+            && let ScriptForm::Timed(timed) = &commands.form
+            && let Some(revision) = timed.script.recorded_revision()
         {
-            (run.save, name) = (recorded?, SCENES.name_of(&name, revision));
+            let revision_name = SCENES.name_of(&name, revision);
+            if let Some(scene) = save::shipped(&revision_name) {
+                run.save = scene?;
+                name = revision_name;
+            }
         }
 
-        let (seed, rules) = (run.save.image.seed, run.save.image.settings.rules);
-        if self.seed.is_none_or(|own| own == seed) && self.rules_from(rules) == rules {
+        let saved_rules = run.save.image.settings.rules;
+        let keeps_seed = self.seed.is_none_or(|seed| seed == run.save.image.seed);
+        let keeps_rules = self.with_rule_overrides(saved_rules) == saved_rules;
+        if keeps_seed && keeps_rules {
             let past = run.past.take();
             return Ok(PreparedCluster {
                 name,
                 past,
-                joined: joined_in(&run.pose).clone(),
-                ..WorldSource::of(run).into()
+                joined_commands: joined_in(&run.pose).clone(),
+                ..WorldSource::from_saved_run(run).into()
             });
         }
 
-        // Neither the past nor the solution of a task would lead to this state any more.
+        // With another seed or other rules, neither the past nor a task's solution leads to this
+        // state.
         if run.past.is_some() || run.save.solution.is_some() {
             run.save.solution = None;
             self.remarks.push(
@@ -213,90 +241,99 @@ impl RunStartSpec {
                     .to_owned(),
             );
         }
-        let labels = labels_in(&run).cloned();
-        let origin = if is_included {
+
+        // Rebuild the cluster, but keep the labels of the save.
+        let saved_labels = labels_in(&run).cloned();
+        let origin = if is_included_scene {
             ClusterOrigin::Scene(name.clone())
         } else {
             ClusterOrigin::File(name.clone(), Box::new(run))
         };
-        let mut cluster = self.changed(origin)?;
-        if let WorldSource::Save(_, own) = &mut cluster.source {
-            *own = labels;
+        let mut cluster = self.prepare_with_seed_and_rules(origin)?;
+        if let WorldSource::Save(_, labels) = &mut cluster.source {
+            *labels = saved_labels;
         }
         Ok(PreparedCluster { name, ..cluster })
     }
 
-    /// Returns the start of a task. Its save names the task, so that a screen goes on with it.
-    fn of_task(&self, text: &TaskText) -> Result<PreparedCluster, CliError> {
-        let (task, solution) = if let Some(solution) = &self.solution {
-            (solution.task(text)?, solution.script.clone())
+    /// Prepares the initial cluster of a task, in the variant of the solution or of `--student`.
+    fn prepare_task_cluster(&self, task_text: &TaskText) -> Result<PreparedCluster, CliError> {
+        let (task, base_script) = if let Some(solution) = &self.solution {
+            (solution.task(task_text)?, solution.script.clone())
         } else {
-            let empty = Script {
+            let empty_script = Script {
                 student: self.student.clone(),
                 ..Script::default()
             };
-            (text.task(self.student.as_deref())?, empty)
+            (task_text.task(self.student.as_deref())?, empty_script)
         };
 
-        let solution = Script {
-            task: Some(text.name().to_owned()),
-            task_text: text.own_text().map(str::to_owned),
+        // A solution without commands makes the save name the task, so that the screen continues
+        // it.
+        let empty_solution = Script {
+            task: Some(task_text.name().to_owned()),
+            task_text: task_text.own_text().map(str::to_owned),
             commands: Vec::new(),
             until: None,
             after: None,
-            ..solution
+            ..base_script
         };
         let save = Save {
-            solution: Some(Box::new(solution)),
+            solution: Some(Box::new(empty_solution)),
             ..task.start.clone()
         };
+
         let source = WorldSource::Save(Box::new(save), labels_of_task(&task).for_run());
         Ok(PreparedCluster {
-            referee: Some(TaskLimitEnforcer::new(task)),
+            task_limits: Some(TaskLimitEnforcer::new(task)),
             ..source.into()
         })
     }
 }
 
-/// Returns the way to the moment of a share code, or the clusters of the lesson in it.
-fn of_code(code: &str) -> Result<Vec<PreparedCluster>, CliError> {
-    const NAME: &str = "the share code";
+/// Prepares the clusters of the lesson in a share code, or the cluster whose script leads to the
+/// shared moment.
+fn prepare_share_code_clusters(code: &str) -> Result<Vec<PreparedCluster>, CliError> {
+    const NAME_IN_MESSAGES: &str = "the share code";
 
-    let wrong = |error: ShareError| CliError::Share(error.to_string());
-    if let Some(text) = unpack_lesson(code) {
-        return slides::clusters_of(slides::lesson_in_code(&text.map_err(wrong)?)?, NAME);
+    let to_cli_error = |error: ShareError| CliError::Share(error.to_string());
+    if let Some(unpacked) = unpack_lesson(code) {
+        let lesson = slides::compile_shared_lesson(&unpacked.map_err(to_cli_error)?)?;
+        return slides::prepare_lesson_clusters(lesson, NAME_IN_MESSAGES);
     }
 
     let Shared {
-        mut begun,
+        begun: mut origin,
         mut script,
-    } = Shared::parse(code).map_err(wrong)?;
-    let labels = match Code::parse(code).map_err(wrong)? {
-        Code::Run(run) => {
-            // The past of a task begins with that task.
-            if let Some(solution) = run.save.solution.as_deref() {
-                let name = solution.task.as_deref().unwrap_or_default();
-                let own = solution.task_text.clone().map(|text| TaskText::of(text, name));
-                if let Some(text) = own.or_else(|| TaskText::included(name)) {
-                    begun = share::Begun::Save(Box::new(text.task_of(solution)?.start));
-                    script = run.past.as_ref().map_or_else(|| solution.clone(), Past::script);
-                }
-            }
-            labels_in(&run).cloned()
-        }
-        _ => None,
-    };
+    } = Shared::parse(code).map_err(to_cli_error)?;
 
-    let (source, name) = match begun {
+    // A code that contains a saved run can also have labels, and a task.
+    let mut labels = None;
+    if let Code::Run(run) = Code::parse(code).map_err(to_cli_error)? {
+        labels = labels_in(&run).cloned();
+
+        // The past of a solution begins at the start of its task.
+        if let Some(solution) = run.save.solution.as_deref()
+            && let Some(task_text) = find_embedded_or_included_task(solution)
+        {
+            origin = share::Begun::Save(Box::new(task_text.task_of(solution)?.start));
+            script = run.past.as_ref().map_or_else(|| solution.clone(), Past::script);
+        }
+    }
+
+    let (source, name) = match origin {
         share::Begun::Fresh { nodes, seed } => (WorldSource::fresh(nodes, seed), String::new()),
         share::Begun::Shipped(name) => {
-            let scene = save::shipped(&name).ok_or_else(|| wrong(ShareError::Begun(name.clone())))??;
-            (WorldSource::of(labelled(scene.into(), labels)), name)
+            let Some(scene) = save::shipped(&name) else {
+                return Err(to_cli_error(ShareError::Begun(name)));
+            };
+            let run = labelled(scene?.into(), labels);
+            (WorldSource::from_saved_run(run), name)
         }
         share::Begun::Save(save) => (WorldSource::Save(save, labels), String::new()),
     };
     let commands = ScriptCommands {
-        path: NAME.into(),
+        path: NAME_IN_MESSAGES.into(),
         form: ScriptForm::Exact(script),
     };
     Ok(vec![PreparedCluster {
@@ -306,134 +343,172 @@ fn of_code(code: &str) -> Result<Vec<PreparedCluster>, CliError> {
     }])
 }
 
+/// Returns the task whose text is in `solution`, or else the included task that `solution` names.
+fn find_embedded_or_included_task(solution: &Script) -> Option<TaskText> {
+    let task_name = solution.task.as_deref().unwrap_or_default();
+    match &solution.task_text {
+        Some(text) => Some(TaskText::of(text.clone(), task_name)),
+        None => TaskText::included(task_name),
+    }
+}
+
 impl PreparedCluster {
-    /// Returns the time at which it begins.
-    pub(crate) fn now(&self) -> VirtualTime {
+    pub(crate) fn start_time(&self) -> VirtualTime {
         match &self.source {
             WorldSource::Fresh { .. } => VirtualTime::default(),
             WorldSource::Save(save, _) => save.image.now,
         }
     }
 
-    /// Returns the commands that its save has scheduled.
-    pub(crate) fn then(&self) -> &[TimedCommand] {
+    /// Returns the commands that the cluster's save has scheduled.
+    pub(crate) fn scheduled_commands(&self) -> &[TimedCommand] {
         match &self.source {
             WorldSource::Fresh { .. } => &[],
             WorldSource::Save(save, _) => &save.then,
         }
     }
 
-    /// Begins the same cluster without files. Programs can't be copied, so they start once more.
-    pub(crate) fn copy<M: Inspect + Default>(
+    /// Starts a copy of the cluster that has no files. The user's programs can't be copied, so they
+    /// are started once more.
+    pub(crate) fn start_copy<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
     ) -> Result<StartedCluster<M>, CliError> {
-        let continued = match (&self.source, &self.data_dir) {
-            (WorldSource::Fresh { .. }, Some(folder)) => {
-                stored_nodes_of(vtable, folder)?.map(|_| folder.clone())
-            }
-            _ => None,
-        };
-        let has_files = continued.is_some();
-        let mut started = begin::<M>(vtable, self.source.clone(), programs, HostKind::Inline, continued)?;
+        // If the run resumes from the data folder, the copy must read its state from there too.
+        let mut folder_to_resume = None;
+        if let (WorldSource::Fresh { .. }, Some(folder)) = (&self.source, &self.data_dir)
+            && stored_nodes_of(vtable, folder)?.is_some()
+        {
+            folder_to_resume = Some(folder.clone());
+        }
+        let has_files = folder_to_resume.is_some();
+        let mut started = begin::<M>(
+            vtable,
+            self.source.clone(),
+            programs,
+            HostKind::Inline,
+            folder_to_resume,
+        )?;
 
-        // No event has happened yet, so the real run finds the folder as it was.
+        // Detach the copy from the folder before any event, so that the real run finds it
+        // unchanged.
         if has_files {
             started.world = restore_world(vtable, started.world.image()?, HostKind::Inline, None)?;
         }
         Ok(started)
     }
 
-    /// Begins a rehearsal of typed commands.
+    /// Starts a copy of the cluster, on which typed commands can be tried out before the real run.
     pub(crate) fn rehearsal<M: Inspect + Default>(
         &self,
         vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
     ) -> Result<Rehearsal<M>, CliError> {
         let StartedCluster {
-            world, then, scene, ..
-        } = self.copy(vtable, programs)?;
+            world,
+            scheduled,
+            scene,
+            ..
+        } = self.start_copy(vtable, programs)?;
 
-        // With the shown names, a number means the same server as on the screen, even if a row was called `1`.
-        Ok(Rehearsal::new(world, &then).playing(vtable).named(scene.names()))
+        // With the displayed names, a number means the same server as on the screen, even if a row
+        // of the typed logs was called `1`.
+        let server_names = scene.server_names();
+        Ok(Rehearsal::new(world, &scheduled)
+            .playing(vtable)
+            .named(server_names))
     }
 
-    /// Holds commands to its task. Returns the first timed one that the task refuses. Plain lines have no moments
-    /// yet, so they are checked while they play.
+    /// Applies the limits of the cluster's task to a script. Returns the first timed command that
+    /// the task refuses.
     pub(crate) fn hold_to_task(&self, form: &mut ScriptForm) -> Result<Option<StoredCommandError>, CliError> {
-        let Some(referee) = &self.referee else {
+        let Some(task_limits) = &self.task_limits else {
             return Ok(None);
         };
 
         match form {
-            ScriptForm::Timed(written) | ScriptForm::Recorded(written) => {
+            ScriptForm::Timed(timed) | ScriptForm::Recorded(timed) => {
                 let rehearsal = self.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
-                return Ok(referee.check(rehearsal, &written.orders).err());
+                Ok(task_limits.check(rehearsal, &timed.orders).err())
             }
-            ScriptForm::Plain(plain) => plain.referee = Some(Box::new(referee.clone())),
-            ScriptForm::Exact(_) => {}
+            // Plain lines have no moments yet, so they are checked while they play.
+            ScriptForm::Plain(plain_script) => {
+                plain_script.referee = Some(Box::new(task_limits.clone()));
+                Ok(None)
+            }
+            ScriptForm::Exact(_) => Ok(None),
         }
-        Ok(None)
     }
 
-    /// Takes its commands, and finds their moments. If the user has limited the run, the number of its events
-    /// is not limited.
-    pub(crate) fn schedule<M: Inspect + Default>(
+    /// Takes the script out of the cluster, and finds the exact moment of each command.
+    pub(crate) fn take_schedule<M: Inspect + Default>(
         &mut self,
-        saves: &Shelf,
+        save_store: &Shelf,
         programs: Option<&dyn ProgramSource>,
-        limit: Option<VirtualTime>,
+        time_limit: Option<VirtualTime>,
     ) -> Result<RunSchedule, CliError> {
-        let Some(mut commands) = self.commands.take() else {
+        let Some(mut script) = self.commands.take() else {
             return Ok(RunSchedule {
-                commands: self.then().to_vec(),
+                commands: self.scheduled_commands().to_vec(),
                 ..RunSchedule::default()
             });
         };
 
-        if let Some(refusal) = self.hold_to_task(&mut commands.form)? {
-            return Err(CliError::Usage(format!("{}: {refusal}", commands.path.display())));
+        if let Some(refusal) = self.hold_to_task(&mut script.form)? {
+            return Err(CliError::Usage(format!("{}: {refusal}", script.path.display())));
         }
 
-        let is_limited = limit.is_some() && !matches!(commands.form, ScriptForm::Plain(_));
-        commands.schedule(saves, self.then(), limit, || {
-            let rehearsal = self.rehearsal::<M>(played_by(saves), programs)?;
-            Ok(if is_limited {
-                rehearsal.up_to(u64::MAX)
+        // A time limit bounds the rehearsal of timed commands, so it needs no budget of events.
+        let is_bounded_by_time = time_limit.is_some() && !matches!(script.form, ScriptForm::Plain(_));
+        let start_rehearsal = || {
+            let rehearsal = self.rehearsal::<M>(played_by(save_store), programs)?;
+            if is_bounded_by_time {
+                Ok(rehearsal.up_to(u64::MAX))
             } else {
-                rehearsal
-            })
-        })
+                Ok(rehearsal)
+            }
+        };
+        script.into_schedule(save_store, self.scheduled_commands(), time_limit, start_rehearsal)
     }
 
-    /// Returns the past of a run that executes the scheduled commands up to `end` as its own. A cluster from a
-    /// data folder has none.
-    pub(crate) fn past_until(&self, end: VirtualTime) -> Option<Past> {
-        let start = match &self.source {
+    /// Returns the past to which a run that stops at `end` appends its commands for `--save`.
+    ///
+    /// Returns `None` for a fresh cluster with a data folder.
+    pub(crate) fn past_for_new_save(&self, end: VirtualTime) -> Option<Past> {
+        let origin = match &self.source {
             WorldSource::Fresh { .. } if self.data_dir.is_some() => return None,
             &WorldSource::Fresh { nodes, seed, .. } => share::Begun::Fresh {
                 nodes: nodes.unwrap_or(NODES),
                 seed,
             },
             WorldSource::Save(save, _) if save.then.is_empty() => {
-                if let Some(past) = self.past.as_ref().filter(|past| past.start.is_some()) {
+                // Continue the save's past if its start is known.
+                if let Some(past) = &self.past
+                    && past.start.is_some()
+                {
                     return Some(past.clone());
                 }
-                share::Begun::of(
-                    &self.name,
-                    &Save {
-                        solution: None,
-                        ..(**save).clone()
-                    },
-                )
+
+                let save_without_solution = Save {
+                    solution: None,
+                    ..(**save).clone()
+                };
+                share::Begun::of(&self.name, &save_without_solution)
             }
+            // The run appends the scheduled commands up to `end` to the past like any others, so
+            // the origin keeps only the later ones.
             WorldSource::Save(save, _) => share::Begun::Save(Box::new(Save {
-                then: save.then.iter().filter(|timed| timed.at > end).cloned().collect(),
+                then: save
+                    .then
+                    .iter()
+                    .filter(|command| command.at > end)
+                    .cloned()
+                    .collect(),
                 solution: None,
                 ..(**save).clone()
             })),
         };
-        Some(Past::new(Some(start)))
+        Some(Past::new(Some(origin)))
     }
 }

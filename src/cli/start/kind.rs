@@ -1,11 +1,11 @@
-//! Tells our files apart by their content.
+//! Detects the kind of a file from its content.
 
 use linearizability::syntax::skip_blank;
 use raft_play_files::__private::slides::{ParsedCommandScript, is_lesson};
 use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_logs};
 use raft_play_files::save::{Shelf, place_of};
 
-use super::slides::around;
+use super::slides::with_compile_host;
 
 /// The kind of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,9 +34,9 @@ pub(super) enum FileKind {
     Unknown,
 }
 
-/// Fields that identify a file in RON. The first one that it has decides.
-const FIELDS: [(&str, FileKind); 16] = [
-    // Large files are mostly saves, and each search reads the whole text.
+/// Fields that identify a RON file. The first one in this list that the file has decides its kind.
+const IDENTIFYING_FIELDS: [(&str, FileKind); 16] = [
+    // Saves come first, because large files are mostly saves, and each search reads the whole text.
     ("now", FileKind::Save),
     ("goals", FileKind::Task),
     ("measure", FileKind::Experiment),
@@ -56,33 +56,28 @@ const FIELDS: [(&str, FileKind); 16] = [
 ];
 
 impl FileKind {
-    pub(super) fn of(shelf: &Shelf, name: &str, text: &str) -> Self {
+    /// Detects the kind of the file `name` from its `text`.
+    pub(super) fn detect(shelf: &Shelf, name: &str, text: &str) -> Self {
         if is_lesson(name, text) {
             return Self::Lesson;
         }
-
         if is_ron(text) {
-            let known = FIELDS.iter().find(|(field, _)| !place_of(text, field).is_empty());
-            return known.map_or(Self::Save, |(_, kind)| *kind);
+            return Self::from_ron_fields(text);
         }
 
-        // A script can have a link in a comment.
-        let is_script = || {
-            around(shelf, name, |around| {
-                ParsedCommandScript::has_command(text, around)
-            })
-            .unwrap_or(false)
-        };
-        let has_bare_code = text.lines().map(without_comment).any(is_code);
+        // A script can have a link in a comment, which does not make it a share code.
+        let is_script = || has_plain_command(shelf, name, text);
+        let has_code_outside_comments = text.lines().map(strip_comment).any(contains_share_code);
 
-        // `crash 2` is also the log of a server called `crash`, so commands come before logs.
-        if has_bare_code || (is_code(text) && !is_script()) {
+        if has_code_outside_comments || (contains_share_code(text) && !is_script()) {
             Self::Code
         } else if linearizability::read(text, None).is_ok() {
             Self::History
         } else if text.trim_start().starts_with('{') {
             Self::Trace
         } else if is_script() {
+            // This must precede the test for logs: `crash 2` is also the log of a server called
+            // `crash`.
             Self::Script
         } else if is_logs(text) || has_numbered_rows(text) || has_clashing_names(text) {
             Self::Logs
@@ -90,35 +85,76 @@ impl FileKind {
             Self::Unknown
         }
     }
+
+    /// Detects the kind of a RON file. Without an identifying field, it counts as a save.
+    fn from_ron_fields(text: &str) -> Self {
+        for (field, kind) in IDENTIFYING_FIELDS {
+            let has_field = !place_of(text, field).is_empty();
+            if has_field {
+                return kind;
+            }
+        }
+        Self::Save
+    }
 }
 
-/// A link has `#` and `//` too, but no space after them.
-fn without_comment(line: &str) -> &str {
-    let start = ["# ", "// "].into_iter().filter_map(|mark| line.find(mark)).min();
-    &line[..start.unwrap_or(line.len())]
+/// Returns true if a line of `text` is a command, such as `crash 2`. Always false in a build
+/// without the screen, which can't parse commands.
+pub(super) fn has_plain_command(shelf: &Shelf, name: &str, text: &str) -> bool {
+    with_compile_host(shelf, name, |host| ParsedCommandScript::has_command(text, host)).unwrap_or(false)
 }
 
-/// True if a text begins as a file in RON does. A plain line such as `Crash(3)` has no field.
+/// Removes the comment from a line such as `crash 2 # the leader`.
+fn strip_comment(line: &str) -> &str {
+    // A link has `#` and `//` too, but no space after them.
+    let comment_start = ["# ", "// "]
+        .into_iter()
+        .filter_map(|marker| line.find(marker))
+        .min();
+    &line[..comment_start.unwrap_or(line.len())]
+}
+
+/// Returns true if `text` begins like a RON file, e.g. with `(nodes: 3`, `Script(` or `#![enable(`.
 pub(super) fn is_ron(text: &str) -> bool {
+    const STRUCT_NAMES: [&str; 6] = ["Save", "Script", "Task", "Lecture", "Experiment", "Config"];
+
     let text = skip_blank(text);
-    let after_name = text.trim_start_matches(|sign: char| sign.is_ascii_alphabetic());
+    if text.starts_with("#![") {
+        return true;
+    }
+
+    // The struct's name is optional. An unknown name indicates a plain line, such as `Crash(3)`.
+    let after_name = text.trim_start_matches(|character: char| character.is_ascii_alphabetic());
     let name = &text[..text.len() - after_name.len()];
-    let is_struct = ["", "Save", "Script", "Task", "Lecture", "Experiment", "Config"].contains(&name);
-    let Some(fields) = skip_blank(after_name).strip_prefix('(').filter(|_| is_struct) else {
-        return text.starts_with("#![");
+    if !name.is_empty() && !STRUCT_NAMES.contains(&name) {
+        return false;
+    }
+    let Some(fields) = skip_blank(after_name).strip_prefix('(') else {
+        return false;
     };
 
     // The rows of Figure 7 begin with a bracket, too: `(a) 1 1 1 4`.
-    let after_word = fields.trim_start_matches(char::is_alphanumeric);
-    after_word == fields || !after_word.starts_with(')')
+    let after_first_word = fields.trim_start_matches(char::is_alphanumeric);
+    let is_row_label = after_first_word != fields && after_first_word.starts_with(')');
+    !is_row_label
 }
 
-/// True if a text has a share code of any version, alone or in a link.
-pub(super) fn is_code(text: &str) -> bool {
-    // Its packed text begins with the header of zlib, so a file such as `rp1.ron` is no code.
-    let mut words = text.split(|sign: char| sign.is_whitespace() || "='\"".contains(sign));
-    words.any(|word| {
-        let parts = word.strip_prefix("rp").and_then(|rest| rest.split_once('.'));
-        parts.is_some_and(|(version, packed)| version.parse::<u32>().is_ok() && packed.starts_with("eN"))
-    })
+/// Returns true if `text` has a share code of any version, such as `rp1.eN…`, alone or in a link.
+pub(super) fn contains_share_code(text: &str) -> bool {
+    let is_separator = |character: char| character.is_whitespace() || "='\"".contains(character);
+    text.split(is_separator).any(is_share_code)
+}
+
+/// Returns true if `word` is `rp`, a version number, a dot and compressed data, as in `rp1.eN…`.
+fn is_share_code(word: &str) -> bool {
+    // Requiring the encoded zlib header excludes file names such as `rp1.ron`.
+    const ZLIB_HEADER: &str = "eN";
+
+    let Some(after_prefix) = word.strip_prefix("rp") else {
+        return false;
+    };
+    let Some((version, data)) = after_prefix.split_once('.') else {
+        return false;
+    };
+    version.parse::<u32>().is_ok() && data.starts_with(ZLIB_HEADER)
 }

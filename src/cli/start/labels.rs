@@ -1,6 +1,7 @@
-//! Keeps the labels of typed logs in a data folder.
+//! Stores the labels of typed logs in a data folder.
 //!
-//! Earlier releases refuse a new field in the description of the cluster, but they ignore a further file.
+//! They have a separate file, because earlier releases reject a new field in the description of the
+//! cluster, but ignore an additional file.
 
 use std::path::Path;
 
@@ -11,38 +12,44 @@ use raft_play_files::save::text::read_text;
 
 use crate::error::CliError;
 
-const FILE: &str = "labels.ron";
+const FILE_NAME: &str = "labels.ron";
 /// Maximum size of the file, in bytes.
 const BYTES_MAX: u64 = 64 << 10;
 
-/// Returns the labels in a folder, or `None` if it has none.
-pub(crate) fn read(folder: &Path) -> Result<Option<LogTableLabels>, CliError> {
-    let path = folder.join(FILE);
+/// Returns the labels in a data folder, or `None` if it has none.
+pub(crate) fn read_labels(folder: &Path) -> Result<Option<LogTableLabels>, CliError> {
+    let path = folder.join(FILE_NAME);
     if !path.exists() {
         return Ok(None);
     }
 
-    let wrong = |problem: String| {
+    let invalid_file = |problem: String| {
         CliError::Usage(format!(
             "{}: {problem}. Delete this file to go on without the servers' names",
             path.display()
         ))
     };
-    let text = read_text(&path, BYTES_MAX).map_err(|error| wrong(error.to_string()))?;
-    save::ron_options()
+    let text = read_text(&path, BYTES_MAX).map_err(|error| invalid_file(error.to_string()))?;
+    let labels = save::ron_options()
         .from_str(&text)
-        .map(Some)
-        .map_err(|error| wrong(error.to_string()))
+        .map_err(|error| invalid_file(error.to_string()))?;
+    Ok(Some(labels))
 }
 
-/// Writes the labels of the cluster that has just begun in a folder.
-pub(crate) fn write(folder: &Path, labels: Option<&LogTableLabels>) -> Result<(), CliError> {
-    let path = folder.join(FILE);
-    if let Some(labels) = labels.filter(|labels| **labels != LogTableLabels::default() && !path.exists()) {
-        let text = save::ron_options()
-            .to_string(labels)
-            .expect("names and a number can be written");
-        save::write_text(&path, &text, Overwrite::Replace)?;
+/// Writes the labels of a newly started cluster to its data folder. Does nothing if they are the
+/// default ones, or if the folder already has labels.
+pub(crate) fn write_labels(folder: &Path, labels: Option<&LogTableLabels>) -> Result<(), CliError> {
+    let Some(labels) = labels else {
+        return Ok(());
+    };
+    let path = folder.join(FILE_NAME);
+    if *labels == LogTableLabels::default() || path.exists() {
+        return Ok(());
     }
+
+    let text = save::ron_options()
+        .to_string(labels)
+        .expect("names and a number can be written");
+    save::write_text(&path, &text, Overwrite::Replace)?;
     Ok(())
 }

@@ -14,17 +14,17 @@ use raft_play_files::save::text::read_text;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
-use super::kind::is_ron;
-use super::slides::around;
+use super::kind::{has_plain_command, is_ron};
+use super::slides::with_compile_host;
 use crate::error::CliError;
 
-/// The file of a script.
+/// A script file that is not parsed yet.
 pub(super) struct ScriptText {
     pub(super) path: PathBuf,
     pub(super) text: String,
 }
 
-/// The commands that follow a start.
+/// The commands that are played after a cluster has started.
 pub(crate) struct ScriptCommands {
     /// Their file, for messages.
     pub(crate) path: PathBuf,
@@ -32,32 +32,34 @@ pub(crate) struct ScriptCommands {
 }
 
 pub(crate) enum ScriptForm {
-    /// A script in RON. It does not limit its run.
+    /// A script in RON. It does not decide when the run ends.
     Timed(WrittenScript),
-    /// The same, for a run that ends where its recording did.
+    /// A script in RON, for a run that ends where its recording did.
     Recorded(WrittenScript),
-    /// The commands of a lesson or a share code, which have their moments and their end already.
+    /// The commands of a lesson or a share code, which already have their moments and their end.
     Exact(Script),
+    /// A script with one command per line, such as `isolate leader`.
     Plain(ParsedCommandScript),
 }
 
-/// The commands of a run.
+/// The commands of a run, with their exact moments.
 #[derive(Debug, Default)]
 #[cfg_attr(
     not(feature = "tui"),
     expect(dead_code, reason = "only the screen reads some fields")
 )]
 pub(crate) struct RunSchedule {
-    /// All commands in order, with those that the save has scheduled.
+    /// All commands in order, including those that the save has scheduled.
     pub(crate) commands: Vec<TimedCommand>,
-    /// The script, with only its own commands.
+    /// The script, without the commands that the save has scheduled.
     pub(crate) script: Script,
     /// The time at which the script ends the run, and the number of events at that time.
     pub(crate) end: Option<(VirtualTime, u32)>,
-    /// The number of typed commands after the end. They have no moment at which they could get a meaning.
-    pub(crate) unread: usize,
-    /// The commands for the view.
-    pub(crate) view: Vec<String>,
+    /// The number of typed commands after the end. They are dropped, because their meaning depends
+    /// on a state that the run never reaches.
+    pub(crate) dropped_command_count: usize,
+    /// The lines that change the view instead of the cluster.
+    pub(crate) view_commands: Vec<String>,
     pub(crate) statuses: Vec<ScriptStatusRequest>,
     pub(crate) remarks: Vec<String>,
 }
@@ -76,36 +78,38 @@ impl ScriptText {
         Ok(Self::new(path, text))
     }
 
-    pub(super) fn timed(&self) -> Result<WrittenScript, ScriptError> {
+    /// Parses the text as a script in RON, whose commands have times.
+    pub(super) fn parse_timed(&self) -> Result<WrittenScript, ScriptError> {
         WrittenScript::parse(&self.text).map_err(|source| ScriptError::Format {
             path: self.path.clone(),
             source,
         })
     }
 
-    pub(super) fn parse(self, saves: &Shelf) -> Result<ScriptCommands, CliError> {
-        // A text without any command is more likely broken RON, whose reader knows its usual mistakes.
-        let is_called_ron = self.path.extension() == Some("ron".as_ref());
+    /// Parses the text as a script in RON, or as plain lines such as `isolate leader`.
+    pub(super) fn parse(self, save_store: &Shelf) -> Result<ScriptCommands, CliError> {
         let name = self.path.display().to_string();
-        if has_block(&self.text) && !is_ron(&self.text) {
+        let begins_like_ron = is_ron(&self.text);
+        if has_block(&self.text) && !begins_like_ron {
             let name = neutralised(&name);
             return Err(CliError::Usage(format!(
                 "{name} is a lecture, not a script. Leave out --commands"
             )));
         }
 
-        let has_command = || {
-            around(saves, &name, |around| {
-                ParsedCommandScript::has_command(&self.text, around)
-            })
-        };
+        // A `.ron` file without any plain command is probably broken RON, and the RON parser
+        // explains the usual mistakes.
+        let has_ron_extension = self.path.extension() == Some("ron".as_ref());
+        let is_meant_as_ron =
+            begins_like_ron || (has_ron_extension && !has_plain_command(save_store, &name, &self.text));
 
-        let form = if is_ron(&self.text) || is_called_ron && !has_command().unwrap_or(false) {
-            ScriptForm::Timed(self.timed()?)
+        let form = if is_meant_as_ron {
+            ScriptForm::Timed(self.parse_timed()?)
         } else {
-            ScriptForm::Plain(around(saves, &name, |around| {
-                ParsedCommandScript::read(&self.text, around)
-            })?)
+            let script = with_compile_host(save_store, &name, |host| {
+                ParsedCommandScript::read(&self.text, host)
+            })?;
+            ScriptForm::Plain(script)
         };
         Ok(ScriptCommands {
             path: self.path,
@@ -115,119 +119,143 @@ impl ScriptText {
 }
 
 impl ScriptCommands {
-    /// True if the script says how long its run lasts.
+    /// Returns true if the script says how long its run lasts.
     pub(crate) fn has_end(&self) -> bool {
         match &self.form {
             ScriptForm::Timed(_) => false,
-            ScriptForm::Recorded(written) => written.script.until.is_some(),
+            ScriptForm::Recorded(timed) => timed.script.until.is_some(),
             ScriptForm::Exact(script) => script.until.is_some(),
             ScriptForm::Plain(_) => true,
         }
     }
 
-    /// Returns the commands for a cluster that has scheduled `then`. Typed ones need a rehearsal on a second
-    /// cluster, which `rehearse` starts. Those after `limit` are left out.
-    pub(super) fn schedule<M: Inspect + Default>(
+    /// Finds the exact moment of each command, and merges the commands with `scheduled_by_save`.
+    ///
+    /// Typed commands, such as `isolate leader`, depend on the state of the cluster. They are
+    /// resolved on a copy, which `start_rehearsal` starts.
+    pub(super) fn into_schedule<M: Inspect + Default>(
         self,
-        saves: &Shelf,
-        then: &[TimedCommand],
-        limit: Option<VirtualTime>,
-        rehearse: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
+        save_store: &Shelf,
+        scheduled_by_save: &[TimedCommand],
+        time_limit: Option<VirtualTime>,
+        start_rehearsal: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
     ) -> Result<RunSchedule, CliError> {
-        let (has_end, name) = (self.has_end(), self.path.display().to_string());
-        let mut unread = 0;
+        let has_end = self.has_end();
+        let name = self.path.display().to_string();
+
+        let mut dropped_command_count = 0;
         let script = match self.form {
-            ScriptForm::Plain(plain) => {
-                let rehearsal = rehearse()?;
-                let played = around(saves, &name, |around| plain.play(rehearsal, around))?;
-                return of_performance(played, then, &name);
+            ScriptForm::Plain(plain_script) => {
+                let rehearsal = start_rehearsal()?;
+                let played = with_compile_host(save_store, &name, |host| plain_script.play(rehearsal, host))?;
+                return RunSchedule::from_played_script(played, scheduled_by_save, &name);
             }
             ScriptForm::Exact(script) => script,
-            ScriptForm::Timed(mut written) | ScriptForm::Recorded(mut written) => {
-                let is_late = |at| limit.is_some_and(|limit| at > limit);
-                let late = written
-                    .orders
-                    .extract_if(.., |timed| is_late(timed.at) && timed.released().is_none());
-                unread = late.count();
+            ScriptForm::Timed(mut timed) | ScriptForm::Recorded(mut timed) => {
+                if let Some(time_limit) = time_limit {
+                    dropped_command_count = drop_typed_commands_after(&mut timed, time_limit);
+                }
 
-                if written.is_typed() {
-                    let script = written.resolve(rehearse()?);
-                    script.map_err(|error| CliError::Usage(format!("{name}: {error}")))?
+                if timed.is_typed() {
+                    let resolved = timed.resolve(start_rehearsal()?);
+                    resolved.map_err(|error| CliError::Usage(format!("{name}: {error}")))?
                 } else {
-                    written.script
+                    timed.script
                 }
             }
         };
 
-        // The sort is stable, so scheduled commands come first within a moment.
-        let mut commands = [then, &script.commands].concat();
-        commands.sort_by_key(|timed| (timed.at, timed.after));
-        let end = script.until.filter(|_| has_end);
+        // The sort is stable, so the save's commands come first within a moment.
+        let mut commands = [scheduled_by_save, &script.commands].concat();
+        commands.sort_by_key(|command| (command.at, command.after));
+
+        let end = match script.until {
+            Some(end_time) if has_end => Some((end_time, script.after.unwrap_or(u32::MAX))),
+            _ => None,
+        };
         Ok(RunSchedule {
             commands,
-            end: end.map(|until| (until, script.after.unwrap_or(u32::MAX))),
             script,
-            unread,
+            end,
+            dropped_command_count,
             ..RunSchedule::default()
         })
     }
 }
 
-fn of_performance(played: PlayedScript, then: &[TimedCommand], name: &str) -> Result<RunSchedule, CliError> {
-    let PlayedScript {
-        run,
-        scheduled,
-        view,
-        statuses,
-        findings,
-    } = played;
-    let remarks = remarks_in(&findings, name)?;
-
-    let (commands, end) = ([&run.commands[..], &scheduled].concat(), (run.until, run.events));
-    let mut script = script_of(run);
-    script.commands.retain(|timed| !is_scheduled(timed, then));
-    Ok(RunSchedule {
-        commands,
-        script,
-        end: Some(end),
-        unread: 0,
-        view,
-        statuses,
-        remarks,
-    })
+/// Removes the commands after `time_limit` that depend on the cluster's state. Returns their
+/// number.
+fn drop_typed_commands_after(script: &mut WrittenScript, time_limit: VirtualTime) -> usize {
+    let dropped = script.orders.extract_if(.., |command| {
+        command.at > time_limit && command.released().is_none()
+    });
+    dropped.count()
 }
 
-/// True if a command is one that a save has scheduled. A rehearsal can have changed its count of events.
-pub(crate) fn is_scheduled(timed: &TimedCommand, then: &[TimedCommand]) -> bool {
-    then.iter()
-        .any(|own| own.at == timed.at && own.command == timed.command)
+impl RunSchedule {
+    /// Builds the schedule of a plain script from its rehearsal. Fails if the script has mistakes.
+    fn from_played_script(
+        played: PlayedScript,
+        scheduled_by_save: &[TimedCommand],
+        script_name: &str,
+    ) -> Result<Self, CliError> {
+        let remarks = check_findings(&played.findings, script_name)?;
+
+        let commands = [&played.run.commands[..], &played.scheduled].concat();
+        let end = (played.run.until, played.run.events);
+
+        let mut script = segment_to_script(played.run);
+        script
+            .commands
+            .retain(|command| !is_scheduled(command, scheduled_by_save));
+        Ok(Self {
+            commands,
+            script,
+            end: Some(end),
+            dropped_command_count: 0,
+            view_commands: played.view,
+            statuses: played.statuses,
+            remarks,
+        })
+    }
 }
 
-pub(super) fn script_of(run: RunSegment) -> Script {
+/// Returns true if `command` is in `scheduled_by_save`. Ignores its event count, which a rehearsal
+/// may have changed.
+pub(crate) fn is_scheduled(command: &TimedCommand, scheduled_by_save: &[TimedCommand]) -> bool {
+    scheduled_by_save
+        .iter()
+        .any(|scheduled| scheduled.at == command.at && scheduled.command == command.command)
+}
+
+pub(super) fn segment_to_script(segment: RunSegment) -> Script {
     Script {
-        commands: run.commands,
-        until: Some(run.until),
-        after: Some(run.events),
+        commands: segment.commands,
+        until: Some(segment.until),
+        after: Some(segment.events),
         ..Script::default()
     }
 }
 
-/// Returns the remarks on a file, each with its line. Fails if it has mistakes.
-pub(super) fn remarks_in(findings: &[AuthorFinding], name: &str) -> Result<Vec<String>, CliError> {
-    let told = |is_mistake: bool| -> Vec<String> {
-        let chosen = findings.iter().filter(|finding| finding.is_mistake == is_mistake);
-        chosen
-            .map(|finding| match finding.line {
-                ParsedCommandScript::ADDED_LINE => format!("--do {}", finding.text),
-                _ => format!("{}: {finding}", neutralised(name)),
-            })
-            .collect()
-    };
-
-    let mistakes = told(true);
-    if mistakes.is_empty() {
-        Ok(told(false))
-    } else {
-        Err(CliError::Usage(mistakes.join("\n")))
+/// Fails with a list of the mistakes among `findings`. If there are none, returns the findings as
+/// remarks for the user.
+pub(super) fn check_findings(findings: &[AuthorFinding], file_name: &str) -> Result<Vec<String>, CliError> {
+    let mut mistakes = Vec::new();
+    let mut remarks = Vec::new();
+    for finding in findings {
+        let message = match finding.line {
+            ParsedCommandScript::ADDED_LINE => format!("--do {}", finding.text),
+            _ => format!("{}: {finding}", neutralised(file_name)),
+        };
+        if finding.is_mistake {
+            mistakes.push(message);
+        } else {
+            remarks.push(message);
+        }
     }
+
+    if !mistakes.is_empty() {
+        return Err(CliError::Usage(mistakes.join("\n")));
+    }
+    Ok(remarks)
 }

@@ -1,5 +1,5 @@
-//! The clusters of a lesson or a lecture. Their commands are those of the screen, so only a build with a
-//! screen can read them.
+//! Prepares the clusters of a lesson or a lecture. They use the commands of the screen, so only a
+//! build with the screen can read them.
 
 use std::sync::Arc;
 
@@ -8,62 +8,109 @@ use raft_play_files::__private::slides::{CompiledLecture, SlideClusterSetup};
 use raft_play_files::save::SavedRun;
 
 #[cfg(feature = "tui")]
-pub(super) use self::with_screen::{around, lesson_in_code, lessons_named};
+pub(super) use self::with_screen::{compile_shared_lesson, load_lessons, with_compile_host};
 #[cfg(not(feature = "tui"))]
-pub(super) use self::without_screen::{around, lesson_in_code, lessons_named};
+pub(super) use self::without_screen::{compile_shared_lesson, load_lessons, with_compile_host};
 use super::WorldSource;
 use super::cluster::PreparedCluster;
-use super::script::{ScriptCommands, ScriptForm, remarks_in, script_of};
+use super::script::{ScriptCommands, ScriptForm, check_findings, segment_to_script};
 use crate::error::CliError;
 
-/// Returns each cluster that a lesson begins, with all that its slides play on it.
-pub(super) fn clusters_of(lecture: CompiledLecture, name: &str) -> Result<Vec<PreparedCluster>, CliError> {
-    // The remarks are for its author, who gets them from `check`.
-    remarks_in(&lecture.findings, name)?;
+/// A cluster that a lesson starts, with everything that the slides play on it.
+#[derive(PartialEq)]
+struct LessonCluster {
+    /// The title of the part that starts it.
+    title: String,
+    setup: SlideClusterSetup,
+}
 
-    let mut stages: Vec<(String, SlideClusterSetup)> = Vec::new();
-    for part in lecture.parts {
-        let steps = part.slides.into_iter().map(|slide| (slide.setup, slide.run));
-        for (setup, run) in [(part.setup, None)].into_iter().chain(steps) {
-            match (setup, stages.last_mut()) {
-                // A part can go on with the cluster of the last one. Its run then contains the earlier one.
-                (Some(new), Some((_, last))) if Arc::ptr_eq(&new.start, &last.start) => *last = new,
-                (Some(new), _) => stages.push((part.title.clone(), new)),
-                (None, _) => {}
-            }
-            if let (Some(mut run), Some((_, last))) = (run, stages.last_mut()) {
-                last.run.commands.append(&mut run.commands);
-                run.commands = std::mem::take(&mut last.run.commands);
-                last.run = run;
-            }
-        }
+impl LessonCluster {
+    /// Returns true if the slides give a command or let time pass.
+    fn has_activity(&self) -> bool {
+        let start_time = self.setup.start.save.image.now;
+        !self.setup.run.commands.is_empty() || self.setup.run.until > start_time
     }
+
+    fn into_prepared_cluster(self, lesson_name: &str) -> PreparedCluster {
+        let has_activity = self.has_activity();
+        let SlideClusterSetup { start, run, .. } = self.setup;
+
+        let mut saved_run = labelled(SavedRun::from(start.save.clone()), start.labels.clone());
+        saved_run.save.title = Some(self.title);
+
+        let mut cluster = PreparedCluster::from(WorldSource::from_saved_run(saved_run));
+        if has_activity {
+            cluster.commands = Some(ScriptCommands {
+                path: lesson_name.into(),
+                form: ScriptForm::Exact(segment_to_script(run)),
+            });
+        }
+        cluster
+    }
+}
+
+/// Prepares each cluster that a lesson starts, with a script of what its slides play on it.
+pub(super) fn prepare_lesson_clusters(
+    lesson: CompiledLecture,
+    name: &str,
+) -> Result<Vec<PreparedCluster>, CliError> {
+    // Only mistakes matter here. The remarks are for the author, who gets them from `check`.
+    check_findings(&lesson.findings, name)?;
+
+    let mut clusters = collect_clusters(lesson);
 
     // A counterexample ends with a second look at the same run.
-    stages.dedup();
+    clusters.dedup();
 
-    // Slides that only talk, such as an introduction, show a cluster on which nothing happens.
-    let plays = |(_, it): &(String, SlideClusterSetup)| {
-        !it.run.commands.is_empty() || it.run.until > it.start.save.image.now
-    };
-    if stages.iter().any(plays) {
-        stages.retain(plays);
+    // Slides with only text, such as an introduction, show an idle cluster. Skip such clusters,
+    // unless there are no others.
+    if clusters.iter().any(LessonCluster::has_activity) {
+        clusters.retain(LessonCluster::has_activity);
     }
 
-    let cluster = |stage: (String, SlideClusterSetup)| {
-        let has_run = plays(&stage);
-        let (title, SlideClusterSetup { start, run, .. }) = stage;
-        let mut saved = labelled(SavedRun::from(start.save.clone()), start.labels.clone());
-        saved.save.title = Some(title);
-        PreparedCluster {
-            commands: has_run.then(|| ScriptCommands {
-                path: name.into(),
-                form: ScriptForm::Exact(script_of(run)),
-            }),
-            ..WorldSource::of(saved).into()
+    let prepared = clusters
+        .into_iter()
+        .map(|cluster| cluster.into_prepared_cluster(name));
+    Ok(prepared.collect())
+}
+
+/// Goes through all slides, and joins the runs that play on the same cluster.
+fn collect_clusters(lesson: CompiledLecture) -> Vec<LessonCluster> {
+    let mut clusters = Vec::new();
+    for part in lesson.parts {
+        if let Some(setup) = part.setup {
+            add_or_continue_cluster(&mut clusters, setup, &part.title);
         }
-    };
-    Ok(stages.into_iter().map(cluster).collect())
+
+        for slide in part.slides {
+            if let Some(setup) = slide.setup {
+                add_or_continue_cluster(&mut clusters, setup, &part.title);
+            }
+
+            // Extend the run of the current cluster: keep its commands, and take the slide's end.
+            if let Some(mut slide_run) = slide.run
+                && let Some(current) = clusters.last_mut()
+            {
+                let mut commands = std::mem::take(&mut current.setup.run.commands);
+                commands.append(&mut slide_run.commands);
+                current.setup.run = slide_run;
+                current.setup.run.commands = commands;
+            }
+        }
+    }
+    clusters
+}
+
+/// Appends a cluster for `setup`, unless `setup` continues the last cluster.
+fn add_or_continue_cluster(clusters: &mut Vec<LessonCluster>, setup: SlideClusterSetup, title: &str) {
+    match clusters.last_mut() {
+        // The run of a continuation contains the earlier run, so it replaces that.
+        Some(last) if Arc::ptr_eq(&setup.start, &last.setup.start) => last.setup = setup,
+        _ => clusters.push(LessonCluster {
+            title: title.to_owned(),
+            setup,
+        }),
+    }
 }
 
 #[cfg(feature = "tui")]
@@ -79,63 +126,70 @@ mod with_screen {
 
     use crate::error::CliError;
 
-    /// Lends the surroundings of a script.
+    /// Calls `callback` with the host that resolves commands and file names for the script `name`.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
-    pub(crate) fn around<T>(
+    pub(crate) fn with_compile_host<T>(
         shelf: &Shelf,
         name: &str,
-        work: impl FnOnce(&dyn LectureCompileHost) -> T,
+        callback: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
-        Ok(lesson::around_file(shelf, name, work))
+        Ok(lesson::around_file(shelf, name, callback))
     }
 
+    /// Compiles the Markdown of a lesson from a share code.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
-    pub(crate) fn lesson_in_code(text: &str) -> Result<CompiledLecture, CliError> {
+    pub(crate) fn compile_shared_lesson(text: &str) -> Result<CompiledLecture, CliError> {
         Ok(lesson::read_shared(text))
     }
 
-    /// Returns a lesson, or a lesson for each scene of a lecture.
-    pub(crate) fn lessons_named(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
+    /// Loads the lesson `name`. If `name` is a list of scenes, returns a lesson for each scene.
+    pub(crate) fn load_lessons(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
         if let Some(text) = lesson::text_of(shelf, name) {
-            return Ok(vec![lesson::read_file(
-                shelf,
-                name,
-                &text.map_err(CliError::Usage)?,
-            )]);
+            let text = text.map_err(CliError::Usage)?;
+            return Ok(vec![lesson::read_file(shelf, name, &text)]);
         }
 
         let lecture = Lecture::named(name)?;
-        let names = lecture.scenes.iter().map(|scene| lecture.source_of(scene));
-        let lectures = names.map(|scene| lesson_of_scene(shelf, &scene));
-        let mut lectures: Vec<CompiledLecture> = lectures.collect::<Result<_, _>>()?;
-        if let Some(first) = lectures.first_mut() {
+        let mut lessons = Vec::new();
+        for scene in &lecture.scenes {
+            lessons.push(load_scene_as_lesson(shelf, &lecture.source_of(scene))?);
+        }
+
+        // The findings about the whole lecture are reported once, with its first scene.
+        if let Some(first) = lessons.first_mut() {
             first.findings.extend(check_scene_files(shelf, &lecture));
         }
-        Ok(lectures)
+        Ok(lessons)
     }
 
-    fn lesson_of_scene(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
+    /// Loads a scene or a save, writes a lesson in Markdown for it, and compiles that lesson.
+    fn load_scene_as_lesson(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
         let run = shelf.load_run(name)?;
         let title = run.save.title.clone().unwrap_or_else(|| name.to_owned());
-        let wrong = |problem: String| CliError::Usage(format!("{name}: {problem}"));
+        let invalid_scene = |problem: String| CliError::Usage(format!("{name}: {problem}"));
 
-        // A lecture shows the bookmarks in place of the notes.
-        let written = match run.past.as_ref().filter(|past| has_marks(past)) {
-            Some(past) => write_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
-                .map_err(|error| wrong(error.to_string()))?,
-            None => ExportedLecture {
+        let exported = match &run.past {
+            // If the save has bookmarks, a lecture shows them in place of the notes.
+            Some(past) if has_marks(past) => {
+                write_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
+                    .map_err(|error| invalid_scene(error.to_string()))?
+            }
+            // Otherwise, the lesson only opens the scene.
+            _ => ExportedLecture {
                 text: "## Scene\n```raft\nopen scene.ron\n```\n".to_owned(),
                 start: Some((String::new(), run)),
             },
         };
-        let mut lecture = lesson::read_written(&written, name).map_err(wrong)?;
-        for part in &mut lecture.parts {
+
+        let mut compiled = lesson::read_written(&exported, name).map_err(invalid_scene)?;
+        for part in &mut compiled.parts {
             part.title.clone_from(&title);
         }
-        Ok(lecture)
+        Ok(compiled)
     }
 }
 
+/// Stubs that fail, for a build without the screen.
 #[cfg(not(feature = "tui"))]
 mod without_screen {
     use raft_play_files::__private::slides::{CompiledLecture, LectureCompileHost};
@@ -143,23 +197,23 @@ mod without_screen {
 
     use crate::error::CliError;
 
-    fn missing() -> CliError {
+    fn missing_screen_error() -> CliError {
         CliError::Usage("lectures and plain scripts need a build with the feature `tui`".to_owned())
     }
 
-    pub(crate) fn around<T>(
-        _: &Shelf,
-        _: &str,
-        _: impl FnOnce(&dyn LectureCompileHost) -> T,
+    pub(crate) fn with_compile_host<T>(
+        _shelf: &Shelf,
+        _name: &str,
+        _callback: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
-        Err(missing())
+        Err(missing_screen_error())
     }
 
-    pub(crate) fn lesson_in_code(_: &str) -> Result<CompiledLecture, CliError> {
-        Err(missing())
+    pub(crate) fn compile_shared_lesson(_text: &str) -> Result<CompiledLecture, CliError> {
+        Err(missing_screen_error())
     }
 
-    pub(crate) fn lessons_named(_: &Shelf, _: &str) -> Result<Vec<CompiledLecture>, CliError> {
-        Err(missing())
+    pub(crate) fn load_lessons(_shelf: &Shelf, _name: &str) -> Result<Vec<CompiledLecture>, CliError> {
+        Err(missing_screen_error())
     }
 }

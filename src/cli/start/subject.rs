@@ -14,13 +14,13 @@ use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{SaveError, SavedRun, Shelf};
 use raft_play_files::{homework, recording};
 
-use super::kind::{FileKind, is_code};
+use super::kind::{FileKind, contains_share_code};
 use super::script::ScriptText;
 use crate::error::CliError;
 use crate::experiment;
 use crate::words::shell_word;
 
-/// The thing with which a run begins.
+/// What a run starts from.
 #[derive(Clone, Debug)]
 pub(crate) enum RunSubject {
     /// New servers, or those of the data folder.
@@ -41,82 +41,93 @@ pub(crate) enum RunSubject {
     Recording(PathBuf),
 }
 
-/// The meaning of a name.
+/// What the argument `FILE` or the value of `--load` refers to.
 pub(super) enum ResolvedFileArgument {
     Subject(RunSubject),
     Script(ScriptText),
-    /// A script that begins with its task.
+    /// A script that names its task.
     Solution(ScriptText),
-    /// A file that is no start.
-    Other(SuggestedCommand),
+    /// A file that can't start a run, because it belongs to another command.
+    OtherCommand(SuggestedCommand),
 }
 
-/// The command for a file that is no start.
+/// The command that reads a file which can't start a run.
 #[derive(Clone, Debug)]
 pub(crate) struct SuggestedCommand {
     pub(crate) file: String,
     /// The subcommand or the option that comes before the file.
     pub(crate) command: &'static str,
-    /// The kind of the file, with its article.
-    what: &'static str,
+    /// The kind of the file with its article, e.g. `an experiment`.
+    description: &'static str,
 }
 
 impl From<SuggestedCommand> for CliError {
-    fn from(SuggestedCommand { file, command, what }: SuggestedCommand) -> Self {
-        let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
+    /// Returns e.g. `a.ron is an experiment. This command reads it: raft-play experiment a.ron`.
+    fn from(suggestion: SuggestedCommand) -> Self {
+        let name = neutralised(&suggestion.file);
+        let quoted_name = neutralised(&shell_word(&suggestion.file));
         Self::Usage(format!(
-            "{name} is {what}. This command reads it: raft-play {command} {word}"
+            "{name} is {}. This command reads it: raft-play {} {quoted_name}",
+            suggestion.description, suggestion.command
         ))
     }
 }
 
-/// Returns the meaning of a path, of the name of a save or of something included, or of a share code.
-pub(super) fn named(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let path = Path::new(name);
-    if name == STDIN || path.exists() && !path.is_file() && !path.is_dir() {
-        return piped(shelf, name);
+/// Finds out what `name` refers to. It can be a path, `-`, a share code, or the name of a save or
+/// of something included, such as `figure-8`.
+pub(super) fn resolve_file_argument(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
+    let typed_path = Path::new(name);
+    let is_pipe = name == STDIN || (typed_path.exists() && !typed_path.is_file() && !typed_path.is_dir());
+    if is_pipe {
+        return resolve_piped_input(shelf, name);
     }
 
     if means_included(shelf, name) {
-        return without_file(shelf, name);
+        return resolve_name_without_file(shelf, name);
     }
-    let Some(found) = shelf.file_of(name) else {
-        return without_file(shelf, name);
+    let Some(shelf_path) = shelf.file_of(name) else {
+        return resolve_name_without_file(shelf, name);
     };
-    // Messages repeat the name as the user wrote it.
-    let path = if path.canonicalize().ok() == found.canonicalize().ok() {
-        path
-    } else {
-        &found
-    };
+
+    // Prefer the path as the user typed it, because messages repeat it.
+    let is_same_file = typed_path.canonicalize().ok() == shelf_path.canonicalize().ok();
+    let path = if is_same_file { typed_path } else { &shelf_path };
     if recording::is_recording(path) {
         return Ok(ResolvedFileArgument::Subject(RunSubject::Recording(
             path.to_owned(),
         )));
     }
 
-    // Only a save is larger than this limit, and its reader says why a file can't be read.
-    let (file, save) = (path.display().to_string(), RunSubject::Save(name.to_owned()));
+    // Treat an unreadable file as a save. Only a save can exceed this size limit, and its loader
+    // explains any other error.
+    let as_save = ResolvedFileArgument::Subject(RunSubject::Save(name.to_owned()));
     let Ok(text) = read_text(path, SCRIPT_BYTES_MAX) else {
-        return Ok(ResolvedFileArgument::Subject(save));
+        return Ok(as_save);
     };
-    match FileKind::of(shelf, &file, &text) {
-        // A solution often has the name of its task.
-        FileKind::Solution if TaskText::included(name).is_some() => without_file(shelf, name),
-        FileKind::Task => Ok(ResolvedFileArgument::Subject(RunSubject::Task(TaskText::named(
-            &file,
-        )?))),
+
+    let file = path.display().to_string();
+    match FileKind::detect(shelf, &file, &text) {
+        // A solution often has the name of its task, and must not hide that task.
+        FileKind::Solution if TaskText::included(name).is_some() => resolve_name_without_file(shelf, name),
+        FileKind::Task => {
+            let task = TaskText::named(&file)?;
+            Ok(ResolvedFileArgument::Subject(RunSubject::Task(task)))
+        }
         FileKind::Lesson | FileKind::Lecture => Ok(ResolvedFileArgument::Subject(RunSubject::Slides(file))),
-        kind => Ok(of_text(kind, file, text)?.unwrap_or(ResolvedFileArgument::Subject(save))),
+        kind => Ok(resolve_file_contents(kind, file, text)?.unwrap_or(as_save)),
     }
 }
 
-/// Returns a warning if a name, whose meaning is `found`, may not open what the user expects.
-pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &ResolvedFileArgument) -> Option<String> {
-    let is_included_task =
-        matches!(found, ResolvedFileArgument::Subject(RunSubject::Task(task)) if task.own_text().is_none());
+/// Returns a warning if `name` may not open what the user expects.
+pub(super) fn warning_about_ambiguous_name(
+    shelf: &Shelf,
+    name: &str,
+    resolved: &ResolvedFileArgument,
+) -> Option<String> {
+    let is_included_task = matches!(resolved, ResolvedFileArgument::Subject(RunSubject::Task(task)) if task.own_text().is_none());
 
-    // A solution with the name of its task hides nothing.
+    // If the included task opens although a nearby file has its name, that file is a solution, and
+    // hides nothing.
     if is_included_task && !means_included(shelf, name) {
         return None;
     }
@@ -125,108 +136,149 @@ pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &ResolvedFileArgum
 
 /// Returns a warning if `--lecture` names a file with a list of scenes that hides an included lecture.
 pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String> {
-    // A pipe has no warning, so it is never read here.
+    // A pipe never gets a warning, so this returns before `Lecture::in_file` could consume it.
     let warning = warning_about_name(shelf, name)?;
-    Lecture::in_file(name).is_some().then_some(warning)
+
+    let is_scene_list = Lecture::in_file(name).is_some();
+    is_scene_list.then_some(warning)
 }
 
-fn piped(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
+/// Reads standard input or a named pipe. It can be read only once, so the result holds its
+/// contents.
+fn resolve_piped_input(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
     let text = read_piped(shelf, name)?;
-    let subject = match FileKind::of(shelf, name, &text) {
+
+    let subject = match FileKind::detect(shelf, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
-        // Like a lesson from a link, it has no folder.
+        // A piped lesson has no folder, so it is treated like a lesson from a link.
         FileKind::Lesson => {
-            RunSubject::Code(pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?)
+            let code = pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?;
+            RunSubject::Code(code)
         }
         FileKind::Save | FileKind::Lecture | FileKind::Unknown => {
             RunSubject::Loaded(Box::new(parse_piped(shelf, &text, name)?))
         }
-        kind => return Ok(of_text(kind, name.to_owned(), text)?.expect("only a save has no meaning yet")),
+        kind => {
+            let resolved = resolve_file_contents(kind, name.to_owned(), text)?;
+            return Ok(resolved.expect("only a save has no meaning yet"));
+        }
     };
     Ok(ResolvedFileArgument::Subject(subject))
 }
 
-/// Returns the error of the reader of typed logs, if most words of the text are numbers that can be terms.
+/// Returns the parse error if `text` looks like typed logs, because most of its words can be terms.
 fn find_mistake_in_logs(text: &str) -> Option<String> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let term_count = words.iter().filter(|word| word.parse::<u8>().is_ok()).count();
-    if 2 * term_count <= words.len() {
+    let is_mostly_terms = 2 * term_count > words.len();
+    if !is_mostly_terms {
         return None;
     }
+
     text.parse::<State>().err()
 }
 
-/// Returns the meaning of a text, or `None` if it depends on the place of its file.
-fn of_text(kind: FileKind, file: String, text: String) -> Result<Option<ResolvedFileArgument>, CliError> {
-    let (command, what) = match kind {
+/// Resolves the kinds of files that mean the same on disk and in a pipe. Returns `None` for the
+/// others, which the caller must load.
+fn resolve_file_contents(
+    kind: FileKind,
+    file: String,
+    text: String,
+) -> Result<Option<ResolvedFileArgument>, CliError> {
+    let suggest = |file, command, description| {
+        ResolvedFileArgument::OtherCommand(SuggestedCommand {
+            file,
+            command,
+            description,
+        })
+    };
+
+    let resolved = match kind {
         FileKind::Save | FileKind::Task | FileKind::Lesson | FileKind::Lecture => return Ok(None),
-        // The reader of saves names the line of the mistake.
-        FileKind::Unknown
-            if text.trim().is_empty() || Path::new(&file).extension() == Some("ron".as_ref()) =>
-        {
-            return Ok(None);
-        }
-        FileKind::Script => return Ok(Some(ResolvedFileArgument::Script(ScriptText::new(file, text)))),
-        FileKind::Solution => return Ok(Some(ResolvedFileArgument::Solution(ScriptText::new(file, text)))),
-        FileKind::Code => return Ok(Some(ResolvedFileArgument::Subject(RunSubject::Code(text)))),
+        FileKind::Script => ResolvedFileArgument::Script(ScriptText::new(file, text)),
+        FileKind::Solution => ResolvedFileArgument::Solution(ScriptText::new(file, text)),
+        FileKind::Code => ResolvedFileArgument::Subject(RunSubject::Code(text)),
         FileKind::Logs => {
             let state = text.parse().map_err(CliError::Usage)?;
-            return Ok(Some(ResolvedFileArgument::Subject(RunSubject::Logs(state))));
+            ResolvedFileArgument::Subject(RunSubject::Logs(state))
         }
-        FileKind::Experiment => ("experiment", "an experiment"),
-        FileKind::History => ("check-history", "a history of clients"),
-        FileKind::Trace => ("replay", "the trace of another implementation"),
-        FileKind::Mapping => (
+        FileKind::Experiment => suggest(file, "experiment", "an experiment"),
+        FileKind::History => suggest(file, "check-history", "a history of clients"),
+        FileKind::Trace => suggest(file, "replay", "the trace of another implementation"),
+        FileKind::Mapping => suggest(
+            file,
             "replay LOG --mapping",
             "a mapping for the log of another implementation",
         ),
-        FileKind::Configuration => ("--config", "a configuration"),
+        FileKind::Configuration => suggest(file, "--config", "a configuration"),
         FileKind::Unknown => {
-            let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
-            if let Some(mistake) = find_mistake_in_logs(&text) {
-                return Err(CliError::Usage(format!(
-                    "{name} seems to have typed logs. {mistake}"
-                )));
+            // Leave a broken save to its parser, which names the line of the mistake.
+            let has_ron_extension = Path::new(&file).extension() == Some("ron".as_ref());
+            if text.trim().is_empty() || has_ron_extension {
+                return Ok(None);
             }
-            return Err(CliError::Usage(format!(
-                "{name} is no save, script, lecture or other file of raft-play. If it is the log of another \
-                 implementation: raft-play replay {word}"
-            )));
+            return Err(unknown_file_error(&file, &text));
         }
     };
-    Ok(Some(ResolvedFileArgument::Other(SuggestedCommand {
-        file,
-        command,
-        what,
-    })))
+    Ok(Some(resolved))
 }
 
-fn without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
-    let task = find_included_task(name);
-    let slides: Vec<&str> = lecture_names().collect();
+/// Returns the error for a file of no known kind, with a guess at what the user meant.
+fn unknown_file_error(file: &str, text: &str) -> CliError {
+    let name = neutralised(file);
+    if let Some(mistake) = find_mistake_in_logs(text) {
+        return CliError::Usage(format!("{name} seems to have typed logs. {mistake}"));
+    }
 
-    let subject = if let Some(task) = task {
+    let quoted_name = neutralised(&shell_word(file));
+    CliError::Usage(format!(
+        "{name} is no save, script, lecture or other file of raft-play. If it is the log of another \
+         implementation: raft-play replay {quoted_name}"
+    ))
+}
+
+/// Resolves a name without reading a file: something included, a share code, or a list of scenes.
+/// Any other name is taken for a save.
+fn resolve_name_without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
+    let subject = if let Some(task) = find_included_task(name) {
         RunSubject::Task(task)
-    } else if slides.contains(&name) || is_lesson_name(name) {
+    } else if lecture_names().any(|lecture| lecture == name) || is_lesson_name(name) {
         RunSubject::Slides(name.to_owned())
-    } else if is_code(name) {
+    } else if contains_share_code(name) {
         RunSubject::Code(name.to_owned())
     } else if name.contains(',') && !Path::new(name).exists() {
         // A lecture can be a list of scenes.
         RunSubject::Slides(name.to_owned())
-    } else if experiment::shipped().any(|own| own == name) && check_known(shelf, name, &[]).is_err() {
-        let found = of_text(FileKind::Experiment, name.to_owned(), String::new())?;
-        return Ok(found.expect("an experiment has a reader"));
+    } else if names_only_an_experiment(shelf, name) {
+        let resolved = resolve_file_contents(FileKind::Experiment, name.to_owned(), String::new())?;
+        return Ok(resolved.expect("an experiment has a reader"));
     } else {
-        let mut others: Vec<&str> = homework::shipped_names().chain(slides).collect();
-        others.retain(|_| !played_by(shelf).is_custom_machine());
-        check_known(shelf, name, &others).map_err(|error| match error {
-            SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
-                CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))
-            }
-            error => error.into(),
-        })?;
+        check_save_name(shelf, name)?;
         RunSubject::Save(name.to_owned())
     };
     Ok(ResolvedFileArgument::Subject(subject))
+}
+
+/// Returns true if an included experiment has this name, and no save or scene has it.
+fn names_only_an_experiment(shelf: &Shelf, name: &str) -> bool {
+    let is_experiment = experiment::shipped().any(|experiment| experiment == name);
+    is_experiment && check_known(shelf, name, &[]).is_err()
+}
+
+/// Fails if `name` is not a path, and no save or scene has it. The error suggests similar names.
+fn check_save_name(shelf: &Shelf, name: &str) -> Result<(), CliError> {
+    // A custom state machine can't open tasks or lectures, so they are not suggested for it.
+    let other_names: Vec<&str> = if played_by(shelf).is_custom_machine() {
+        Vec::new()
+    } else {
+        homework::shipped_names().chain(lecture_names()).collect()
+    };
+
+    check_known(shelf, name, &other_names).map_err(|error| match error {
+        // `--load` without a value gives an empty name.
+        SaveError::Unknown { hint, shipped, .. } if name.is_empty() => {
+            CliError::Usage(format!("name the save to open.{hint} The scenes are {shipped}"))
+        }
+        error => error.into(),
+    })
 }

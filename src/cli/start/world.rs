@@ -1,4 +1,4 @@
-//! Starting a cluster: a new one, from a data directory, or from a save.
+//! Starts a cluster from scratch, from a data directory or from a save, and saves it.
 
 use std::path::{Path, PathBuf};
 
@@ -17,20 +17,20 @@ use raft_simulator::playground::{
     HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions,
 };
 
-use super::{NODES, labels};
+use super::NODES;
+use super::labels::{read_labels, write_labels};
 use crate::error::CliError;
 
 /// The origin of a cluster.
 #[derive(Clone, Debug)]
 pub(crate) enum WorldSource {
-    /// Nothing, or the files of its data directory.
+    /// New servers, or those whose files are in the data directory.
     Fresh {
         /// The number of servers. `None` means as many as in the data directory, or else the
         /// default.
         nodes: Option<u64>,
-        /// The seed.
         seed: u64,
-        /// The rules that the servers keep.
+        /// The rules that the servers follow.
         rules: RuleSet,
     },
     /// A save, with the labels of the typed logs that it began with.
@@ -38,7 +38,7 @@ pub(crate) enum WorldSource {
 }
 
 impl WorldSource {
-    /// Returns new servers that keep all rules.
+    /// Returns the source for a new cluster with the default rules.
     pub(crate) fn fresh(nodes: u64, seed: u64) -> Self {
         Self::Fresh {
             nodes: Some(nodes),
@@ -47,37 +47,33 @@ impl WorldSource {
         }
     }
 
-    /// Returns the state at which a run was saved.
-    pub(crate) fn of(run: SavedRun) -> Self {
+    /// Takes the saved state and the labels of `run`, and drops its past.
+    pub(crate) fn from_saved_run(run: SavedRun) -> Self {
         let labels = labels_in(&run).cloned();
         Self::Save(Box::new(run.save), labels)
     }
 }
 
-/// Returns the store for saves in the current folder and in the user's data folder. `limit` is the
-/// maximum size of a save in MiB.
-pub(crate) fn shelf(vtable: &'static MachineVtable, limit: u64) -> Shelf {
-    playing(Shelf::here(), vtable).reading_up_to(limit << 20)
+/// Returns the store for saves in the current folder and in the user's data folder. `limit_mib` is
+/// the maximum size of a save.
+pub(crate) fn shelf(vtable: &'static MachineVtable, limit_mib: u64) -> Shelf {
+    let limit_bytes = limit_mib << 20;
+    playing(Shelf::here(), vtable).reading_up_to(limit_bytes)
 }
 
-/// A started cluster.
+/// A running cluster, with everything that is needed to describe its events.
 pub(crate) struct StartedCluster<M> {
-    /// The cluster.
     pub(crate) world: World<M>,
-    /// The narrator that tells its story.
     pub(crate) narrator: Narrator,
-    /// Its title, its notes and its labels.
     pub(crate) scene: SceneTexts,
-    /// Scheduled commands from the save, in order of time.
-    pub(crate) then: Vec<TimedCommand>,
+    /// The commands that the save has scheduled, in order of time.
+    pub(crate) scheduled: Vec<TimedCommand>,
 }
 
-/// The words that go with a cluster.
+/// The texts that are shown with a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct SceneTexts {
-    /// The title.
     pub(crate) title: Option<String>,
-    /// The notes, in order.
     pub(crate) notes: Vec<Step>,
     /// The names of the servers and the first index, if the run began with typed logs.
     pub(crate) labels: Option<LogTableLabels>,
@@ -85,7 +81,7 @@ pub(crate) struct SceneTexts {
 
 impl SceneTexts {
     /// Returns the names of the servers for sentences and pictures.
-    pub(crate) fn names(&self) -> ServerNames {
+    pub(crate) fn server_names(&self) -> ServerNames {
         self.labels
             .as_ref()
             .map(LogTableLabels::shown_names)
@@ -93,7 +89,7 @@ impl SceneTexts {
     }
 }
 
-/// Starts a cluster. A new one runs the user's programs.
+/// Starts the cluster that `source` describes. Only a fresh cluster runs the user's `programs`.
 pub(crate) fn begin<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     source: WorldSource,
@@ -103,18 +99,12 @@ pub(crate) fn begin<M: Inspect + Default>(
 ) -> Result<StartedCluster<M>, CliError> {
     match source {
         WorldSource::Fresh { nodes, seed, rules } => {
-            let stored = data_dir.as_deref().map(|folder| stored_nodes_of(vtable, folder));
-            let stored = stored.transpose()?.flatten();
-            let nodes = nodes.or(stored).unwrap_or(NODES);
-            let programs = programs.map(|programs| programs.start(nodes)).transpose();
-            let programs = programs.map_err(CliError::Usage)?.unwrap_or_default();
-            let scene = SceneTexts {
-                labels: data_dir.as_deref().map(labels::read).transpose()?.flatten(),
-                ..SceneTexts::default()
+            let stored_nodes = match &data_dir {
+                Some(folder) => stored_nodes_of(vtable, folder)?,
+                None => None,
             };
-
             let options = WorldOptions {
-                nodes,
+                nodes: nodes.or(stored_nodes).unwrap_or(NODES),
                 seed,
                 settings: Settings {
                     rules,
@@ -123,60 +113,92 @@ pub(crate) fn begin<M: Inspect + Default>(
                 host,
                 data_dir,
             };
-            let world = begin_world(vtable, options, programs)?;
-            Ok(StartedCluster {
-                narrator: with_names(narrator_for(&world, Narrator::new(M::describe)), scene.names()),
-                world,
-                scene,
-                then: Vec::new(),
-            })
+            start_fresh_cluster(vtable, options, programs)
         }
         WorldSource::Save(save, labels) => {
-            let Save {
-                title,
-                notes,
-                image,
-                then,
-                solution: _,
-            } = *save;
-            let scene = SceneTexts { title, notes, labels };
-
-            let mut world = restore_world(vtable, image, host, data_dir.clone())?;
-            if let Some(folder) = &data_dir {
-                labels::write(folder, scene.labels.as_ref())?;
-            }
-
-            let narrator = Narrator::from_here::<M>(&world.snapshot());
-            let narrator = with_names(narrator_for(&world, narrator), scene.names());
-            Ok(StartedCluster {
-                world,
-                narrator,
-                scene,
-                then,
-            })
+            restore_saved_cluster(vtable, *save, labels, host, data_dir.as_deref())
         }
     }
 }
 
-/// Saves a cluster. Replaces an existing save, because the user has named it on the command line.
-pub(crate) fn save<M: Inspect + Default>(
-    world: &mut World<M>,
-    scene: SceneTexts,
-    (then, past, joined): (Vec<TimedCommand>, Option<Past>, JoinedCommandPositions),
-    (path, shelf): (&Path, &Shelf),
-) -> Result<(), CliError> {
-    let SceneTexts { title, notes, labels } = scene;
-    let image = world.image()?;
-    let save = Save {
+/// Starts new servers, or resumes those in the data folder of `options`.
+fn start_fresh_cluster<M: Inspect + Default>(
+    vtable: &'static MachineVtable,
+    options: WorldOptions,
+    programs: Option<&dyn ProgramSource>,
+) -> Result<StartedCluster<M>, CliError> {
+    let started_programs = programs.map(|programs| programs.start(options.nodes)).transpose();
+    let started_programs = started_programs.map_err(CliError::Usage)?.unwrap_or_default();
+
+    let mut scene = SceneTexts::default();
+    if let Some(folder) = &options.data_dir {
+        scene.labels = read_labels(folder)?;
+    }
+
+    let world = begin_world(vtable, options, started_programs)?;
+    let narrator = narrator_for(&world, Narrator::new(M::describe));
+    Ok(StartedCluster {
+        world,
+        narrator: with_names(narrator, scene.server_names()),
+        scene,
+        scheduled: Vec::new(),
+    })
+}
+
+/// Restores a cluster from a save. If there is a data folder, the labels are written to it too.
+fn restore_saved_cluster<M: Inspect + Default>(
+    vtable: &'static MachineVtable,
+    save: Save,
+    labels: Option<LogTableLabels>,
+    host: HostKind,
+    data_dir: Option<&Path>,
+) -> Result<StartedCluster<M>, CliError> {
+    let Save {
         title,
         notes,
         image,
-        then,
+        then: scheduled,
+        solution: _,
+    } = save;
+    let scene = SceneTexts { title, notes, labels };
+
+    let mut world = restore_world(vtable, image, host, data_dir.map(Path::to_owned))?;
+    if let Some(folder) = data_dir {
+        write_labels(folder, scene.labels.as_ref())?;
+    }
+
+    let narrator = Narrator::from_here::<M>(&world.snapshot());
+    let narrator = with_names(narrator_for(&world, narrator), scene.server_names());
+    Ok(StartedCluster {
+        world,
+        narrator,
+        scene,
+        scheduled,
+    })
+}
+
+/// Saves a cluster to `path`. Replaces an existing file, because the user has named it on the
+/// command line.
+pub(crate) fn save<M: Inspect + Default>(
+    world: &mut World<M>,
+    scene: SceneTexts,
+    (scheduled, past, joined_commands): (Vec<TimedCommand>, Option<Past>, JoinedCommandPositions),
+    (path, shelf): (&Path, &Shelf),
+) -> Result<(), CliError> {
+    let SceneTexts { title, notes, labels } = scene;
+    let save = Save {
+        title,
+        notes,
+        image: world.image()?,
+        then: scheduled,
         solution: None,
     };
 
+    // Attach the data that `Save` has no fields for.
     let mut run = with_machine(SavedRun::new(save, past), played_in(world));
-    run.pose = with_joined(run.pose, joined);
-    shelf.write_run(path, &labelled(run, labels), Overwrite::Replace)?;
+    run.pose = with_joined(run.pose, joined_commands);
+    let run = labelled(run, labels);
+
+    shelf.write_run(path, &run, Overwrite::Replace)?;
     Ok(())
 }
