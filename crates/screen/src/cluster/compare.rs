@@ -27,7 +27,7 @@ pub struct Side {
     pub story: Vec<StoryLine>,
 }
 
-/// The rest of a [`Side`], which is released and can't grow.
+/// More data about one branch of a comparison. [`Side`] is released, so it can't get new fields.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ComparedBranch {
     /// The Story up to the compared time, without a filter.
@@ -37,111 +37,142 @@ pub(crate) struct ComparedBranch {
 }
 
 impl ComparedBranch {
-    /// Returns what a side itself knows. Each of its lines is a row, in the words of the `shown` story.
-    pub(crate) fn of(side: &Side, shown: &Story) -> Self {
-        let passed = side.story.partition_point(|line| line.at <= side.snapshot.now);
-        let mut story = Story::of(shown.machine_vtable(), shown.labels());
-        story.start = shown.start;
-        story.extend(side.story[..passed].iter().cloned());
+    /// Creates a compared branch from a [`Side`] alone: each line becomes a row, and there are no
+    /// requests. The state machine, labels and initial facts come from `current_story`.
+    pub(crate) fn of(side: &Side, current_story: &Story) -> Self {
+        let past_lines = lines_up_to(&side.story, side.snapshot.now);
+
+        let mut story = Story::of(current_story.machine_vtable(), current_story.labels());
+        story.start = current_story.start;
+        story.extend(past_lines.iter().cloned());
         Self {
             story,
             requests: Vec::new(),
         }
     }
 
-    /// True if the other branch has the outcome of this row at the same time.
-    pub(crate) fn shares(&self, row: usize, other: &Self) -> bool {
-        let own = &self.story.rows().all()[row];
-        let others = other.story.rows().all();
-        let later = &others[others.partition_point(|row| row.head.at < own.head.at)..];
+    /// True if the other branch has a row with the same time, server and outcome as this row.
+    pub(crate) fn shares(&self, row_index: usize, other: &Self) -> bool {
+        let row = &self.story.rows().all()[row_index];
 
-        let is_same = |row: &StoryRow| row.head.node == own.head.node && row.latest() == own.latest();
-        later
+        // Rows are sorted by time, so a binary search skips the earlier ones.
+        let other_rows = other.story.rows().all();
+        let earlier_count = other_rows.partition_point(|other_row| other_row.head.at < row.head.at);
+        let mut simultaneous_rows = other_rows[earlier_count..]
             .iter()
-            .take_while(|row| row.head.at == own.head.at)
-            .any(is_same)
+            .take_while(|other_row| other_row.head.at == row.head.at);
+
+        simultaneous_rows.any(|other_row: &StoryRow| {
+            other_row.head.node == row.head.node && other_row.latest() == row.latest()
+        })
     }
 
-    /// Returns up to `room` rows. The first one after the branches part stays, because it causes the others.
-    pub(crate) fn shown(&self, parted_at: Option<VirtualTime>, room: usize) -> Vec<usize> {
+    /// Returns the indices of up to `max_rows` rows to display, in order. Rows after the branches
+    /// diverge have priority over earlier ones.
+    pub(crate) fn shown(&self, diverged_at: Option<VirtualTime>, max_rows: usize) -> Vec<usize> {
         let rows = self.story.rows();
-        let count = rows.all().len();
-        let cause = parted_at.map_or(count, |at| rows.all().partition_point(|row| row.head.at < at));
+        let row_count = rows.all().len();
+        let first_divergent = match diverged_at {
+            Some(time) => rows.all().partition_point(|row| row.head.at < time),
+            None => row_count,
+        };
 
-        let mut own = rows.most_important(cause..count, room);
-        if room > 2 && own.first().is_some_and(|first| *first != cause) {
-            own = [vec![cause], rows.most_important(cause + 1..count, room - 1)].concat();
+        // The first divergent row causes the others, so keep it unless space is very tight.
+        let mut divergent_rows = rows.most_important(first_divergent..row_count, max_rows);
+        let is_cause_dropped = divergent_rows.first().is_some_and(|row| *row != first_divergent);
+        if is_cause_dropped && max_rows > 2 {
+            divergent_rows = vec![first_divergent];
+            divergent_rows.extend(rows.most_important(first_divergent + 1..row_count, max_rows - 1));
         }
-        [rows.most_important(0..cause, room - own.len()), own].concat()
+
+        // Fill the remaining space with rows that both branches share.
+        let common_rows = rows.most_important(0..first_divergent, max_rows - divergent_rows.len());
+        [common_rows, divergent_rows].concat()
     }
 }
 
 /// The number of common lines that are kept before the branches diverge.
-const KEPT: usize = 3;
+const COMMON_LINES_KEPT: usize = 3;
 
 impl Comparison {
     /// Compares two complete stories. Drops all but the last common lines.
-    pub fn new([mut one, mut other]: [Side; 2]) -> Self {
-        let same = |(one, other): &(&StoryLine, &StoryLine)| is_same(one, other);
-        let shared = one.story.iter().zip(&other.story).take_while(same).count();
-        let forgotten = shared.saturating_sub(KEPT);
-        one.story.drain(..forgotten);
-        other.story.drain(..forgotten);
+    pub fn new([mut left, mut right]: [Side; 2]) -> Self {
+        let line_pairs = left.story.iter().zip(&right.story);
+        let common_count = line_pairs
+            .take_while(|(left_line, right_line)| is_same_line(left_line, right_line))
+            .count();
+
+        let dropped_count = common_count.saturating_sub(COMMON_LINES_KEPT);
+        left.story.drain(..dropped_count);
+        right.story.drain(..dropped_count);
         Self {
-            shared: shared - forgotten,
-            sides: [one, other],
+            shared: common_count - dropped_count,
+            sides: [left, right],
         }
     }
 
     /// Returns the compared time.
     pub fn at(&self) -> VirtualTime {
-        let [one, other] = &self.sides;
-        one.snapshot.now.max(other.snapshot.now)
+        let [left, right] = &self.sides;
+        left.snapshot.now.max(right.snapshot.now)
     }
 
     /// Returns the time of the first line that only one branch has.
     pub fn parted_at(&self) -> Option<VirtualTime> {
-        let own = |side: &Side| side.story.get(self.shared).map(|line| line.at);
-        self.sides.iter().filter_map(own).min()
+        let first_divergent_lines = self.sides.iter().filter_map(|side| side.story.get(self.shared));
+        first_divergent_lines.map(|line| line.at).min()
     }
 
     /// Returns the time of the next line of either branch, or `None` if no later line is known.
     pub fn next_line(&self) -> Option<VirtualTime> {
         let now = self.at();
-        self.times().filter(|at| *at > now).min()
+        self.line_times().filter(|time| *time > now).min()
     }
 
     /// Returns the time of the previous line of either branch.
     pub fn previous_line(&self) -> Option<VirtualTime> {
         let now = self.at();
-        self.times().filter(|at| *at < now).max()
+        self.line_times().filter(|time| *time < now).max()
     }
 
-    fn times(&self) -> impl Iterator<Item = VirtualTime> {
+    /// Returns the time of each line of both branches.
+    fn line_times(&self) -> impl Iterator<Item = VirtualTime> {
         self.sides.iter().flat_map(|side| &side.story).map(|line| line.at)
     }
 
-    /// Returns the lines of one side up to the compared time. The flag is true if the other side
+    /// Returns the lines of side 0 or 1 up to the compared time. The flag is true if the other side
     /// has the same line.
-    pub fn told(&self, side: usize) -> Vec<(&StoryLine, bool)> {
-        let (own, other) = (&self.sides[side], &self.sides[1 - side]);
-        let passed = |story: &[StoryLine]| story.partition_point(|line| line.at <= self.at());
-        let others = &other.story[..passed(&other.story)];
-        let told = own.story[..passed(&own.story)].iter().enumerate();
-        told.map(|(place, line)| {
-            let at_its_time = others.partition_point(|other| other.at < line.at);
-            let mut same_time = others[at_its_time..]
-                .iter()
-                .take_while(|other| other.at == line.at);
-            let is_shared = place < self.shared || same_time.any(|other| is_same(line, other));
-            (line, is_shared)
-        })
-        .collect()
+    pub fn told(&self, side_index: usize) -> Vec<(&StoryLine, bool)> {
+        let lines = lines_up_to(&self.sides[side_index].story, self.at());
+        let other_lines = lines_up_to(&self.sides[1 - side_index].story, self.at());
+
+        let mut flagged_lines = Vec::with_capacity(lines.len());
+        for (index, line) in lines.iter().enumerate() {
+            let is_before_divergence = index < self.shared;
+            let is_shared = is_before_divergence || contains_line(other_lines, line);
+            flagged_lines.push((line, is_shared));
+        }
+        flagged_lines
     }
 }
 
-fn is_same(one: &StoryLine, other: &StoryLine) -> bool {
-    one.at == other.at && one.long == other.long
+/// Returns the lines up to and including `time`. `lines` must be sorted by time.
+fn lines_up_to(lines: &[StoryLine], time: VirtualTime) -> &[StoryLine] {
+    let count = lines.partition_point(|line| line.at <= time);
+    &lines[..count]
+}
+
+/// True if one of `lines` has the time and the text of `wanted`. `lines` must be sorted by time.
+fn contains_line(lines: &[StoryLine], wanted: &StoryLine) -> bool {
+    let earlier_count = lines.partition_point(|line| line.at < wanted.at);
+    lines[earlier_count..]
+        .iter()
+        .take_while(|line| line.at == wanted.at)
+        .any(|line| is_same_line(wanted, line))
+}
+
+fn is_same_line(left: &StoryLine, right: &StoryLine) -> bool {
+    left.at == right.at && left.long == right.long
 }
 
 #[cfg(test)]
@@ -149,7 +180,7 @@ mod tests {
     use super::*;
     use crate::testing::fixture::{stable, story_line};
 
-    fn side(branch: BranchId, now: u64, lines: &[(u64, &str)]) -> Side {
+    fn side_with_lines(branch: BranchId, now: u64, lines: &[(u64, &str)]) -> Side {
         let mut cluster = stable(3);
         cluster.now = VirtualTime::from_nanos(now);
         Side {
@@ -159,51 +190,57 @@ mod tests {
         }
     }
 
-    fn compared(one: &[(u64, &str)], other: &[(u64, &str)]) -> Comparison {
-        let sides = [side(BranchId::MAIN, 60, one), side(BranchId::MAIN, 60, other)];
+    fn compare_lines(left: &[(u64, &str)], right: &[(u64, &str)]) -> Comparison {
+        let sides = [
+            side_with_lines(BranchId::MAIN, 60, left),
+            side_with_lines(BranchId::MAIN, 60, right),
+        ];
         Comparison::new(sides)
     }
 
     #[test]
-    fn branches_part_where_their_stories_do() {
-        let whole = [(10, "a"), (20, "b"), (30, "c"), (40, "d"), (50, "e")];
-        let comparison = compared(&whole, &[whole[0], whole[1], whole[2], whole[3], (70, "f")]);
-        assert_eq!(comparison.shared, KEPT, "of four lines in common three are kept");
+    fn branches_diverge_at_first_different_line() {
+        let lines = [(10, "a"), (20, "b"), (30, "c"), (40, "d"), (50, "e")];
+        let comparison = compare_lines(&lines, &[lines[0], lines[1], lines[2], lines[3], (70, "f")]);
+        assert_eq!(
+            comparison.shared, COMMON_LINES_KEPT,
+            "of four lines in common three are kept"
+        );
         assert_eq!(comparison.parted_at(), Some(VirtualTime::from_nanos(50)));
         assert_eq!(comparison.next_line(), Some(VirtualTime::from_nanos(70)));
         assert_eq!(comparison.previous_line(), Some(VirtualTime::from_nanos(50)));
     }
 
     #[test]
-    fn what_both_tell_at_the_same_time_is_marked_as_shared_even_after_they_parted() {
-        let comparison = compared(
+    fn marks_identical_lines_as_shared_even_after_divergence() {
+        let comparison = compare_lines(
             &[(10, "a"), (20, "b"), (40, "d"), (70, "later")],
             &[(10, "a"), (30, "c"), (40, "d")],
         );
-        let told: Vec<_> = comparison
+        let flagged_lines: Vec<_> = comparison
             .told(0)
             .iter()
             .map(|(line, is_shared)| (line.long.as_str(), *is_shared))
             .collect();
-        assert_eq!(told, [("a", true), ("b", false), ("d", true)]);
+        assert_eq!(flagged_lines, [("a", true), ("b", false), ("d", true)]);
     }
 
     #[test]
-    fn the_first_own_row_is_always_shown() {
+    fn selected_rows_include_first_divergent_row() {
         let lines: Vec<_> = (0..).zip(["a", "b", "c", "d", "e", "f"]).collect();
-        let compared = ComparedBranch::of(&side(BranchId::MAIN, 60, &lines), &Story::new());
-        let shown = |room| compared.shown(Some(VirtualTime::from_nanos(2)), room);
-        assert_eq!(shown(9), [0, 1, 2, 3, 4, 5]);
-        assert_eq!(shown(4), [2, 3, 4, 5]);
-        assert_eq!(shown(3), [2, 4, 5]);
-        assert_eq!(shown(2), [4, 5]);
-        assert!(shown(0).is_empty());
+        let branch = ComparedBranch::of(&side_with_lines(BranchId::MAIN, 60, &lines), &Story::new());
+        let select_rows = |max_rows| branch.shown(Some(VirtualTime::from_nanos(2)), max_rows);
+        assert_eq!(select_rows(9), [0, 1, 2, 3, 4, 5]);
+        assert_eq!(select_rows(4), [2, 3, 4, 5]);
+        assert_eq!(select_rows(3), [2, 4, 5]);
+        assert_eq!(select_rows(2), [4, 5]);
+        assert!(select_rows(0).is_empty());
     }
 
     #[test]
-    fn the_same_run_differs_from_itself_in_nothing() {
+    fn identical_runs_never_diverge() {
         let lines = [(10, "a"), (20, "b")];
-        let comparison = compared(&lines, &lines);
+        let comparison = compare_lines(&lines, &lines);
         assert_eq!(comparison.parted_at(), None);
         assert!(comparison.told(1).iter().all(|(_, is_shared)| *is_shared));
     }

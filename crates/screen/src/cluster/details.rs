@@ -1,4 +1,5 @@
-//! The facts that our own clusters know beyond [`Playable`], which is released and can't require them.
+//! Extra information that raft-play's clusters provide. [`Playable`] is released, so it can't get
+//! new required methods.
 
 use raft_play_files::__private::LogTableLabels;
 use raft_play_files::__private::language::DiskOverrides;
@@ -10,9 +11,9 @@ use raft_simulator::playground::{ClusterView, Requests};
 use super::machine::StateMachineFacts;
 use super::session::Playable;
 
-/// A cluster that explains itself. The defaults are those of real servers.
+/// The unreleased extension of [`Playable`]. The default methods suit a cluster of real servers.
 pub trait ClusterDetails {
-    /// Returns the lines of the story since the last call, with the meaning of each.
+    /// Returns the story lines since the last call, each with its [`LineFacts`].
     fn drain_told(&mut self) -> Vec<NarratedLine>;
 
     /// Returns the view without the contents of the state machines, or `None` if that would save no time.
@@ -20,12 +21,12 @@ pub trait ClusterDetails {
         None
     }
 
-    /// Returns what the record adds to the current view of the cluster.
+    /// Returns the facts from the trace that the current [`ClusterView`] lacks.
     fn trace_facts(&mut self) -> Option<TraceFacts> {
         None
     }
 
-    /// Returns the servers whose disks have their own settings.
+    /// Returns the per-server overrides of the disk settings.
     fn own_disks(&self) -> DiskOverrides {
         DiskOverrides::new()
     }
@@ -35,7 +36,7 @@ pub trait ClusterDetails {
         Requests::default()
     }
 
-    /// True if the latest violation only leads to the first harm, or follows it.
+    /// True if the latest violation is not the first one that a client can notice.
     fn is_side_effect(&self) -> bool {
         false
     }
@@ -45,7 +46,7 @@ pub trait ClusterDetails {
         None
     }
 
-    /// Returns the state machine.
+    /// Returns the vtable of the state machine that the servers run.
     fn played(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
     }
@@ -60,11 +61,11 @@ pub trait ClusterDetails {
         None
     }
 
-    /// Sets those labels. Later lines of the story use their names.
+    /// Sets the labels of the typed logs. Later story lines use the server names in them.
     fn label(&mut self, _labels: Option<LogTableLabels>) {}
 }
 
-/// Returns `None` for the cluster of another program.
+/// Returns the cluster as [`ClusterDetails`], or `None` if another program implements the cluster.
 pub(crate) fn details<W: Playable>(world: &mut W) -> Option<&mut dyn ClusterDetails> {
     world.__private_details()
 }
@@ -75,7 +76,8 @@ pub(crate) fn view_without_contents<W: Playable>(world: &mut W) -> ClusterView {
     view.unwrap_or_else(|| world.snapshot())
 }
 
-/// Returns the new lines of any cluster. Those of another program have no meanings.
+/// Returns the story lines since the last call. If the cluster has no [`ClusterDetails`], each line
+/// gets default [`LineFacts`].
 pub fn drain_told<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
     if let Some(details) = details(world) {
         return details.drain_told();
@@ -85,12 +87,12 @@ pub fn drain_told<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
     lines.map(|line| (line, LineFacts::default())).collect()
 }
 
-/// Returns the labels of any cluster.
+/// Returns the labels of the typed logs with which the cluster's run began, if there are any.
 pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<LogTableLabels> {
     details(world)?.labels().cloned()
 }
 
-/// Sets the labels of a cluster, if it can have any.
+/// Sets the labels of a cluster's typed logs. Does nothing if the cluster doesn't support labels.
 pub fn label<W: Playable>(world: &mut W, labels: Option<LogTableLabels>) {
     if let Some(details) = details(world) {
         details.label(labels);

@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{Mark, StoryLine};
 
-/// A filter for lines of the story. A line must match all parts.
+/// A filter for lines of the story. A line must match every word of the filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Filter {
     text: String,
@@ -32,24 +32,38 @@ const KINDS: [(&str, Mark); 6] = [
 ];
 
 impl Filter {
-    /// Parses a filter. Returns `None` if the text is empty, because all lines are shown then.
+    /// Parses a filter such as `S3 commit x=1`. Returns `None` if the text is empty, because all
+    /// lines are shown then.
     pub fn new(text: &str) -> Option<Self> {
-        let terms: Vec<StoryFilterCondition> = text.split_whitespace().map(part).collect();
-        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-        (!terms.is_empty()).then_some(Self { text, terms })
+        let words: Vec<&str> = text.split_whitespace().collect();
+        if words.is_empty() {
+            return None;
+        }
+
+        Some(Self {
+            text: words.join(" "),
+            terms: words.into_iter().map(parse_condition).collect(),
+        })
     }
 
-    /// Lets the words of the filter name servers. A name wins over a usual one, as `S1` after `S0`.
+    /// Parses the filter again, so that custom server names such as `Ann` select servers. A custom
+    /// name wins over a default one: if the servers are called `S0` and `S1`, `S1` is the second.
     pub(super) fn with_names(mut self, names: &ServerNames) -> Self {
-        // The short form of a name such as Tom must not capture the word `to`.
-        let short = names.shortened();
-        let by_short = |word: &str| short.all().find(|(_, name)| *name == word).map(|(id, _)| id);
-        let server = |word: &str| names.find(word).or_else(|| by_short(word));
+        // Short names must match in case: `To`, short for Tom, must not capture the word `to`.
+        let short_names = names.shortened();
+        let find_by_short_name = |word: &str| {
+            let (id, _) = short_names.all().find(|(_, name)| *name == word)?;
+            Some(id)
+        };
 
-        let words = self.text.split_whitespace();
-        self.terms = words
-            .map(|word| server(word).map_or_else(|| part(word), StoryFilterCondition::Node))
-            .collect();
+        self.terms.clear();
+        for word in self.text.split_whitespace() {
+            let server = names.find(word).or_else(|| find_by_short_name(word));
+            self.terms.push(match server {
+                Some(id) => StoryFilterCondition::Node(id),
+                None => parse_condition(word),
+            });
+        }
         self
     }
 
@@ -58,51 +72,59 @@ impl Filter {
         &self.text
     }
 
-    /// Returns true if the line matches all parts of the filter.
+    /// Returns true if the line matches every word of the filter.
     pub fn shows(&self, line: &StoryLine) -> bool {
         self.terms.iter().all(|term| match term {
             StoryFilterCondition::Node(id) => line.node == Some(*id),
-            StoryFilterCondition::Kind(mark, name) => line.mark == Some(*mark) || says(line, name),
-            StoryFilterCondition::Text(text) => says(line, text),
+            StoryFilterCondition::Kind(mark, name) => line.mark == Some(*mark) || line_contains(line, name),
+            StoryFilterCondition::Text(text) => line_contains(line, text),
         })
     }
 }
 
-fn part(word: &str) -> StoryFilterCondition {
-    let number = word
-        .strip_prefix(['S', 's'])
-        .and_then(|number| number.parse().ok());
-    if let Some(number) = number {
+/// Parses one word of a filter: a server (`S3`), a kind of line (`commit`), or any other text.
+fn parse_condition(word: &str) -> StoryFilterCondition {
+    if let Some(digits) = word.strip_prefix(['S', 's'])
+        && let Ok(number) = digits.parse()
+    {
         return StoryFilterCondition::Node(NodeId::new(number));
     }
-    let mut kinds = KINDS.iter();
-    match kinds.find(|(name, _)| name.eq_ignore_ascii_case(word)) {
+
+    match KINDS.iter().find(|(name, _)| name.eq_ignore_ascii_case(word)) {
         Some((name, mark)) => StoryFilterCondition::Kind(*mark, name),
         None => StoryFilterCondition::Text(word.to_owned()),
     }
 }
 
-/// Returns true if the line contains the text, in any case. Must not allocate, because it runs for
-/// each line of the story.
-fn says(line: &StoryLine, wanted: &str) -> bool {
-    stands_in(&line.long, wanted.as_bytes()) || stands_in(&line.short, wanted.as_bytes())
+/// Returns true if the line's long or short text contains `needle`, ignoring ASCII case. Must not
+/// allocate, because it runs for each line of the story.
+fn line_contains(line: &StoryLine, needle: &str) -> bool {
+    contains_ignoring_case(&line.long, needle.as_bytes())
+        || contains_ignoring_case(&line.short, needle.as_bytes())
 }
 
-/// Returns true if `text` contains `wanted`, in any case. Searches for the first letter, which
-/// rules out most positions.
-fn stands_in(text: &str, wanted: &[u8]) -> bool {
-    let Some(first) = wanted.first() else {
+/// Returns true if `text` contains `needle`, ignoring ASCII case.
+fn contains_ignoring_case(text: &str, needle: &[u8]) -> bool {
+    let Some(first_byte) = needle.first() else {
         return true;
     };
-    let (small, large) = (first.to_ascii_lowercase(), first.to_ascii_uppercase());
+    let lowercase = first_byte.to_ascii_lowercase();
+    let uppercase = first_byte.to_ascii_uppercase();
+
+    // Searching for the first byte rules out most positions cheaply.
     let mut rest = text.as_bytes();
-    while let Some(at) = rest.iter().position(|byte| *byte == small || *byte == large) {
-        let place = rest.get(at..at + wanted.len());
-        match place {
-            Some(place) if place.eq_ignore_ascii_case(wanted) => return true,
-            Some(_) => rest = &rest[at + 1..],
-            None => return false,
+    while let Some(start) = rest
+        .iter()
+        .position(|byte| *byte == lowercase || *byte == uppercase)
+    {
+        let Some(candidate) = rest.get(start..start + needle.len()) else {
+            // The remaining text is shorter than the needle.
+            return false;
+        };
+        if candidate.eq_ignore_ascii_case(needle) {
+            return true;
         }
+        rest = &rest[start + 1..];
     }
     false
 }
@@ -112,27 +134,27 @@ mod tests {
     use super::*;
     use crate::testing::fixture::story_line;
 
-    fn shows(filter: &str, line: &StoryLine) -> bool {
+    fn filter_shows(filter: &str, line: &StoryLine) -> bool {
         Filter::new(filter).is_none_or(|filter| filter.shows(line))
     }
 
     #[test]
-    fn all_words_must_be_true_of_a_line() {
+    fn line_must_match_every_filter_word() {
         let line = StoryLine {
             node: Some(NodeId::new(3)),
             mark: Some(Mark::Leader),
             ..story_line(7, "S3 leads term 4: votes S3 S4")
         };
         for shown in ["", "  ", "S3", "s3 Leader", "VOTES", "s3 term 4", "leads"] {
-            assert!(shows(shown, &line), "`{shown}`");
+            assert!(filter_shows(shown, &line), "`{shown}`");
         }
         for hidden in ["S4", "commit", "s3 crash", "votes S9", "S3 nothing"] {
-            assert!(!shows(hidden, &line), "`{hidden}`");
+            assert!(!filter_shows(hidden, &line), "`{hidden}`");
         }
     }
 
     #[test]
-    fn a_name_finds_the_lines_of_its_server() {
+    fn custom_name_selects_lines_of_its_server() {
         let line = StoryLine {
             node: Some(NodeId::new(2)),
             ..story_line(7, "it votes for Ann")
@@ -149,8 +171,8 @@ mod tests {
     }
 
     #[test]
-    fn a_kind_is_its_mark_or_its_name() {
-        assert!(shows("crash", &story_line(7, "you crash S5")));
-        assert!(!shows("election", &story_line(7, "you crash S5")));
+    fn kind_matches_its_name_in_unmarked_line() {
+        assert!(filter_shows("crash", &story_line(7, "you crash S5")));
+        assert!(!filter_shows("election", &story_line(7, "you crash S5")));
     }
 }

@@ -3,17 +3,20 @@
 use raft_simulator::__private::explain::harm_of;
 use raft_simulator::check::{Property, Violation};
 
-/// Returns the harm of violating the property with this title, without a full stop.
-pub(crate) fn words(title: &str) -> Option<&'static str> {
-    let property = Property::ALL.iter().find(|property| property.title() == title)?;
+/// Describes the harm of violating a property, e.g. `A client has got a wrong answer`. Returns
+/// `None` if the title is unknown, or if no client can notice the violation.
+pub(crate) fn words(property_title: &str) -> Option<&'static str> {
+    let property = Property::ALL
+        .iter()
+        .find(|property| property.title() == property_title)?;
     harm_of(*property)
 }
 
-/// Returns the first harm of a run, if it is among the latest violations.
-pub(super) fn first<'v>(earlier: &[Violation], latest: &'v [Violation]) -> Option<&'v Violation> {
-    let is_harm = |violation: &Violation| harm_of(violation.property).is_some();
-    if earlier.iter().any(is_harm) {
+/// Returns the run's first violation that a client can notice, if it is among the `latest` ones.
+pub(super) fn find_first_harm<'v>(earlier: &[Violation], latest: &'v [Violation]) -> Option<&'v Violation> {
+    let is_harmful = |violation: &Violation| harm_of(violation.property).is_some();
+    if earlier.iter().any(is_harmful) {
         return None;
     }
-    latest.iter().find(|violation| is_harm(violation))
+    latest.iter().find(|violation| is_harmful(violation))
 }

@@ -10,7 +10,8 @@ use raft_simulator::__private::{
 };
 use raft_simulator::playground::{ClusterView, NodeView, World};
 
-/// Empty for the key-value store, whose values fit on the cards.
+/// The latest changes and the detected mistake of a user's state machine. Empty for the key-value
+/// store, whose values fit on the cards.
 #[derive(Debug, Default)]
 pub struct StateMachineFacts {
     changes: BTreeMap<NodeId, Arc<AppliedStateChange>>,
@@ -26,27 +27,32 @@ impl StateMachineFacts {
         }
     }
 
-    pub(super) fn of<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
+    /// Collects the facts from a world. `cluster` must be the world's current view.
+    pub(super) fn from_world<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
         let mut facts = Self::none();
         if !played_in(world).is_custom_machine() {
             return facts;
         }
 
         for node in &cluster.nodes {
-            // The change is from a replay. That says nothing about a server whose state has gone another way.
-            let change = last_change_in(world, node).filter(|change| change.after == node.contents);
-            facts.changes.extend(change.map(|change| (node.id, change)));
+            // The change comes from a replay of the log, so ignore it if the server's state differs
+            // from the replayed one.
+            if let Some(change) = last_change_in(world, node)
+                && change.after == node.contents
+            {
+                facts.changes.insert(node.id, change);
+            }
         }
         facts.finding = finding_in(world);
         facts
     }
 
-    /// Returns what the last entry of a server has changed.
+    /// Returns how the last entry that a server applied has changed its state machine.
     pub(crate) fn change_of(&self, node: &NodeView) -> Option<&AppliedStateChange> {
         self.changes.get(&node.id).map(Arc::as_ref)
     }
 
-    /// Returns the two states that show the mistake.
+    /// Returns the two states whose difference shows the state machine's mistake, if there is one.
     pub(crate) fn sides(&self) -> Option<&[StateComparisonSide; 2]> {
         self.finding.as_ref()?.sides.as_ref()
     }

@@ -63,7 +63,7 @@ impl ObservedWorld {
         Self::of(recorded, false)
     }
 
-    /// `is_printed` keeps the notation that `run` has released.
+    /// Shows a recording. If `is_printed`, the story keeps the released notation that `run` prints.
     pub(crate) fn of(recorded: Vec<Observation>, is_printed: bool) -> Self {
         let known_until = recorded.last().map(|last| last.at).unwrap_or_default();
         let mut world = Self {
@@ -75,21 +75,26 @@ impl ObservedWorld {
             work: None,
         };
         world.view.is_printed = is_printed;
-        world.begin();
+        world.advance_until_members_known();
         world
     }
 
-    /// Shows a running cluster. The first servers must have reported their state.
-    pub fn live(cluster: Box<dyn LiveCluster>, first: Vec<Observation>) -> Self {
+    /// Shows a running cluster. `first_observations` must have the states of the first servers.
+    pub fn live(cluster: Box<dyn LiveCluster>, first_observations: Vec<Observation>) -> Self {
         Self {
             live: Some(cluster),
-            ..Self::recorded(first)
+            ..Self::recorded(first_observations)
         }
     }
 
     /// Goes to the first moment at which all members of the cluster are known.
-    fn begin(&mut self) {
-        while !self.view.is_cluster_known() && self.step() {}
+    fn advance_until_members_known(&mut self) {
+        while !self.view.knows_all_members() {
+            let has_stepped = self.step();
+            if !has_stepped {
+                break;
+            }
+        }
     }
 
     /// Returns all known observations.
@@ -104,16 +109,29 @@ impl ObservedWorld {
 
     /// Returns the violated properties up to now.
     pub fn broken(&self) -> impl Iterator<Item = Property> + '_ {
-        self.view.broken.iter().copied()
+        self.view.violated_properties.iter().copied()
     }
 
-    fn next(&self) -> Option<&Observation> {
-        self.recorded.get(self.view.place)
+    fn next_observation(&self) -> Option<&Observation> {
+        self.recorded.get(self.view.applied_count)
+    }
+
+    /// Returns an observation of each server's current state. A recording can begin with them.
+    fn observe_current_states(&self) -> Vec<Observation> {
+        let mut observations = Vec::new();
+        for node in self.view.nodes.values() {
+            let incarnation = self.view.incarnations.get(&node.id).copied().unwrap_or_default();
+            observations.push(Observation {
+                at: self.view.now,
+                what: Observed::State(node.id, incarnation, Box::new(to_node_state(node))),
+            });
+        }
+        observations
     }
 }
 
-/// Returns the reported state of a server, for a recording that begins now.
-fn state_of(node: &NodeView) -> NodeState {
+/// Converts the view of a server back into the state that the server would report.
+fn to_node_state(node: &NodeView) -> NodeState {
     let (role, leader) = match &node.role {
         RoleView::Follower { leader } => (RoleName::Follower, *leader),
         RoleView::PreCandidate { .. } => (RoleName::PreCandidate, None),
@@ -127,6 +145,10 @@ fn state_of(node: &NodeView) -> NodeState {
             .collect(),
         RoleView::Follower { .. } | RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => Vec::new(),
     };
+    let snapshot_index = node
+        .snapshot
+        .map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
+
     NodeState {
         summary: Summary {
             role,
@@ -136,9 +158,7 @@ fn state_of(node: &NodeView) -> NodeState {
             commit: node.commit,
             applied: node.applied,
             durable: node.durable,
-            snapshot: node
-                .snapshot
-                .map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index),
+            snapshot: snapshot_index,
             peers,
         },
         base: node.log.base(),
@@ -156,11 +176,11 @@ impl Rewind for ObservedWorld {
     }
 
     fn carried_out(&self) -> u32 {
-        self.view.carried_out
+        self.view.applied_at_now
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        self.next().map(|next| next.at)
+        self.next_observation().map(|observation| observation.at)
     }
 
     fn is_halted(&self) -> bool {
@@ -168,25 +188,30 @@ impl Rewind for ObservedWorld {
     }
 
     fn go_on(&mut self) {
-        (self.view.is_halted, self.view.violation) = (false, None);
+        self.view.is_halted = false;
+        self.view.violation = None;
     }
 
+    /// Returns the number of observations so far, including the forgotten ones.
     fn happened(&self) -> u64 {
-        self.view.forgotten + self.view.place as u64
+        self.view.forgotten_count + self.view.applied_count as u64
     }
 
+    /// Returns the number of story lines so far.
     fn told(&mut self) -> u64 {
-        self.view.told
+        self.view.line_count
     }
 
     fn step(&mut self) -> bool {
         if self.view.is_halted {
             return false;
         }
-        let Some(next) = self.recorded.get(self.view.place) else {
+        let Some(observation) = self.recorded.get(self.view.applied_count) else {
             return false;
         };
-        self.lines.extend(self.view.apply(next));
+
+        let new_lines = self.view.apply_observation(observation);
+        self.lines.extend(new_lines);
         true
     }
 
@@ -196,14 +221,14 @@ impl Rewind for ObservedWorld {
 
     fn run_into(&mut self, time: VirtualTime, events: u32) {
         while self.is_due_before(time, events) {
-            if !self.step() {
+            let has_stepped = self.step();
+            if !has_stepped {
                 return;
             }
         }
-        let reached = time.min(self.known_until);
-        if reached > self.view.now {
-            (self.view.now, self.view.carried_out) = (reached, 0);
-        }
+
+        // Time must not pass `known_until`, because observations after it can still arrive.
+        self.view.advance_time_to(time.min(self.known_until));
     }
 
     fn goes_on(&mut self) -> bool {
@@ -211,7 +236,7 @@ impl Rewind for ObservedWorld {
         self.work.as_mut().is_none_or(|work| work.goes_on(now))
     }
 
-    /// The recording contains the commands.
+    /// Does nothing, because the recording contains the commands and their effects.
     fn repeat(&mut self, _: &Command) {}
 
     fn checkpoint(&mut self) -> Option<ObservedView> {
@@ -220,8 +245,8 @@ impl Rewind for ObservedWorld {
 
     fn weight(checkpoint: &ObservedView) -> u64 {
         // The logs are shared. The last entries, and the memory of the narrator, are copied.
-        const NODE: u64 = 64 << 10;
-        NODE * (1 + checkpoint.nodes.len() as u64)
+        const BYTES_PER_NODE: u64 = 64 << 10;
+        BYTES_PER_NODE * (1 + checkpoint.nodes.len() as u64)
     }
 
     fn return_to(&mut self, checkpoint: &ObservedView) -> bool {
@@ -250,8 +275,11 @@ impl Playable for ObservedWorld {
                 "This is a recording. It can't be changed".to_owned(),
             ));
         };
+
+        // Leadership can't be transferred to the leader itself.
         if let Command::Transfer(target) = command
-            && let Some(RoleView::Leader { .. }) = self.view.nodes.get(&target).map(|node| &node.role)
+            && let Some(target_node) = self.view.nodes.get(&target)
+            && matches!(target_node.role, RoleView::Leader { .. })
         {
             return Err(CommandError::Leads(target));
         }
@@ -267,15 +295,15 @@ impl Playable for ObservedWorld {
     }
 
     fn snapshot(&mut self) -> ClusterView {
-        self.view.snapshot()
+        self.view.to_cluster_view()
     }
 
     fn clients(&self) -> ClientsView {
-        calls::view(&self.view.calls, self.view.is_complete)
+        calls::build_clients_view(&self.view.calls, self.view.is_complete)
     }
 
     fn clients_heard(&self) -> u64 {
-        self.view.heard
+        self.view.call_count
     }
 
     /// The screen can't read the disk of a real server.
@@ -295,33 +323,37 @@ impl Playable for ObservedWorld {
 
     fn sync_files(&mut self) {}
 
+    /// Returns the running cluster's answers to the user's requests.
     fn drain_complaints(&mut self) -> Vec<String> {
-        let answers = self.live.as_mut().map(|live| live.drain_answers());
-        answers.unwrap_or_default()
+        match &mut self.live {
+            Some(live) => live.drain_answers(),
+            None => Vec::new(),
+        }
     }
 
     fn receive(&mut self) -> Option<VirtualTime> {
-        let (news, known_until) = self.live.as_mut()?.receive();
-        self.recorded.extend(news);
+        let (new_observations, known_until) = self.live.as_mut()?.receive();
+        self.recorded.extend(new_observations);
         self.known_until = self.known_until.max(known_until);
         Some(self.known_until)
     }
 
     fn forget_past(&mut self) -> bool {
-        if self.view.place < RECORDED_MAX {
+        let applied_count = self.view.applied_count;
+        if applied_count < RECORDED_MAX {
             return false;
         }
-        let later = self.recorded.split_off(self.view.place);
-        let at = self.view.now;
-        let state = |node: &NodeView| {
-            let incarnation = self.view.incarnations.get(&node.id).copied().unwrap_or_default();
-            let what = Observed::State(node.id, incarnation, Box::new(state_of(node)));
-            Observation { at, what }
-        };
-        self.recorded = self.view.nodes.values().map(state).collect();
-        self.view.forgotten += (self.view.place - self.recorded.len()) as u64;
-        self.view.place = self.recorded.len();
-        self.recorded.extend(later);
+
+        // Replace the applied observations by the states that they have led to.
+        let pending_observations = self.recorded.split_off(applied_count);
+        self.recorded = self.observe_current_states();
+
+        // The sum of both counts must stay the same, because it is the length of the trace.
+        let state_count = self.recorded.len();
+        self.view.forgotten_count += (applied_count - state_count) as u64;
+        self.view.applied_count = state_count;
+
+        self.recorded.extend(pending_observations);
         true
     }
 }

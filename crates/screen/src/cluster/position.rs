@@ -42,12 +42,14 @@ pub struct BranchRow {
 pub static PRESENT: Journey = Journey::present(BranchId::MAIN);
 
 impl Journey {
-    /// Returns the branch that the current one left. For the first run, returns the newest branch.
-    /// Returns `None` if there is only one.
+    /// Returns the parent of the current branch. For the first run, returns the newest branch.
+    /// Returns `None` if there is only one branch.
     pub fn other_branch(&self) -> Option<BranchId> {
         let current = self.branches.iter().find(|row| row.id == self.branch)?;
-        let left = current.from.map(|(branch, _)| branch);
-        left.or_else(|| self.branches.last().map(|row| row.id))
+        match current.from {
+            Some((parent, _)) => Some(parent),
+            None => self.branches.last().map(|newest| newest.id),
+        }
     }
 
     /// Returns the position at the end of a branch, without other branches and bookmarks.
@@ -61,25 +63,30 @@ impl Journey {
         }
     }
 
-    /// Returns how many of the `lines` lines of the story are in the past.
-    pub fn passed(&self, lines: usize) -> usize {
-        self.past.map_or(lines, |past| past.passed.min(lines))
+    /// Returns how many of the story's `line_count` lines have happened by the current moment.
+    pub fn passed(&self, line_count: usize) -> usize {
+        match self.past {
+            Some(past) => past.passed.min(line_count),
+            None => line_count,
+        }
     }
 
-    /// Returns the index of the current line of the story, or `None` before the first line.
-    pub fn here(&self, lines: usize) -> Option<usize> {
-        self.cursor
-            .filter(|line| *line < lines)
-            .or_else(|| self.passed(lines).checked_sub(1))
+    /// Returns the index of the current line in a story with `line_count` lines: the line under the
+    /// cursor, or else the last one that has happened. Returns `None` before the first line.
+    pub fn here(&self, line_count: usize) -> Option<usize> {
+        match self.cursor {
+            Some(line) if line < line_count => Some(line),
+            _ => self.passed(line_count).checked_sub(1),
+        }
     }
 }
 
 impl BranchRow {
-    /// Describes where the branch begins and ends.
+    /// Describes where the branch begins and ends, e.g. `the first run, ends at 2.500 s`.
     pub fn words(&self) -> String {
         match self.from {
             None => format!("the first run, ends at {} s", self.end),
-            Some((from, at)) => format!("leaves {from} at {at} s, ends at {} s", self.end),
+            Some((parent, fork_time)) => format!("leaves {parent} at {fork_time} s, ends at {} s", self.end),
         }
     }
 }

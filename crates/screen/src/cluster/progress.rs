@@ -27,11 +27,18 @@ pub struct Progress {
 
 impl fmt::Display for Progress {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { what, now, goal, .. } = self;
-        if *goal == VirtualTime::default() {
-            return write!(formatter, "{what}; Esc stops");
+        let Self {
+            what: name,
+            now,
+            goal,
+            ..
+        } = self;
+        let runs_cluster = *goal != VirtualTime::default();
+        if runs_cluster {
+            write!(formatter, "{name}: {now} of {goal} s; Esc stops")
+        } else {
+            write!(formatter, "{name}; Esc stops")
         }
-        write!(formatter, "{what}: {now} of {goal} s; Esc stops")
     }
 }
 
@@ -39,16 +46,16 @@ impl fmt::Display for Progress {
 #[derive(Clone)]
 pub struct Watcher {
     clock: Clock,
-    answer: Rc<RefCell<dyn FnMut(Progress) -> bool>>,
+    on_progress: Rc<RefCell<dyn FnMut(Progress) -> bool>>,
 }
 
 impl Watcher {
-    /// Creates a watcher. `answer` is called regularly during long work, and returns false to stop
-    /// it. `clock` measures how long the work takes.
-    pub fn new(clock: Clock, answer: impl FnMut(Progress) -> bool + 'static) -> Self {
+    /// Creates a watcher. `on_progress` is called regularly during long work, and returns false to
+    /// stop it. `clock` measures how long the work takes.
+    pub fn new(clock: Clock, on_progress: impl FnMut(Progress) -> bool + 'static) -> Self {
         Self {
             clock,
-            answer: Rc::new(RefCell::new(answer)),
+            on_progress: Rc::new(RefCell::new(on_progress)),
         }
     }
 }
@@ -66,7 +73,7 @@ impl Default for Watcher {
 }
 
 /// Work that takes less time is not reported. Tests report all work.
-const UNNOTICED: Duration = if cfg!(test) {
+const REPORT_DELAY: Duration = if cfg!(test) {
     Duration::ZERO
 } else {
     Duration::from_millis(250)
@@ -75,36 +82,38 @@ const UNNOTICED: Duration = if cfg!(test) {
 /// A piece of long work.
 pub struct Work {
     watcher: Watcher,
-    what: &'static str,
+    name: &'static str,
     goal: VirtualTime,
     /// The start, as a reading of the watcher's clock.
-    begun: Duration,
+    started_at: Duration,
     is_stopped: bool,
 }
 
 impl Work {
-    /// Starts the work.
-    pub fn new(watcher: &Watcher, what: &'static str, goal: VirtualTime) -> Self {
+    /// Starts work that ends at the virtual time `goal`. The user sees its `name`, e.g.
+    /// `comparing`.
+    pub fn new(watcher: &Watcher, name: &'static str, goal: VirtualTime) -> Self {
         Self {
-            begun: watcher.clock.now(),
+            started_at: watcher.clock.now(),
             watcher: watcher.clone(),
-            what,
+            name,
             goal,
             is_stopped: false,
         }
     }
 
-    /// Reports the progress. Returns false if the work must stop, and from then on always.
+    /// Reports the progress to the watcher. Returns false once the watcher has stopped the work.
     pub fn goes_on(&mut self, now: VirtualTime) -> bool {
-        let elapsed = self.watcher.clock.since(self.begun);
-        if elapsed >= UNNOTICED && !self.is_stopped {
+        let elapsed = self.watcher.clock.since(self.started_at);
+        if elapsed >= REPORT_DELAY && !self.is_stopped {
             let progress = Progress {
-                what: self.what,
+                what: self.name,
                 now,
                 goal: self.goal.max(now),
                 elapsed,
             };
-            self.is_stopped = !(self.watcher.answer.borrow_mut())(progress);
+            let should_continue = (self.watcher.on_progress.borrow_mut())(progress);
+            self.is_stopped = !should_continue;
         }
         !self.is_stopped
     }

@@ -35,7 +35,7 @@ use raft_play_files::save::Fingerprint;
 use raft_simulator::__private::explain::credit_to_script;
 use raft_simulator::__private::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
-    BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, StoryLine, TimedCommand, Timeline,
+    Branch, BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, StoryLine, Timeline,
 };
 
 use self::moment_preview::MomentPreview;
@@ -58,7 +58,7 @@ struct LiveClusterState {
     /// Everything up to this time is known.
     known_until: VirtualTime,
     /// True if the session shows the present.
-    follows: bool,
+    shows_present: bool,
 }
 
 /// Maximum length of a run that is shared and repeated, in trace records. Repeating such a run
@@ -72,24 +72,27 @@ pub struct Session<W: Playable> {
     cluster: ClusterView,
     /// See [`omit_contents`](Self::omit_contents).
     omits_contents: bool,
-    snapshot_at: (BranchId, Moment),
+    /// The position in time at which `cluster` was computed.
+    view_position: (BranchId, Moment),
     /// The state at the end of each branch that the session has left.
-    ends: BTreeMap<BranchId, (Moment, Fingerprint)>,
-    /// The client history, computed on demand, and the moment that it is valid for.
+    branch_end_states: BTreeMap<BranchId, (Moment, Fingerprint)>,
+    /// The client history, computed on demand.
     clients: OnceCell<ClientsView>,
-    clients_at: Option<(BranchId, u64)>,
+    /// The branch and the number of client requests and responses for which `clients` is valid.
+    clients_cache_key: Option<(BranchId, u64)>,
     /// The records of the disk that the inspector shows.
     disk: Option<DiskRecords>,
-    /// The servers whose disks have their own settings.
-    own_disks: DiskOverrides,
+    /// The per-server overrides of the disk settings.
+    disk_overrides: DiskOverrides,
     machine: StateMachineFacts,
     journey: Journey,
     moment_preview: Option<Box<MomentPreview>>,
     /// All known lines of the current branch, including the future.
     story: Story,
     timeline: Timeline<W::Checkpoint>,
-    travels: TimeTravelHistory,
-    unspent: Duration,
+    time_travel: TimeTravelHistory,
+    /// Wall time from earlier ticks that was too short to advance virtual time.
+    unspent_wall_time: Duration,
     /// Limit of wall time for each tick. `None` for no limit.
     wall_time_limit: Option<WallTimeLimit>,
     search: Option<NextStoryLineSearch>,
@@ -106,7 +109,7 @@ pub struct Session<W: Playable> {
     /// True if the last long work was stopped before its end.
     is_stopped: bool,
     /// Length of the trace at the start of the session.
-    begun: u64,
+    initial_trace_len: u64,
     /// `None` for a simulation or a recording.
     live: Option<LiveClusterState>,
     /// Time at which a task ends. Time does not run past it.
@@ -114,7 +117,7 @@ pub struct Session<W: Playable> {
     /// True if the session began with a hand-written state that Raft can't reach.
     has_impossible_start: bool,
     /// The number of the user's commands, bookmarks, edits and answers.
-    work: u64,
+    user_action_count: u64,
     data_folder_sync_target: DataFolderSyncTarget,
     /// Both branches of the last comparison.
     compared: [ComparedBranch; 2],
@@ -124,13 +127,15 @@ pub struct Session<W: Playable> {
     pub(crate) has_failed: bool,
 }
 
-fn own_disks_of<W: Playable>(world: &mut W) -> DiskOverrides {
-    details(world).map(|own| own.own_disks()).unwrap_or_default()
+fn disk_overrides_of<W: Playable>(world: &mut W) -> DiskOverrides {
+    details(world)
+        .map(|details| details.own_disks())
+        .unwrap_or_default()
 }
 
 fn machine_facts_of<W: Playable>(world: &mut W, cluster: &ClusterView) -> StateMachineFacts {
     details(world)
-        .map(|own| own.machine_facts(cluster))
+        .map(|details| details.machine_facts(cluster))
         .unwrap_or_default()
 }
 
@@ -138,37 +143,49 @@ impl<W: Playable> Session<W> {
     /// Creates a session for this cluster.
     pub fn new(mut world: W) -> Self {
         let timeline = Timeline::new(&mut world);
-        let mut story =
-            details(&mut world).map_or_else(Story::new, |own| Story::of(own.played(), own.labels()));
+        let mut story = match details(&mut world) {
+            Some(details) => Story::of(details.played(), details.labels()),
+            None => Story::new(),
+        };
         story.extend_told(drain_told(&mut world));
-        let begun = world.happened();
+
+        // Only a real cluster that is running has anything to receive.
+        let initial_trace_len = world.happened();
         let live = world.receive().map(|known_until| LiveClusterState {
             known_until,
-            follows: true,
+            shows_present: true,
         });
+
         let cluster = world.snapshot();
         story.trace_facts = details(&mut world).and_then(ClusterDetails::trace_facts);
         story.start = Some(InitialClusterFacts::of(&cluster, story.labels().is_some()));
+
+        // A hand-written state has no trace.
+        let has_impossible_start = initial_trace_len == 0 && possible::obstacle(&cluster).is_some();
+        let machine = machine_facts_of(&mut world, &cluster);
+        let disk_overrides = disk_overrides_of(&mut world);
+        let lines_before_session = world.told().saturating_sub(story.len() as u64);
+
         Self {
             live,
             end: None,
-            has_impossible_start: begun == 0 && possible::obstacle(&cluster).is_some(),
-            machine: machine_facts_of(&mut world, &cluster),
+            has_impossible_start,
+            machine,
             cluster,
             omits_contents: false,
-            snapshot_at: (BranchId::MAIN, timeline.beginning()),
-            ends: BTreeMap::new(),
+            view_position: (BranchId::MAIN, timeline.beginning()),
+            branch_end_states: BTreeMap::new(),
             clients: OnceCell::new(),
-            clients_at: None,
+            clients_cache_key: None,
             disk: None,
-            own_disks: own_disks_of(&mut world),
-            travels: TimeTravelHistory::new(world.told().saturating_sub(story.len() as u64)),
+            disk_overrides,
+            time_travel: TimeTravelHistory::new(lines_before_session),
             journey: PRESENT.clone(),
             moment_preview: None,
             world,
             story,
             timeline,
-            unspent: Duration::ZERO,
+            unspent_wall_time: Duration::ZERO,
             wall_time_limit: None,
             search: None,
             goal: None,
@@ -180,16 +197,18 @@ impl<W: Playable> Session<W> {
             compared: Default::default(),
             is_scripted: false,
             has_failed: false,
-            begun,
-            work: 0,
+            initial_trace_len,
+            user_action_count: 0,
             data_folder_sync_target: DataFolderSyncTarget::Branch(BranchId::MAIN),
         }
     }
 
     /// Sets whether the view of the cluster may lack the contents of the state machines. Listing them takes time
     /// for each key, which a host should not spend after each command if it shows none.
-    pub(crate) fn omit_contents(&mut self, omits: bool) {
-        if std::mem::replace(&mut self.omits_contents, omits) && !omits {
+    pub(crate) fn omit_contents(&mut self, omits_contents: bool) {
+        let needs_contents_again = self.omits_contents && !omits_contents;
+        self.omits_contents = omits_contents;
+        if needs_contents_again {
             self.cluster = self.world.snapshot();
         }
     }
@@ -201,7 +220,10 @@ impl<W: Playable> Session<W> {
 
     /// Returns the lines since the last call. Empty if no journal is kept.
     pub fn drain_journal(&mut self) -> Vec<StoryLine> {
-        self.journal.as_mut().map_or_else(Vec::new, std::mem::take)
+        match &mut self.journal {
+            Some(lines) => std::mem::take(lines),
+            None => Vec::new(),
+        }
     }
 
     /// Limits the wall time of each tick, so that frames are drawn in time. Work that doesn't fit
@@ -216,17 +238,27 @@ impl<W: Playable> Session<W> {
         self.watcher = watcher;
     }
 
-    /// Does long work that ends at the time `goal`. If it is part of other long work, only the
-    /// outer work is reported.
-    fn work<T>(&mut self, what: &'static str, goal: VirtualTime, work: impl FnOnce(&mut Self) -> T) -> T {
-        let new = Work::new(&self.watcher, what, goal);
-        if let Some(outer) = self.world.work_on(Some(new)) {
-            self.world.work_on(Some(outer));
+    /// Runs `work`, which ends at the time `goal`, and reports its progress to the watcher under
+    /// `name`. The watcher can stop it.
+    fn run_with_progress<T>(
+        &mut self,
+        name: &'static str,
+        goal: VirtualTime,
+        work: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let tracker = Work::new(&self.watcher, name, goal);
+        let outer_tracker = self.world.work_on(Some(tracker));
+
+        // If this is part of other long work, only the outer work is reported.
+        if outer_tracker.is_some() {
+            self.world.work_on(outer_tracker);
             return work(self);
         }
-        let done = work(self);
-        self.is_stopped = self.world.work_on(None).is_some_and(|work| work.is_stopped());
-        done
+
+        let result = work(self);
+        let finished_tracker = self.world.work_on(None);
+        self.is_stopped = finished_tracker.is_some_and(|tracker| tracker.is_stopped());
+        result
     }
 
     /// Returns true if the last long work was stopped before its end. Resets the flag.
@@ -241,11 +273,11 @@ impl<W: Playable> Session<W> {
 
     /// Takes over the files and the settings of the previous session: the story filter, the work
     /// limit and the watcher.
-    pub fn take_over(&mut self, before: Self) {
-        self.story.show_only(before.story.filter().cloned());
-        self.wall_time_limit = before.wall_time_limit;
-        self.watcher = before.watcher;
-        self.world.take_files_from(before.world);
+    pub fn take_over(&mut self, previous: Self) {
+        self.story.show_only(previous.story.filter().cloned());
+        self.wall_time_limit = previous.wall_time_limit;
+        self.watcher = previous.watcher;
+        self.world.take_files_from(previous.world);
         self.data_folder_sync_target = DataFolderSyncTarget::Never;
     }
 
@@ -269,16 +301,19 @@ impl<W: Playable> Session<W> {
         self.world.go_on();
     }
 
-    /// Lets time continue if a rule is off, and the violation is not its first harm. Returns true if so.
+    /// If the user has switched a rule off, lets time continue after any violation except the first
+    /// that a client can notice. Returns true if time continues.
     pub(crate) fn resume_after_secondary_violation(&mut self) -> bool {
-        let lacks_rule = self.cluster.settings.rules.broken().next().is_some();
-        let passes = lacks_rule
-            && self.world.is_halted()
-            && details(&mut self.world).is_some_and(|own| own.is_side_effect());
-        if passes {
+        let has_disabled_rule = self.cluster.settings.rules.broken().next().is_some();
+        if !has_disabled_rule || !self.world.is_halted() {
+            return false;
+        }
+
+        let is_secondary = details(&mut self.world).is_some_and(|details| details.is_side_effect());
+        if is_secondary {
             self.world.go_on();
         }
-        passes
+        is_secondary
     }
 
     /// Returns the current state of the cluster.
@@ -304,7 +339,8 @@ impl<W: Playable> Session<W> {
 
     /// Reads a server's disk, unless this was done for the current moment. `None` closes the disk.
     pub fn read_disk(&mut self, node: Option<NodeId>) {
-        if self.disk.as_ref().map(|records| records.node) != node {
+        let cached_node = self.disk.as_ref().map(|records| records.node);
+        if cached_node != node {
             self.disk = node.and_then(|node| self.world.disk_records(node));
         }
     }
@@ -327,20 +363,17 @@ impl<W: Playable> Session<W> {
     /// Returns the violated safety property, if any.
     pub fn violation(&self) -> Option<Banner> {
         let mut banner = self.world.violation()?;
-        // A mistake that depends on chance has other values after a save. They must agree with its states.
-        if let Some(finding) = self
-            .machine
-            .finding
-            .as_ref()
-            .filter(|_| banner.at == self.cluster.now)
+
+        // A state machine's mistake that depends on chance has other values after a save. Use the
+        // text of the finding, so that the banner agrees with the states that the finding shows.
+        if let Some(finding) = &self.machine.finding
+            && banner.at == self.cluster.now
         {
-            finding
-                .violation
-                .property
-                .title()
-                .clone_into(&mut banner.property);
-            banner.detail.clone_from(&finding.violation.detail);
+            let violation = &finding.violation;
+            violation.property.title().clone_into(&mut banner.property);
+            banner.detail.clone_from(&violation.detail);
         }
+
         if self.has_impossible_start {
             banner.detail = format!("{} {}", possible::CAUSE, banner.detail);
         }
@@ -353,8 +386,8 @@ impl<W: Playable> Session<W> {
     }
 
     /// Starts long work that does not run this cluster.
-    pub(crate) fn begin_work(&self, what: &'static str) -> Work {
-        Work::new(&self.watcher, what, VirtualTime::default())
+    pub(crate) fn begin_work(&self, name: &'static str) -> Work {
+        Work::new(&self.watcher, name, VirtualTime::default())
     }
 
     /// Returns true in manual mode, in which the user chooses each event.
@@ -367,20 +400,26 @@ impl<W: Playable> Session<W> {
         self.live.is_some()
     }
 
-    /// Stays at this moment while a real cluster runs on.
+    /// Freezes the view at this moment, while the real cluster keeps running.
     pub fn stay(&mut self) {
         if let Some(live) = &mut self.live {
-            live.follows = false;
+            live.shows_present = false;
         }
     }
 
-    /// Takes over what a real cluster has done meanwhile, also while the session shows the past.
+    /// Fetches new observations from a real cluster, also while the session shows the past.
     pub fn receive(&mut self) {
-        if let (Some(live), Some(known_until)) = (&mut self.live, self.world.receive()) {
-            live.known_until = known_until;
-            if !live.follows {
-                self.refresh_derived_state();
-            }
+        let Some(known_until) = self.world.receive() else {
+            return;
+        };
+        let Some(live) = &mut self.live else {
+            return;
+        };
+
+        live.known_until = known_until;
+        if !live.shows_present {
+            // The known future has grown.
+            self.refresh_derived_state();
         }
     }
 
@@ -390,15 +429,20 @@ impl<W: Playable> Session<W> {
         if self.live.is_some() {
             return self.world.violation().is_none();
         }
-        let is_to_come = |next: &&TimedCommand| next.at <= self.world.now() || !self.is_manual();
-        let next = self.timeline.next_command().filter(is_to_come);
-        let is_due = self.world.next_event_at().is_some() || next.is_some() || self.goal_time().is_some();
-        is_due && !self.is_over() && self.world.violation().is_none()
+
+        // In manual mode time stands still, so a command in the future doesn't count.
+        let has_pending_command = self
+            .timeline
+            .next_command()
+            .is_some_and(|command| command.at <= self.world.now() || !self.is_manual());
+        let has_pending_step =
+            self.world.next_event_at().is_some() || has_pending_command || self.goal_time().is_some();
+        has_pending_step && !self.is_over() && self.world.violation().is_none()
     }
 
-    /// Returns the servers whose disks have their own settings.
+    /// Returns the per-server overrides of the disk settings.
     pub(crate) fn own_disks(&self) -> &DiskOverrides {
-        &self.own_disks
+        &self.disk_overrides
     }
 
     /// Returns the facts about a user's state machine.
@@ -406,8 +450,22 @@ impl<W: Playable> Session<W> {
         &self.machine
     }
 
-    /// Takes over new lines of the story, except those that are known from before. Returns true if
-    /// there were any lines.
+    /// Returns the current branch and the current moment in it.
+    fn current_position(&self) -> (BranchId, Moment) {
+        (self.timeline.branch().id(), self.timeline.here(&self.world))
+    }
+
+    fn find_branch(&self, id: BranchId) -> Option<&Branch<W::Checkpoint>> {
+        self.timeline.branches().iter().find(|branch| branch.id() == id)
+    }
+
+    fn find_branch_id_by_name(&self, name: &str) -> Option<BranchId> {
+        let mut ids = self.timeline.branches().iter().map(Branch::id);
+        ids.find(|id| id.to_string() == name)
+    }
+
+    /// Moves the cluster's new lines into the story and the journal. Returns true if the cluster
+    /// had any lines, even if the story has them already.
     fn collect_story_lines(&mut self) -> bool {
         let mut lines = drain_told(&mut self.world);
         if self.is_scripted {
@@ -415,15 +473,21 @@ impl<W: Playable> Session<W> {
         }
 
         let has_lines = !lines.is_empty();
-        let first = self.world.told().saturating_sub(lines.len() as u64);
-        let known = self.travels.untold + self.story.history().told();
-        let known = usize::try_from(known.saturating_sub(first)).unwrap_or(usize::MAX);
+
+        // A replay of the past produces lines that the story has already, so skip those. Line
+        // numbers count from the start of the run.
+        let first_line_number = self.world.told().saturating_sub(lines.len() as u64);
+        let next_unknown_number = self.time_travel.lines_before_session + self.story.history().told();
+        let duplicate_count = next_unknown_number.saturating_sub(first_line_number);
+        let duplicate_count = usize::try_from(duplicate_count).unwrap_or(usize::MAX);
+
         if let Some(journal) = &mut self.journal {
-            journal.extend(lines.iter().skip(known).map(|(line, _)| line.clone()));
+            journal.extend(lines.iter().skip(duplicate_count).map(|(line, _)| line.clone()));
         }
-        self.story.extend_told(lines.into_iter().skip(known));
+        self.story.extend_told(lines.into_iter().skip(duplicate_count));
+
         if self.story.len() > LINES_MAX {
-            self.story.rewrite(StoryHistory::shorten);
+            self.story.edit_history(StoryHistory::shorten);
         }
         has_lines
     }

@@ -46,24 +46,24 @@ pub struct LostMessage {
 }
 
 /// Maximum number of lost messages that are kept.
-const LOST_MOST: usize = 100;
+const LOST_MESSAGES_MAX: usize = 100;
 
 /// A simulated cluster with its story.
 pub struct NarratedWorld<M> {
     world: World<M>,
     /// Why the client history is not recorded, or `None` if it is.
-    unkept: Option<String>,
+    client_history_error: Option<String>,
     narrator: Narrator,
     /// Scheduled commands from a save.
     schedule: CommandSchedule,
-    /// Those of them that repeat commands of the user.
-    users: Vec<TimedCommand>,
+    /// The scheduled commands that repeat commands of the user, and so don't count as scripted.
+    user_commands: Vec<TimedCommand>,
     /// See [`ClusterDetails::take_refusal`].
     refusal: Option<String>,
     /// Lines of the story that were not returned yet.
     lines: Vec<NarratedLine>,
     /// The number of all lines so far.
-    told: u64,
+    line_count: u64,
     /// The most recently lost messages, oldest first.
     lost: Vec<LostMessage>,
     /// Why the cluster could not return to a checkpoint. Cleared when the user interface reads it.
@@ -78,17 +78,19 @@ pub struct NarratedWorld<M> {
     folder: DataFolderState<M>,
 }
 
-/// The user's data folder. It changes only with the present of its own cluster.
+/// The state of the user's data folder. Its files follow only the present of the cluster that they
+/// belong to, so time travel never changes them.
 enum DataFolderState<M> {
-    /// There is none. Temporary files follow whatever is shown.
+    /// There is no data folder. Temporary files follow whatever is shown.
     None,
-    /// It follows the shown cluster.
+    /// The folder follows the shown cluster.
     Follows,
-    /// This cluster stands still, and keeps the files open and locked.
+    /// The folder belongs to this paused cluster, which keeps the files open and locked.
     HeldBy(Box<World<M>>),
 }
 
 impl<M: Inspect + Default> DataFolderState<M> {
+    /// Syncs the world's files, and keeps the world only to hold them open.
     fn held_by(mut world: World<M>) -> Self {
         world.sync_mirrors();
         world.run_on(HostKind::Inline);
@@ -102,23 +104,23 @@ pub struct NarratedCheckpoint {
     world: Checkpoint,
     narrator: Narrator,
     schedule: CommandSchedule,
-    told: u64,
+    line_count: u64,
     lost: Vec<LostMessage>,
 }
 
 impl<M: Inspect + Default> NarratedWorld<M> {
     /// Combines a cluster with the narrator that has followed it so far.
     pub fn new(mut world: World<M>, narrator: Narrator) -> Self {
-        let unkept = world.keep_calls().err().map(|error| error.to_string());
+        let client_history_error = world.keep_calls().err().map(|error| error.to_string());
         Self {
-            unkept,
+            client_history_error,
             narrator: raft_simulator::__private::narrator_for(&world, narrator),
             world,
             schedule: CommandSchedule::default(),
-            users: Vec::new(),
+            user_commands: Vec::new(),
             refusal: None,
             lines: Vec::new(),
-            told: 0,
+            line_count: 0,
             lost: Vec::new(),
             complaints: Vec::new(),
             diagram: None,
@@ -140,6 +142,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Writes the cluster to an empty data folder.
     pub(crate) fn move_to_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
+        // A copy of the world creates the files, and this world then takes them over.
         let holder = restore_world(self.played(), self.world.image()?, HostKind::Inline, Some(path))?;
         self.folder = DataFolderState::held_by(holder);
         self.resume_files();
@@ -147,7 +150,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Returns a world without files, whose state a checkpoint can replace.
-    fn blank_world(&self, host: HostKind) -> Result<World<M>, String> {
+    fn create_blank_world(&self, host: HostKind) -> Result<World<M>, String> {
         let options = WorldOptions {
             nodes: 1,
             seed: 0,
@@ -159,10 +162,14 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Returns to a checkpoint in a new world, so that the data folder stays as it is.
-    fn leave_folder_for(&mut self, checkpoint: &Checkpoint) -> Result<(), String> {
-        let mut there = self.blank_world(self.world.host())?;
-        there.return_to(checkpoint).map_err(|error| error.to_string())?;
-        self.folder = DataFolderState::held_by(std::mem::replace(&mut self.world, there));
+    fn restore_in_new_world(&mut self, checkpoint: &Checkpoint) -> Result<(), String> {
+        let mut new_world = self.create_blank_world(self.world.host())?;
+        new_world
+            .return_to(checkpoint)
+            .map_err(|error| error.to_string())?;
+
+        let old_world = std::mem::replace(&mut self.world, new_world);
+        self.folder = DataFolderState::held_by(old_world);
         Ok(())
     }
 
@@ -170,17 +177,13 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
         let cluster = self.world.snapshot();
-        self.diagram = Some(Box::new(new_diagram::<M>(
-            &cluster,
-            from,
-            to,
-            self.played(),
-            self.names(),
-        )));
+        let diagram = new_diagram::<M>(&cluster, from, to, self.played(), self.server_names());
+        self.diagram = Some(Box::new(diagram));
         self
     }
 
-    fn names(&self) -> ServerNames {
+    /// Returns the custom server names from the labels, or else the default names.
+    fn server_names(&self) -> ServerNames {
         self.labels
             .as_ref()
             .map(LogTableLabels::shown_names)
@@ -189,7 +192,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Returns the space-time diagram, if one was recorded.
     pub fn take_diagram(&mut self) -> Option<Spacetime> {
-        self.tell();
+        self.narrate_new_records();
         self.diagram.take().map(|diagram| *diagram)
     }
 
@@ -206,15 +209,15 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
     /// Schedules commands, for example those from a save.
     #[must_use]
-    pub fn followed_by(mut self, then: Vec<TimedCommand>) -> Self {
-        self.schedule = CommandSchedule::new(then);
+    pub fn followed_by(mut self, commands: Vec<TimedCommand>) -> Self {
+        self.schedule = CommandSchedule::new(commands);
         self
     }
 
-    /// Also schedules commands that the user has given.
+    /// Adds commands to the schedule that the story credits to the user, not to a script.
     #[must_use]
     pub(crate) fn repeating(mut self, commands: &[TimedCommand]) -> Self {
-        self.users = commands.to_vec();
+        self.user_commands = commands.to_vec();
         self.schedule.add(commands);
         self
     }
@@ -225,22 +228,23 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     }
 
     /// Executes the next scheduled command. Returns false if an event comes first.
-    fn give_scheduled(&mut self) -> bool {
-        let Some(next) = self.schedule.take_due(&mut self.world) else {
+    fn execute_due_command(&mut self) -> bool {
+        let Some(scheduled) = self.schedule.take_due(&mut self.world) else {
             return false;
         };
-        self.tell();
+        // Narrate the earlier records first, so that they aren't credited to the script.
+        self.narrate_new_records();
 
-        let is_scripted = !self.users.contains(&next);
+        let is_scripted = !self.user_commands.contains(&scheduled);
         // The user may have changed the cluster, so the scene goes on without this command.
-        if let Err(error) = self.world.command(next.command) {
-            let reason = error_with_names(&error, &self.names());
+        if let Err(error) = self.world.command(scheduled.command) {
+            let reason = error_with_names(&error, &self.server_names());
             self.refusal = Some(format!(
                 "The scene's command at {} s has no effect: {reason}",
-                next.at
+                scheduled.at
             ));
         }
-        self.tell_as(is_scripted);
+        self.narrate_new_records_as(is_scripted);
         true
     }
 
@@ -252,14 +256,16 @@ impl<M: Inspect + Default> NarratedWorld<M> {
 
 impl<M: Inspect + Default> NarratedWorld<M> {
     /// Converts new trace records into lines of the story. Leaves out heartbeats.
-    fn tell(&mut self) {
-        self.tell_as(false);
+    fn narrate_new_records(&mut self) {
+        self.narrate_new_records_as(false);
     }
 
-    fn tell_as(&mut self, is_scripted: bool) {
+    /// Converts new trace records into lines of the story. If `is_scripted`, their commands are
+    /// credited to a script instead of the user.
+    fn narrate_new_records_as(&mut self, is_scripted: bool) {
         let requests = request_ids(&self.world);
         let records = self.world.drain_records();
-        self.note_lost(&records);
+        self.record_lost_messages(&records);
 
         let mut lines = tell_with_meanings(&mut self.narrator, &records, &requests);
         if is_scripted {
@@ -269,20 +275,21 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             add_to_diagram(diagram, &records, &lines);
         }
 
-        self.told += lines.len() as u64;
+        self.line_count += lines.len() as u64;
         self.lines.extend(lines);
     }
 }
 
 impl<M> NarratedWorld<M> {
     /// Keeps the most recently lost messages.
-    fn note_lost(&mut self, records: &[Record]) {
-        let mut doomed = None;
+    fn record_lost_messages(&mut self, records: &[Record]) {
+        // A message that is sent without a delivery time is lost at once, and never in flight.
+        let mut lost_when_sent = None;
         for record in records {
             match &record.what {
                 TraceEvent::Sent {
                     message, due: None, ..
-                } => doomed = Some(*message),
+                } => lost_when_sent = Some(*message),
                 TraceEvent::Lost {
                     message,
                     envelope,
@@ -292,12 +299,13 @@ impl<M> NarratedWorld<M> {
                     envelope: envelope.clone(),
                     at: record.at,
                     reason: *reason,
-                    was_in_flight: doomed != Some(*message),
+                    was_in_flight: lost_when_sent != Some(*message),
                 }),
                 _ => {}
             }
         }
-        let surplus = self.lost.len().saturating_sub(LOST_MOST);
+
+        let surplus = self.lost.len().saturating_sub(LOST_MESSAGES_MAX);
         self.lost.drain(..surplus);
     }
 }
@@ -330,13 +338,18 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
         self.world.happened()
     }
 
+    /// Returns the number of story lines so far.
     fn told(&mut self) -> u64 {
-        self.tell();
-        self.told
+        self.narrate_new_records();
+        self.line_count
     }
 
     fn step(&mut self) -> bool {
-        self.give_scheduled() || self.world.step()
+        let has_executed_command = self.execute_due_command();
+        if has_executed_command {
+            return true;
+        }
+        self.world.step()
     }
 
     fn run_until(&mut self, until: VirtualTime) {
@@ -345,16 +358,20 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
     fn run_into(&mut self, time: VirtualTime, events: u32) {
         while self.is_due_before(time, events) {
-            if !self.step() {
+            let has_stepped = self.step();
+            if !has_stepped {
                 return;
             }
         }
+
+        // No event is left, so this only moves time forward.
         self.world.run_into(time, 0);
     }
 
-    /// Also converts trace records into lines of the story, which need far less memory.
+    /// Returns false if the user has stopped the long work. Also converts trace records into lines
+    /// of the story, which need far less memory.
     fn goes_on(&mut self) -> bool {
-        self.tell();
+        self.narrate_new_records();
         let now = self.world.now();
         self.work.as_mut().is_none_or(|work| work.goes_on(now))
     }
@@ -364,12 +381,12 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 
     fn checkpoint(&mut self) -> Option<NarratedCheckpoint> {
-        self.tell();
+        self.narrate_new_records();
         Some(NarratedCheckpoint {
             world: self.world.checkpoint().ok()?,
             narrator: self.narrator.clone(),
             schedule: self.schedule.clone(),
-            told: self.told,
+            line_count: self.line_count,
             lost: self.lost.clone(),
         })
     }
@@ -379,21 +396,22 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 
     fn return_to(&mut self, checkpoint: &NarratedCheckpoint) -> bool {
-        let returned = match self.folder {
-            DataFolderState::Follows => self.leave_folder_for(&checkpoint.world),
+        let restore_result = match self.folder {
+            DataFolderState::Follows => self.restore_in_new_world(&checkpoint.world),
             DataFolderState::None | DataFolderState::HeldBy(_) => self
                 .world
                 .return_to(&checkpoint.world)
                 .map_err(|error| error.to_string()),
         };
-        if let Err(error) = returned {
+        if let Err(error) = restore_result {
             self.complaints
                 .push(format!("Can't go back to this moment: {error}"));
             return false;
         }
+
         self.narrator = checkpoint.narrator.clone();
         self.schedule.clone_from(&checkpoint.schedule);
-        self.told = checkpoint.told;
+        self.line_count = checkpoint.line_count;
         self.lost.clone_from(&checkpoint.lost);
         self.lines.clear();
         true
@@ -410,12 +428,12 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
 impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
     fn drain_told(&mut self) -> Vec<NarratedLine> {
-        self.tell();
+        self.narrate_new_records();
         std::mem::take(&mut self.lines)
     }
 
     fn trace_facts(&mut self) -> Option<TraceFacts> {
-        self.tell();
+        self.narrate_new_records();
         trace_facts_of(&self.narrator)
     }
 
@@ -433,9 +451,11 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
 
     fn is_side_effect(&self) -> bool {
         let (earlier, latest) = earlier_and_latest_violations(&self.world);
-        // A student's program that fails to answer has nothing to do with the rule.
-        let is_of_program = latest.iter().any(|own| own.property == Property::ProgramAnswers);
-        !is_of_program && harm::first(earlier, latest).is_none()
+        // A student's program that fails to answer has nothing to do with the disabled rule.
+        let is_program_failure = latest
+            .iter()
+            .any(|violation| violation.property == Property::ProgramAnswers);
+        !is_program_failure && harm::find_first_harm(earlier, latest).is_none()
     }
 
     fn take_refusal(&mut self) -> Option<String> {
@@ -447,7 +467,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
     }
 
     fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
-        StateMachineFacts::of(&mut self.world, cluster)
+        StateMachineFacts::from_world(&mut self.world, cluster)
     }
 
     fn labels(&self) -> Option<&LogTableLabels> {
@@ -456,7 +476,7 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
 
     fn label(&mut self, labels: Option<LogTableLabels>) {
         self.labels = labels;
-        self.narrator = with_names(self.narrator.clone(), self.names());
+        self.narrator = with_names(self.narrator.clone(), self.server_names());
     }
 }
 
@@ -478,7 +498,8 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         if self.world.has_programs() {
             return None;
         }
-        self.blank_world(HostKind::Inline).ok().map(Self::from_the_start)
+        let world = self.create_blank_world(HostKind::Inline).ok()?;
+        Some(Self::from_the_start(world))
     }
 
     fn snapshot(&mut self) -> ClusterView {
@@ -490,7 +511,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn clients(&self) -> ClientsView {
-        match &self.unkept {
+        match &self.client_history_error {
             Some(reason) => ClientsView::unkept(reason),
             None => ClientsView::of(&self.world),
         }
@@ -509,9 +530,11 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn violation(&self) -> Option<Banner> {
-        let last = self.world.violation()?;
+        let last_violation = self.world.violation()?;
+
+        // One event can cause several violations. Prefer the first that a client can notice.
         let (earlier, latest) = earlier_and_latest_violations(&self.world);
-        let violation = harm::first(earlier, latest).unwrap_or(last);
+        let violation = harm::find_first_harm(earlier, latest).unwrap_or(last_violation);
         Some(Banner {
             property: violation.property.title().to_owned(),
             detail: violation.detail.clone(),
@@ -523,20 +546,21 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         std::mem::replace(&mut self.work, work)
     }
 
-    fn take_files_from(&mut self, before: Self) {
-        match before.folder {
-            DataFolderState::None => self.world.take_files_from(before.world),
-            DataFolderState::Follows => self.folder = DataFolderState::held_by(before.world),
+    fn take_files_from(&mut self, previous: Self) {
+        // Temporary files follow this cluster. A data folder stays with the cluster that it
+        // mirrors.
+        match previous.folder {
+            DataFolderState::None => self.world.take_files_from(previous.world),
+            DataFolderState::Follows => self.folder = DataFolderState::held_by(previous.world),
             held @ DataFolderState::HeldBy(_) => self.folder = held,
         }
     }
 
+    /// If a paused cluster holds the data folder, makes the folder follow this cluster instead.
     fn resume_files(&mut self) {
-        if matches!(self.folder, DataFolderState::HeldBy(_))
-            && let DataFolderState::HeldBy(holder) =
-                std::mem::replace(&mut self.folder, DataFolderState::Follows)
-        {
-            self.world.take_files_from(*holder);
+        match std::mem::replace(&mut self.folder, DataFolderState::Follows) {
+            DataFolderState::HeldBy(holder) => self.world.take_files_from(*holder),
+            unchanged @ (DataFolderState::None | DataFolderState::Follows) => self.folder = unchanged,
         }
     }
 
@@ -545,20 +569,23 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
     }
 
     fn is_edit_of(&mut self, other: &mut Self) -> bool {
+        // A state without records, such as that of a share code, has no trace.
+        let has_trace = self.world.happened() > 0;
+        // The snapshots of a user's state machine can have other bytes each time.
+        let is_comparable = has_trace && M::machine_name().is_none();
+        if !is_comparable || self.world.trace_hash() != other.world.trace_hash() {
+            return false;
+        }
+
         // The release that wrote the save may have missed a violation that today's checks find.
-        let without_violations = |world: &mut World<M>| {
+        let image_without_violations = |world: &mut World<M>| {
             let mut image = world.image().ok()?;
             image.violations.clear();
             Some(image)
         };
-
-        // A state without records, such as that of a share code, has no trace.
-        // The snapshots of a user's state machine can have other bytes each time.
-        self.world.happened() > 0
-            && M::machine_name().is_none()
-            && self.world.trace_hash() == other.world.trace_hash()
-            && (without_violations(&mut self.world) != without_violations(&mut other.world)
-                || self.agenda().ne(other.agenda()))
+        let has_other_state =
+            image_without_violations(&mut self.world) != image_without_violations(&mut other.world);
+        has_other_state || self.agenda().ne(other.agenda())
     }
 
     fn sync_files(&mut self) {
@@ -579,7 +606,7 @@ mod tests {
 
     use super::*;
 
-    fn world() -> World<KeyValue> {
+    fn three_node_world() -> World<KeyValue> {
         let options = WorldOptions {
             nodes: 3,
             seed: 5,
@@ -590,13 +617,13 @@ mod tests {
         World::new(options).expect("three nodes")
     }
 
-    fn at(millis: u64) -> VirtualTime {
+    fn at_millis(millis: u64) -> VirtualTime {
         VirtualTime::from_nanos(millis * 1_000_000)
     }
 
-    fn then() -> Vec<TimedCommand> {
+    fn scheduled_commands() -> Vec<TimedCommand> {
         let timed = |millis, command| TimedCommand {
-            at: at(millis),
+            at: at_millis(millis),
             after: 0,
             command,
         };
@@ -612,21 +639,27 @@ mod tests {
     /// The result must be the same as if a user had executed the commands at these times, whether
     /// the cluster runs or is stepped.
     #[test]
-    fn what_is_still_to_be_done_is_done_at_its_moment() {
-        let mut by_hand = world();
-        for timed in then() {
+    fn scheduled_commands_execute_at_their_times() {
+        let mut by_hand = three_node_world();
+        for timed in scheduled_commands() {
             by_hand.run_until(timed.at);
             let _ = by_hand.command(timed.command);
         }
-        by_hand.run_until(at(1_000));
-        let mut run = NarratedWorld::from_the_start(world()).followed_by(then());
-        run.run_until(at(600));
+        by_hand.run_until(at_millis(1_000));
+
+        let mut run = NarratedWorld::from_the_start(three_node_world()).followed_by(scheduled_commands());
+        run.run_until(at_millis(600));
         assert_eq!(run.agenda().count(), 3);
-        run.run_until(at(1_000));
-        let mut stepped = NarratedWorld::from_the_start(world()).followed_by(then());
-        while stepped.next_event_at().is_some_and(|next| next <= at(1_000)) {
+        run.run_until(at_millis(1_000));
+
+        let mut stepped = NarratedWorld::from_the_start(three_node_world()).followed_by(scheduled_commands());
+        while stepped
+            .next_event_at()
+            .is_some_and(|next| next <= at_millis(1_000))
+        {
             assert!(stepped.step());
         }
+
         for world in [&run, &stepped] {
             assert_eq!(world.agenda().count(), 0);
             assert_eq!(world.world.trace_hash(), by_hand.trace_hash());

@@ -31,6 +31,9 @@ const LADDER: [Rate; 17] = [
     Rate::new(100, 1),
 ];
 
+/// The fastest rate that the user can type.
+const FASTEST_TYPED_RATE: Rate = Rate::new(1000, 1);
+
 /// The ratio of virtual time to wall time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rate {
@@ -41,25 +44,25 @@ pub struct Rate {
 impl Rate {
     /// Returns `numerator / denominator`. Zeros are replaced by one.
     pub const fn new(numerator: u32, denominator: u32) -> Self {
-        const fn positive(number: u32) -> u32 {
+        const fn at_least_one(number: u32) -> u32 {
             if number == 0 { 1 } else { number }
         }
         Self {
-            numerator: positive(numerator),
-            denominator: positive(denominator),
+            numerator: at_least_one(numerator),
+            denominator: at_least_one(denominator),
         }
     }
 
     /// Returns the virtual time that passes during `wall`, rounded down.
     pub fn virtual_in(self, wall: Duration) -> Duration {
         let nanos = wall.as_nanos() * u128::from(self.numerator) / u128::from(self.denominator);
-        from_nanos(nanos)
+        saturating_duration_from_nanos(nanos)
     }
 
     /// Returns the wall time that `virtual_time` takes, rounded up.
     pub fn wall_for(self, virtual_time: Duration) -> Duration {
         let nanos = virtual_time.as_nanos() * u128::from(self.denominator);
-        from_nanos(nanos.div_ceil(u128::from(self.numerator)))
+        saturating_duration_from_nanos(nanos.div_ceil(u128::from(self.numerator)))
     }
 
     /// Returns the rate multiplied by `factor`.
@@ -69,8 +72,9 @@ impl Rate {
     }
 
     fn is_faster_than(self, other: Self) -> bool {
-        let cross = |left: Self, right: Self| u64::from(left.numerator) * u64::from(right.denominator);
-        cross(self, other) > cross(other, self)
+        // Cross-multiply to compare the fractions without rounding.
+        u64::from(self.numerator) * u64::from(other.denominator)
+            > u64::from(other.numerator) * u64::from(self.denominator)
     }
 }
 
@@ -83,7 +87,7 @@ impl From<Rate> for Speed {
     }
 }
 
-fn from_nanos(nanos: u128) -> Duration {
+fn saturating_duration_from_nanos(nanos: u128) -> Duration {
     Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 
@@ -95,26 +99,23 @@ pub fn rate(speed: Speed, cluster: &ClusterView) -> Option<Rate> {
 
 /// Returns the next slower speed, relative to the current rate.
 pub fn slower(speed: Speed, cluster: &ClusterView) -> Speed {
-    match rate(speed, cluster) {
-        None => LADDER[LADDER.len() - 1].into(),
-        Some(now) => LADDER
-            .into_iter()
-            .rev()
-            .find(|step| now.is_faster_than(*step))
-            .unwrap_or(LADDER[0])
-            .into(),
-    }
+    let Some(current) = rate(speed, cluster) else {
+        // The speed has no limit, so the next slower one is the fastest step.
+        return LADDER[LADDER.len() - 1].into();
+    };
+
+    let slower_step = LADDER.into_iter().rfind(|step| current.is_faster_than(*step));
+    slower_step.unwrap_or(LADDER[0]).into()
 }
 
 /// Returns the next faster speed, relative to the current rate.
 pub fn faster(speed: Speed, cluster: &ClusterView) -> Speed {
-    let Some(now) = rate(speed, cluster) else {
+    let Some(current) = rate(speed, cluster) else {
         return Speed::Max;
     };
-    LADDER
-        .into_iter()
-        .find(|step| step.is_faster_than(now))
-        .map_or(Speed::Max, Speed::from)
+
+    let faster_step = LADDER.into_iter().find(|step| step.is_faster_than(current));
+    faster_step.map_or(Speed::Max, Speed::from)
 }
 
 /// Parses a speed: `auto`, `max`, `1/50`, `2`, `0.25`.
@@ -128,30 +129,53 @@ pub fn parse_speed(text: &str) -> Result<Speed, String> {
         "max" => return Ok(Speed::Max),
         number => parse_rate(number),
     };
-    let in_range = |rate: &Rate| !LADDER[0].is_faster_than(*rate) && !rate.is_faster_than(Rate::new(1000, 1));
-    rate.filter(in_range)
-        .map(Speed::from)
-        .ok_or_else(|| format!("`{text}` is not a speed. Use auto, max, or a number from 1/1000 to 1000"))
+
+    let is_in_range =
+        |rate: Rate| !LADDER[0].is_faster_than(rate) && !rate.is_faster_than(FASTEST_TYPED_RATE);
+    match rate {
+        Some(rate) if is_in_range(rate) => Ok(rate.into()),
+        _ => Err(format!(
+            "`{text}` is not a speed. Use auto, max, or a number from 1/1000 to 1000"
+        )),
+    }
 }
 
+/// Parses a positive rate: a fraction (`1/50`), a decimal number (`0.25`) or an integer (`2`).
 fn parse_rate(text: &str) -> Option<Rate> {
-    let whole = |part: &str| part.parse::<u32>().ok().filter(|&number| number > 0);
+    let parse_positive = |digits: &str| digits.parse::<u32>().ok().filter(|&number| number > 0);
     if let Some((numerator, denominator)) = text.split_once('/') {
-        return Some(Rate::new(whole(numerator)?, whole(denominator)?));
+        return Some(Rate::new(
+            parse_positive(numerator)?,
+            parse_positive(denominator)?,
+        ));
     }
-    let Some((before, after)) = text.split_once('.') else {
-        return Some(Rate::new(whole(text)?, 1));
-    };
-    let is_fraction =
-        !after.is_empty() && after.len() <= 3 && after.bytes().all(|byte| byte.is_ascii_digit());
-    let whole_part: u32 = if before.is_empty() {
+    if let Some((integer_digits, decimals)) = text.split_once('.') {
+        return parse_decimal_rate(integer_digits, decimals);
+    }
+    Some(Rate::new(parse_positive(text)?, 1))
+}
+
+/// Parses the two parts of a positive decimal number, e.g. `0` and `25` for `0.25`. The integer
+/// part can be empty. There must be one to three decimals.
+fn parse_decimal_rate(integer_digits: &str, decimals: &str) -> Option<Rate> {
+    let has_valid_length = !decimals.is_empty() && decimals.len() <= 3;
+    if !has_valid_length || !decimals.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+
+    let integer: u32 = if integer_digits.is_empty() {
         0
     } else {
-        before.parse().ok()?
+        integer_digits.parse().ok()?
     };
-    let thousandths: u32 = format!("{after:0<3}").parse().ok()?;
-    let total = whole_part.checked_mul(1000)?.checked_add(thousandths)?;
-    (is_fraction && total > 0).then(|| Rate::new(total, 1000))
+    // Pad with zeros on the right: `25` means 250 thousandths.
+    let thousandths: u32 = format!("{decimals:0<3}").parse().ok()?;
+
+    let total_thousandths = integer.checked_mul(1000)?.checked_add(thousandths)?;
+    if total_thousandths == 0 {
+        return None;
+    }
+    Some(Rate::new(total_thousandths, 1000))
 }
 
 /// The speed of virtual time, relative to wall time.
@@ -175,15 +199,17 @@ impl Speed {
     /// Returns the ratio of virtual time to wall time, or `None` if the speed has no limit.
     pub fn ratio(self, cluster: &ClusterView) -> Option<(u32, u32)> {
         match self {
-            Self::Auto
-                if cluster
+            Self::Auto => {
+                let is_all_routine = cluster
                     .messages
                     .iter()
-                    .any(|message| !is_routine(message, cluster)) =>
-            {
-                Some((1, 40))
+                    .all(|message| is_routine(message, cluster));
+                if is_all_routine {
+                    Some((1, 8))
+                } else {
+                    Some((1, 40))
+                }
             }
-            Self::Auto => Some((1, 8)),
             Self::Times {
                 numerator,
                 denominator,
@@ -199,12 +225,12 @@ pub fn is_routine(message: &MessageView, cluster: &ClusterView) -> bool {
     let envelope = &message.envelope;
     match &envelope.message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            let known = known_of(envelope.from, envelope.to, cluster);
-            known.is_some_and(|peer| peer.matched >= *through)
+            let progress = find_follower_progress(envelope.from, envelope.to, cluster);
+            progress.is_some_and(|peer| peer.matched >= *through)
         }
         Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { bytes, .. }) => {
-            let known = known_of(envelope.from, envelope.to, cluster);
-            known.is_some_and(|peer| match peer.flow {
+            let progress = find_follower_progress(envelope.from, envelope.to, cluster);
+            progress.is_some_and(|peer| match peer.flow {
                 ReplicationState::Snapshot(sending) => sending.received >= *bytes,
                 ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => true,
             })
@@ -214,7 +240,7 @@ pub fn is_routine(message: &MessageView, cluster: &ClusterView) -> bool {
 }
 
 /// Returns the leader's replication state of a follower.
-fn known_of(follower: NodeId, leader: NodeId, cluster: &ClusterView) -> Option<&PeerView> {
+fn find_follower_progress(follower: NodeId, leader: NodeId, cluster: &ClusterView) -> Option<&PeerView> {
     match &cluster.node(leader)?.role {
         RoleView::Leader { peers, .. } => peers.get(&follower),
         RoleView::Follower { .. } | RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => None,
@@ -238,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn wall_time_is_rounded_up_so_that_none_is_given_away() {
+    fn round_trip_never_exceeds_original_wall_time() {
         for (numerator, denominator) in [(1, 1000), (1, 40), (3, 7), (1, 1), (10, 1), (999, 1000)] {
             let rate = Rate::new(numerator, denominator);
             for nanos in [0, 1, 7, 999, 1_000_001, 33_333_333] {
@@ -250,12 +276,12 @@ mod tests {
     }
 
     #[test]
-    fn the_ladder_rises() {
+    fn ladder_is_strictly_increasing() {
         assert!(LADDER.windows(2).all(|pair| pair[1].is_faster_than(pair[0])));
     }
 
     #[test]
-    fn zero_counts_as_one() {
+    fn rate_replaces_zero_by_one() {
         assert_eq!(Rate::new(0, 0), Rate::new(1, 1));
     }
 }

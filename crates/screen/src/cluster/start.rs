@@ -5,35 +5,43 @@ use raft_consensus::Log;
 use raft_consensus::types::{Entry, Payload, VirtualTime};
 use raft_simulator::playground::ClusterView;
 
-/// The number of entries of each log that are searched for signs of an author.
-const SEARCHED: usize = 64;
+/// The number of entries of each log that are checked for signs that the log was typed by hand.
+const ENTRIES_SEARCHED: usize = 64;
 
 /// A cluster as it was opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct InitialClusterFacts {
+    /// The time at which the cluster was opened.
     pub(crate) at: VirtualTime,
-    /// The last index of the logs if an author has typed them, or else 0.
+    /// The last index of the longest log if the logs were typed by hand, or else 0.
     pub(crate) typed: u64,
 }
 
 impl InitialClusterFacts {
-    /// `has_labels` is true if the logs come from a board.
+    /// Collects the facts from a cluster that was just opened. `has_labels` is true if its logs
+    /// come from a typed table.
     pub(crate) fn of(cluster: &ClusterView, has_labels: bool) -> Self {
         let logs = || cluster.nodes.iter().map(|node| &node.log);
-        let is_typed = has_labels || logs().any(repeats_no_op);
-        let last = logs().map(|log| log.last_index().number()).max();
+        let are_logs_typed = has_labels || logs().any(has_repeated_no_op);
+        let last_typed_index = if are_logs_typed {
+            logs().map(|log| log.last_index().number()).max().unwrap_or(0)
+        } else {
+            0
+        };
+
         Self {
             at: cluster.now,
-            typed: last.filter(|_| is_typed).unwrap_or(0),
+            typed: last_typed_index,
         }
     }
 }
 
-/// True for a log as in Figure 7, which only an author can write. A leader appends one no-op in its term.
-fn repeats_no_op(log: &Log) -> bool {
+/// True if a log has two consecutive no-ops of the same term, like the logs for Figure 7. A leader
+/// appends only one no-op in its term, so such a log was typed by hand.
+fn has_repeated_no_op(log: &Log) -> bool {
     let is_no_op = |entry: &Entry| entry.payload == Payload::Noop;
-    log.iter().take(SEARCHED).any(|(index, entry)| {
-        let next = log.entry(index.next());
-        is_no_op(entry) && next.is_some_and(|next| is_no_op(next) && next.term == entry.term)
+    log.iter().take(ENTRIES_SEARCHED).any(|(index, entry)| {
+        let next_entry = log.entry(index.next());
+        is_no_op(entry) && next_entry.is_some_and(|next| is_no_op(next) && next.term == entry.term)
     })
 }

@@ -24,14 +24,15 @@ pub struct Story {
     filtered: Option<FilteredStoryLines>,
     /// The labels of the typed logs with which the run began.
     labels: Option<LogTableLabels>,
-    /// The names of the servers. `None` for the usual ones.
+    /// Custom names of the servers. `None` if they are called `S1`, `S2` and so on.
     names: Option<ServerNames>,
     machine_vtable: &'static MachineVtable,
     /// The row that has the cursor, if the user has moved by rows. One line can decide several rows.
     chosen: Option<usize>,
     /// `None` if the story belongs to no session.
     pub(crate) start: Option<InitialClusterFacts>,
-    /// That of the moment which the session shows. `None` if the cluster is not simulated.
+    /// The trace facts at the moment that the session shows. `None` if the cluster is not
+    /// simulated.
     pub(crate) trace_facts: Option<TraceFacts>,
     /// True if a later part of a lecture asks about this run. The notes have only the current part.
     pub(crate) is_asked_in_later_part: bool,
@@ -46,10 +47,13 @@ struct FilteredStoryLines {
 }
 
 impl FilteredStoryLines {
-    fn take_in(&mut self, lines: &[StoryLine], from: usize) {
-        let filter = &self.filter;
-        let added = (from..lines.len()).filter(|line| filter.shows(&lines[*line]));
-        self.shown.extend(added);
+    /// Appends the indices of the matching lines in `lines[first_index..]`.
+    fn append_matches(&mut self, lines: &[StoryLine], first_index: usize) {
+        for (index, line) in lines.iter().enumerate().skip(first_index) {
+            if self.filter.shows(line) {
+                self.shown.push(index);
+            }
+        }
     }
 }
 
@@ -69,7 +73,8 @@ impl Story {
         }
     }
 
-    /// Creates an empty story of a run with this state machine, which can begin with typed logs.
+    /// Creates an empty story for a run with this state machine. `labels` is set if the run begins
+    /// with typed logs.
     pub(crate) fn of(vtable: &'static MachineVtable, labels: Option<&LogTableLabels>) -> Self {
         Self {
             labels: labels.cloned(),
@@ -79,7 +84,7 @@ impl Story {
         }
     }
 
-    /// Returns the state machine, which puts commands and answers into words.
+    /// Returns the vtable of the state machine, which formats commands and answers.
     pub(crate) const fn machine_vtable(&self) -> &'static MachineVtable {
         self.machine_vtable
     }
@@ -115,7 +120,7 @@ impl Story {
                 filter: filter.with_names(self.names()),
                 shown: Vec::new(),
             };
-            filtered.take_in(self, 0);
+            filtered.append_matches(self, 0);
             filtered
         });
     }
@@ -127,7 +132,7 @@ impl Story {
             .map_or(self.len(), |filtered| filtered.shown.len())
     }
 
-    /// Returns the number of shown lines before this one.
+    /// Returns how many lines before the index `line` the filter shows.
     pub fn shown_before(&self, line: usize) -> usize {
         match &self.filtered {
             None => line.min(self.len()),
@@ -135,34 +140,39 @@ impl Story {
         }
     }
 
-    /// Returns the index of the shown line at this place among the shown lines.
-    pub fn shown_at(&self, place: usize) -> Option<usize> {
+    /// Converts a position among the shown lines into an index in the whole story. Returns `None`
+    /// if the filter shows fewer lines.
+    pub fn shown_at(&self, position: usize) -> Option<usize> {
         match &self.filtered {
-            None => (place < self.len()).then_some(place),
-            Some(filtered) => filtered.shown.get(place).copied(),
+            Some(filtered) => filtered.shown.get(position).copied(),
+            None if position < self.len() => Some(position),
+            None => None,
         }
     }
 
-    /// Returns the indices of the shown lines in this range of places among the shown lines.
-    pub fn shown(&self, places: Range<usize>) -> impl Iterator<Item = usize> + '_ {
-        places.map_while(|place| self.shown_at(place))
+    /// Converts a range of positions among the shown lines into indices in the whole story.
+    pub fn shown(&self, positions: Range<usize>) -> impl Iterator<Item = usize> + '_ {
+        positions.map_while(|position| self.shown_at(position))
     }
 
     /// Returns true if the filter shows this line.
     pub fn is_shown(&self, line: usize) -> bool {
-        self.shown_at(self.shown_before(line)) == Some(line)
+        let position = self.shown_before(line);
+        self.shown_at(position) == Some(line)
     }
 
-    /// Returns the last shown line before `line`, or the first one from `line` on.
-    pub fn shown_next(&self, line: usize, step: Step) -> Option<usize> {
-        let before = self.shown_before(line);
-        match step {
-            Step::Back => self.shown_at(before.checked_sub(1)?),
-            Step::Forward => self.shown_at(before),
+    /// Returns the last shown line before `line` for [`Step::Back`], or the first shown line from
+    /// `line` on for [`Step::Forward`].
+    pub fn shown_next(&self, line: usize, direction: Step) -> Option<usize> {
+        let position = self.shown_before(line);
+        match direction {
+            Step::Back => self.shown_at(position.checked_sub(1)?),
+            Step::Forward => self.shown_at(position),
         }
     }
 
-    /// Returns what is possible at the shown moment, whose state `cluster` must be.
+    /// Returns the forecast of what can happen next. `cluster` must be the state at the shown
+    /// moment.
     pub(crate) fn outlook<'a>(&'a self, cluster: &'a ClusterView) -> ClusterOutlook<'a> {
         ClusterOutlook::new(cluster, self.trace_facts.as_ref())
     }
@@ -182,23 +192,25 @@ impl Story {
 
     /// Returns the number of rows on the screen. With a filter, each line that matches is a row.
     pub(crate) fn row_count(&self) -> usize {
-        self.filtered
-            .as_ref()
-            .map_or(self.rows().all().len(), |filtered| filtered.shown.len())
-    }
-
-    /// Returns the row of a line. With a filter, it is that of the last match up to the line.
-    pub(crate) fn row_at(&self, line: usize) -> usize {
-        match self.filtered {
-            None => self
-                .history()
-                .row_of_line(line)
-                .unwrap_or(self.row_count().saturating_sub(1)),
-            Some(_) => self.shown_before(line.saturating_add(1)).saturating_sub(1),
+        match &self.filtered {
+            Some(filtered) => filtered.shown.len(),
+            None => self.rows().all().len(),
         }
     }
 
-    /// Returns the first line of a row.
+    /// Returns the row that contains a line. With a filter, returns the row of the last match up to
+    /// that line.
+    pub(crate) fn row_at(&self, line: usize) -> usize {
+        if self.filtered.is_some() {
+            let matches_up_to_line = self.shown_before(line.saturating_add(1));
+            return matches_up_to_line.saturating_sub(1);
+        }
+
+        let last_row = self.row_count().saturating_sub(1);
+        self.history().row_of_line(line).unwrap_or(last_row)
+    }
+
+    /// Returns the first line of a row. With a filter, each line that matches is a row.
     pub(crate) fn line_at(&self, row: usize) -> Option<usize> {
         match self.filtered {
             None => Some(self.rows().all().get(row)?.first),
@@ -206,51 +218,58 @@ impl Story {
         }
     }
 
-    /// Returns the lines from this one on, with their meanings.
-    pub(crate) fn told_from(&self, line: usize) -> Vec<NarratedLine> {
-        let told = self.iter().zip(self.history().line_facts()).skip(line);
-        told.map(|(line, facts)| (line.clone(), facts.clone())).collect()
+    /// Copies the lines from `first_line` on, each with its facts.
+    pub(crate) fn narrated_lines_from(&self, first_line: usize) -> Vec<NarratedLine> {
+        self.iter()
+            .zip(self.history().line_facts())
+            .skip(first_line)
+            .map(|(line, facts)| (line.clone(), facts.clone()))
+            .collect()
     }
 
-    /// Appends lines. Each one is an outcome of its own.
+    /// Appends lines without facts, so that each line becomes a separate row.
     pub fn extend(&mut self, lines: impl IntoIterator<Item = StoryLine>) {
         self.extend_told(lines.into_iter().map(|line| (line, LineFacts::default())));
     }
 
-    pub(crate) fn extend_told(&mut self, told: impl IntoIterator<Item = NarratedLine>) {
-        let from = self.len();
-        for told in told {
-            self.history.get_or_insert_default().push(told);
+    /// Appends lines with their facts, and updates the matches of the filter.
+    pub(crate) fn extend_told(&mut self, lines: impl IntoIterator<Item = NarratedLine>) {
+        let first_new_line = self.len();
+        for line in lines {
+            self.history.get_or_insert_default().push(line);
         }
 
         if let (Some(filtered), Some(history)) = (&mut self.filtered, &self.history) {
-            filtered.take_in(history.lines(), from);
+            filtered.append_matches(history.lines(), first_new_line);
         }
     }
 
-    /// Changes the lines in a way that can change their indices.
-    pub(super) fn rewrite(&mut self, change: impl FnOnce(&mut StoryHistory)) {
+    /// Applies a change that can move or remove lines, then resets everything that holds indices.
+    pub(super) fn edit_history(&mut self, change: impl FnOnce(&mut StoryHistory)) {
         change(self.history.get_or_insert_default());
-        self.history.take_if(|history| history.told() == 0);
+        if self.history().told() == 0 {
+            self.history = None;
+        }
 
+        // The chosen row and the matches of the filter refer to the old indices.
         self.chosen = None;
         if let Some(mut filtered) = self.filtered.take() {
             filtered.shown.clear();
-            filtered.take_in(self, 0);
+            filtered.append_matches(self, 0);
             self.filtered = Some(filtered);
         }
     }
 
-    /// Keeps only the first `lines` lines.
-    pub fn truncate(&mut self, lines: usize) {
-        self.rewrite(|history| history.truncate(history.number_of(lines)));
+    /// Keeps only the first `line_count` lines.
+    pub fn truncate(&mut self, line_count: usize) {
+        self.edit_history(|history| history.truncate(history.number_of(line_count)));
     }
 
-    /// Removes the first `lines` lines.
-    pub fn forget(&mut self, lines: usize) {
-        let rest = self.told_from(lines);
+    /// Removes the first `line_count` lines.
+    pub fn forget(&mut self, line_count: usize) {
+        let remaining_lines = self.narrated_lines_from(line_count);
         self.truncate(0);
-        self.extend_told(rest);
+        self.extend_told(remaining_lines);
     }
 
     /// Replaces all lines. The filter stays.
@@ -299,44 +318,50 @@ mod tests {
         Truncate(usize),
         Forget(usize),
         Replace(Vec<bool>),
-        Only(bool),
+        ShowOnlyCommits(bool),
     }
 
-    fn change() -> impl Strategy<Value = Change> {
+    fn any_change() -> impl Strategy<Value = Change> {
         let lines = || prop::collection::vec(any::<bool>(), 0..6);
         prop_oneof![
             lines().prop_map(Change::Extend),
             (0..12_usize).prop_map(Change::Truncate),
             (0..4_usize).prop_map(Change::Forget),
             lines().prop_map(Change::Replace),
-            any::<bool>().prop_map(Change::Only),
+            any::<bool>().prop_map(Change::ShowOnlyCommits),
         ]
     }
 
-    fn told(marked: &[bool]) -> Vec<StoryLine> {
-        let text = |is_marked: &bool| if *is_marked { "S1 commits 4" } else { "S2 votes" };
-        marked.iter().map(|line| story_line(7, text(line))).collect()
+    /// Returns a line about a commit for each true flag, and one about a vote for each false flag.
+    fn build_lines(commit_flags: &[bool]) -> Vec<StoryLine> {
+        let text = |is_commit: bool| if is_commit { "S1 commits 4" } else { "S2 votes" };
+        commit_flags
+            .iter()
+            .map(|is_commit| story_line(7, text(*is_commit)))
+            .collect()
     }
 
-    fn apply(story: &mut Story, change: &Change) {
+    fn apply_change(story: &mut Story, change: &Change) {
         match change {
-            Change::Extend(lines) => story.extend(told(lines)),
-            Change::Truncate(lines) => story.truncate(*lines),
-            Change::Forget(lines) => story.forget((*lines).min(story.len())),
-            Change::Replace(lines) => story.replace(told(lines)),
-            Change::Only(is_only) => story.show_only(Filter::new(if *is_only { "commits" } else { "" })),
+            Change::Extend(commit_flags) => story.extend(build_lines(commit_flags)),
+            Change::Truncate(count) => story.truncate(*count),
+            Change::Forget(count) => story.forget((*count).min(story.len())),
+            Change::Replace(commit_flags) => story.replace(build_lines(commit_flags)),
+            Change::ShowOnlyCommits(is_on) => {
+                story.show_only(Filter::new(if *is_on { "commits" } else { "" }));
+            }
         }
     }
 
     proptest! {
         /// Compares the stored matches with a search through all lines.
         #[test]
-        fn whatever_happens_to_a_story_what_the_filter_shows_is_shown(
-            changes in prop::collection::vec(change(), 1..20),
+        fn cached_filter_matches_stay_correct_after_any_change(
+            changes in prop::collection::vec(any_change(), 1..20),
         ) {
             let mut story = Story::default();
             for change in &changes {
-                apply(&mut story, change);
+                apply_change(&mut story, change);
                 let is_shown =
                     |line: &usize| story.filter().is_none_or(|filter| filter.shows(&story[*line]));
                 let shown: Vec<usize> = (0..story.len()).filter(is_shown).collect();

@@ -14,101 +14,118 @@ const LIMITS: Limits = Limits {
     steps: 200_000,
 };
 
+/// A row of requests that don't overlap in time.
+struct RequestLane {
+    /// The time in nanoseconds from which the lane is free for another request.
+    free_from: u64,
+    bars: Vec<ClientBar>,
+}
+
 /// Returns the clients with their requests. `is_complete` is false if a server was unreachable, so
 /// that requests can be missing.
-pub(super) fn view(calls: &VecDeque<(NodeId, ClientCall)>, is_complete: bool) -> ClientsView {
-    let mut sorted: Vec<_> = calls.iter().collect();
-    sorted.sort_by_key(|(_, call)| call.called);
-    let mut lanes: Vec<(u64, Vec<ClientBar>)> = Vec::new();
-    for (server, call) in sorted {
-        let bar = bar(*server, call);
-        // The bar of a request with an unknown result has no end.
-        let end = match call.end {
-            CallEnd::Unknown => u64::MAX,
-            CallEnd::Done | CallEnd::Value(_) | CallEnd::Refused => call.ended,
-        };
-        match lanes.iter_mut().find(|(idle, _)| *idle <= call.called) {
-            Some((idle, bars)) => {
-                *idle = end;
-                bars.push(bar);
-            }
-            None => lanes.push((end, vec![bar])),
-        }
-    }
-    let lanes = (1..).zip(lanes).map(|(number, (_, bars))| ClientLane {
-        session: None,
-        number,
-        next: None,
-        bars,
-    });
-    let is_unknown = |(_, call): &&(NodeId, ClientCall)| call.end == CallEnd::Unknown;
+pub(super) fn build_clients_view(calls: &VecDeque<(NodeId, ClientCall)>, is_complete: bool) -> ClientsView {
+    let lanes = (1..)
+        .zip(assign_to_lanes(calls))
+        .map(|(number, lane)| ClientLane {
+            session: None,
+            number,
+            next: None,
+            bars: lane.bars,
+        });
+    let unknown_count = calls
+        .iter()
+        .filter(|(_, call)| call.end == CallEnd::Unknown)
+        .count();
+
     ClientsView {
         lanes: lanes.collect(),
         calls: calls.len(),
-        unknown: calls.iter().filter(is_unknown).count(),
-        verdict: verdict(calls, is_complete),
+        unknown: unknown_count,
+        verdict: check_linearizability(calls, is_complete),
         witness: None,
     }
 }
 
-fn bar(server: NodeId, call: &ClientCall) -> ClientBar {
-    let (called, ended) = (
-        VirtualTime::from_nanos(call.called),
-        VirtualTime::from_nanos(call.ended),
-    );
+/// Puts each request into the first lane that is free when the request begins.
+fn assign_to_lanes(calls: &VecDeque<(NodeId, ClientCall)>) -> Vec<RequestLane> {
+    let mut calls_by_start: Vec<_> = calls.iter().collect();
+    calls_by_start.sort_by_key(|(_, call)| call.called);
+
+    let mut lanes: Vec<RequestLane> = Vec::new();
+    for (server, call) in calls_by_start {
+        let bar = to_client_bar(*server, call);
+        // The bar of a request with an unknown result has no end.
+        let free_from = match call.end {
+            CallEnd::Unknown => u64::MAX,
+            CallEnd::Done | CallEnd::Value(_) | CallEnd::Refused => call.ended,
+        };
+
+        match lanes.iter_mut().find(|lane| lane.free_from <= call.called) {
+            Some(lane) => {
+                lane.free_from = free_from;
+                lane.bars.push(bar);
+            }
+            None => lanes.push(RequestLane {
+                free_from,
+                bars: vec![bar],
+            }),
+        }
+    }
+    lanes
+}
+
+/// Converts a request to `server` into a bar, with a label such as `x=1`, `x?` or `delete x`.
+fn to_client_bar(server: NodeId, call: &ClientCall) -> ClientBar {
     let key = &call.key;
-    let (words, way) = match &call.action {
+    let (label, read_way) = match &call.action {
         CallAction::Read => (format!("{key}?"), Some(ReadWay::Index)),
         CallAction::ReadLocal => (format!("{key}?"), None),
         CallAction::Write(value) => (format!("{key}={value}"), None),
         CallAction::Delete => (format!("delete {key}"), None),
     };
-    let answer = |answer: &str| BarEnd::Answered {
-        at: ended,
+
+    let called_at = VirtualTime::from_nanos(call.called);
+    let ended_at = VirtualTime::from_nanos(call.ended);
+    let answered_with = |answer: &str| BarEnd::Answered {
+        at: ended_at,
         answer: answer.to_owned(),
     };
+    let end = match &call.end {
+        CallEnd::Done => answered_with("ok"),
+        CallEnd::Value(value) => answered_with(value.as_deref().unwrap_or("none")),
+        CallEnd::Refused => BarEnd::Refused(ended_at),
+        CallEnd::Unknown => BarEnd::Unknown(ended_at),
+    };
+
     ClientBar {
-        words,
+        words: label,
         serial: None,
-        way,
+        way: read_way,
         is_repeated: false,
-        called,
-        tries: vec![(called, server)],
-        end: match &call.end {
-            CallEnd::Done => answer("ok"),
-            CallEnd::Value(value) => answer(value.as_deref().unwrap_or("none")),
-            CallEnd::Refused => BarEnd::Refused(ended),
-            CallEnd::Unknown => BarEnd::Unknown(ended),
-        },
+        called: called_at,
+        tries: vec![(called_at, server)],
+        end,
     }
 }
 
-/// Checks if the answers are linearizable.
-fn verdict(calls: &VecDeque<(NodeId, ClientCall)>, is_complete: bool) -> ClientsVerdict {
-    let mut operations: Vec<Operation> = Vec::new();
-    for (client, (_, call)) in (1..).zip(calls) {
-        let action = match &call.action {
-            CallAction::Read => Action::Get,
-            CallAction::ReadLocal => continue,
-            CallAction::Write(value) => Action::Set(value.clone()),
-            CallAction::Delete => Action::Delete,
-        };
-        let operation = Operation::of(client, call.key.as_str(), action).called(call.called);
-        operations.push(match &call.end {
-            CallEnd::Refused => continue,
-            CallEnd::Unknown => operation,
-            CallEnd::Done => operation.answered(call.ended, Answer::Done),
-            CallEnd::Value(value) => operation.answered(call.ended, Answer::Value(value.clone())),
-        });
-    }
+/// Checks if the answers are linearizable. A failure counts only if `is_complete`, because a
+/// missing request could explain it.
+fn check_linearizability(calls: &VecDeque<(NodeId, ClientCall)>, is_complete: bool) -> ClientsVerdict {
     if calls.is_empty() {
         return ClientsVerdict::Nothing;
     }
-    operations.extend(earlier(calls));
+
+    // Each request counts as a separate client.
+    let mut operations: Vec<Operation> = (1..)
+        .zip(calls)
+        .filter_map(|(client, (_, call))| to_operation(client, call))
+        .collect();
+    operations.extend(infer_earlier_writes(calls));
     let history = History {
         operations,
         ..History::default()
     };
+
     let report = judge(&history, LIMITS);
     match (report.verdict(), report.failures.first()) {
         (Verdict::NotLinearizable, Some(failure)) if is_complete => {
@@ -119,25 +136,49 @@ fn verdict(calls: &VecDeque<(NodeId, ClientCall)>, is_complete: bool) -> Clients
     }
 }
 
+/// Converts a request into an operation for the linearizability check. Returns `None` for a local
+/// read, which may be stale, and for a refused request, which has no effect.
+fn to_operation(client: u64, call: &ClientCall) -> Option<Operation> {
+    let action = match &call.action {
+        CallAction::Read => Action::Get,
+        CallAction::ReadLocal => return None,
+        CallAction::Write(value) => Action::Set(value.clone()),
+        CallAction::Delete => Action::Delete,
+    };
+
+    let operation = Operation::of(client, call.key.as_str(), action).called(call.called);
+    match &call.end {
+        CallEnd::Refused => None,
+        CallEnd::Unknown => Some(operation),
+        CallEnd::Done => Some(operation.answered(call.ended, Answer::Done)),
+        CallEnd::Value(value) => Some(operation.answered(call.ended, Answer::Value(value.clone()))),
+    }
+}
+
 /// Returns a write for each value that a client read before any known request wrote it. These values
 /// are older than the first known request.
-fn earlier(calls: &VecDeque<(NodeId, ClientCall)>) -> Vec<Operation> {
-    let mut earlier: BTreeSet<(&str, &str)> = BTreeSet::new();
+fn infer_earlier_writes(calls: &VecDeque<(NodeId, ClientCall)>) -> Vec<Operation> {
+    let mut unexplained_values: BTreeSet<(&str, &str)> = BTreeSet::new();
     for (_, read) in calls {
-        let CallEnd::Value(Some(value)) = &read.end else {
+        let CallEnd::Value(Some(read_value)) = &read.end else {
             continue;
         };
-        let is_write = |(_, write): &(NodeId, ClientCall)| {
+
+        let has_known_write = calls.iter().any(|(_, write)| {
             write.key == read.key
                 && write.called < read.ended
-                && matches!(&write.action, CallAction::Write(written) if written == value)
-        };
-        if !calls.iter().any(is_write) {
-            earlier.insert((&read.key, value));
+                && matches!(&write.action, CallAction::Write(value) if value == read_value)
+        });
+        if !has_known_write {
+            unexplained_values.insert((&read.key, read_value));
         }
     }
-    let write = |(key, value): (&str, &str)| Operation::of(0, key, Action::Set(value.to_owned()));
-    earlier.into_iter().map(write).collect()
+
+    // The known requests have client numbers from 1 on, so 0 is free.
+    unexplained_values
+        .into_iter()
+        .map(|(key, value)| Operation::of(0, key, Action::Set(value.to_owned())))
+        .collect()
 }
 
 #[cfg(test)]
@@ -145,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_request_follows_one_with_an_unknown_result() {
+    fn request_with_unknown_result_blocks_its_lane() {
         let call = |called: u64, end: CallEnd| {
             let call = ClientCall {
                 called,
@@ -162,7 +203,7 @@ mod tests {
             call(20, CallEnd::Refused),
             call(30, CallEnd::Done),
         ];
-        let view = view(&calls.into(), true);
+        let view = build_clients_view(&calls.into(), true);
         let bars = view.lanes.iter().map(|lane| lane.bars.len());
         assert_eq!(bars.collect::<Vec<_>>(), [2, 2]);
     }

@@ -20,20 +20,21 @@ use crate::store::observed::ObservedDesk;
 /// Longer than anything takes that does not hang.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-fn read(client: &Client, after: u64) -> JournalPage {
+/// Polls a server's journal until the page after this position arrives.
+fn read_journal_page(client: &Client, after: u64) -> JournalPage {
     let mut page = pin!(client.journal(after));
-    let begun = Instant::now();
+    let started_at = Instant::now();
     loop {
         if let Poll::Ready(page) = page.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             return page.unwrap();
         }
-        assert!(begun.elapsed() < TIMEOUT, "no page");
+        assert!(started_at.elapsed() < TIMEOUT, "no page");
         std::thread::sleep(Duration::from_millis(1));
     }
 }
 
 /// Records a cluster in this process that gets a value, and then another leader.
-fn recording() -> Vec<Observation> {
+fn record_leader_change() -> Vec<Observation> {
     let cluster = Cluster::local(3, KeyValue::default).unwrap();
     cluster.wait_for_leader();
     let clients: Vec<Client> = cluster
@@ -41,43 +42,57 @@ fn recording() -> Vec<Observation> {
         .iter()
         .map(raft_server::Server::client)
         .collect();
-    let (mut observations, mut after) = (Vec::new(), Vec::new());
-    let mut begun = 0;
+
+    // Read the initial state of each server.
+    let mut reports = Vec::new();
+    let mut journal_positions = Vec::new();
+    let mut start_nanos = 0;
     for client in &clients {
-        let page = read(client, 0);
-        begun = page.now.max(begun);
-        after.push(page.next);
+        let page = read_journal_page(client, 0);
+        start_nanos = page.now.max(start_nanos);
+        journal_positions.push(page.next);
         let state = page.state.expect("the first page has the state");
-        let what = Observed::State(page.id, page.incarnation, state);
-        observations.push((page.now, what));
+        reports.push((page.now, Observed::State(page.id, page.incarnation, state)));
     }
+
+    // Write a value, and wait until all servers know another leader.
     let leader = cluster.wait_for_leader();
     leader.propose_command("x=1").wait().unwrap();
     leader.step_down().wait().unwrap();
-    let old = leader.id();
-    let is_over = |status: &raft_server::Status| status.leader.is_some_and(|leader| leader != old);
+    let old_leader = leader.id();
+    let has_new_leader =
+        |status: &raft_server::Status| status.leader.is_some_and(|leader| leader != old_leader);
     for client in &clients {
-        client.watch().wait_for(is_over, TIMEOUT).expect("another leader");
+        client
+            .watch()
+            .wait_for(has_new_leader, TIMEOUT)
+            .expect("another leader");
     }
-    for (client, after) in clients.iter().zip(after) {
-        let page = read(client, after);
+
+    // Read the steps that the servers have taken meanwhile.
+    for (client, position) in clients.iter().zip(journal_positions) {
+        let page = read_journal_page(client, position);
         assert!(page.state.is_none() && !page.steps.is_empty());
-        let steps = page.steps.into_iter();
-        observations.extend(steps.map(|step| (step.at, Observed::Step(page.id, Box::new(step)))));
+        for step in page.steps {
+            reports.push((step.at, Observed::Step(page.id, Box::new(step))));
+        }
     }
     cluster.shutdown();
-    // The states were read one after the other, so they count from the last one.
-    let since = |at: u64| VirtualTime::from_nanos(at.saturating_sub(begun));
-    let observations = observations
+
+    // The states were read one after the other, so times count from the last one.
+    let mut observations: Vec<_> = reports
         .into_iter()
-        .map(|(at, what)| Observation { at: since(at), what });
-    let mut observations: Vec<_> = observations.collect();
+        .map(|(nanos, report)| Observation {
+            at: VirtualTime::from_nanos(nanos.saturating_sub(start_nanos)),
+            what: report,
+        })
+        .collect();
     observations.sort_by_key(|observation| observation.at);
     observations
 }
 
 /// Runs a recording to its end, and returns the story and the violated properties.
-fn play(recording: Vec<Observation>) -> (Vec<String>, Vec<Property>) {
+fn play_to_end(recording: Vec<Observation>) -> (Vec<String>, Vec<Property>) {
     let mut world = ObservedWorld::recorded(recording);
     while world.step() || world.is_halted() {
         world.go_on();
@@ -87,16 +102,16 @@ fn play(recording: Vec<Observation>) -> (Vec<String>, Vec<Property>) {
 }
 
 #[test]
-fn a_recording_tells_what_happened_and_its_checks_notice_a_second_leader() {
-    let mut recording = recording();
-    let (story, broken) = play(recording.clone());
-    let has = |text: &str| story.iter().any(|line| line.contains(text));
-    assert!(has("x=1") && has("commits"), "{story:#?}");
-    assert!(has("leads term"), "{story:#?}");
+fn recording_is_narrated_and_checks_detect_second_leader() {
+    let mut recording = record_leader_change();
+    let (story, broken) = play_to_end(recording.clone());
+    let has_line_with = |text: &str| story.iter().any(|line| line.contains(text));
+    assert!(has_line_with("x=1") && has_line_with("commits"), "{story:#?}");
+    assert!(has_line_with("leads term"), "{story:#?}");
     assert!(broken.is_empty(), "{broken:?}\n{story:#?}");
 
     // The same run, but another server also claims to lead the last term.
-    let led = recording
+    let last_leader = recording
         .iter()
         .rev()
         .find_map(|observation| match &observation.what {
@@ -105,7 +120,7 @@ fn a_recording_tells_what_happened_and_its_checks_notice_a_second_leader() {
             }
             _ => None,
         });
-    let (leader, term) = led.expect("a server leads");
+    let (leader, term) = last_leader.expect("a server leads");
     let follower = recording
         .iter_mut()
         .rev()
@@ -114,16 +129,18 @@ fn a_recording_tells_what_happened_and_its_checks_notice_a_second_leader() {
             _ => None,
         });
     follower.expect("a follower").summary.role = RoleName::Leader;
-    assert!(play(recording).1.contains(&Property::ElectionSafety));
+    let (_, broken) = play_to_end(recording);
+    assert!(broken.contains(&Property::ElectionSafety));
 }
 
 /// A server can refuse the command of the user, and then append that of another client.
 #[test]
 fn a_refused_command_is_not_mistaken_for_a_later_one() {
-    let mut recording = recording();
+    let mut recording = record_leader_change();
     let is_step = |observation: &Observation| matches!(observation.what, Observed::Step(..));
-    let first = recording.iter().position(is_step).expect("a step");
-    let at = recording[first].at;
+    let first_step = recording.iter().position(is_step).expect("a step");
+    let time = recording[first_step].at;
+
     // Whichever server leads, the command was for it.
     let refused = (1..=3).flat_map(|id| {
         let command = Command::Propose {
@@ -137,29 +154,34 @@ fn a_refused_command_is_not_mistaken_for_a_later_one() {
         };
         [Observed::Commanded(command), failed]
     });
-    let refused: Vec<_> = refused.map(|what| Observation { at, what }).collect();
-    recording.splice(first..first, refused);
-    let (story, _) = play(recording);
-    let is_about = |text: &str| story.iter().filter(|line| line.contains(text)).count();
-    assert_eq!(is_about("you propose secret=two"), 3, "{story:#?}");
-    assert_eq!(is_about("secret=two was refused"), 3, "{story:#?}");
-    assert_eq!(is_about("secret=two"), 6, "{story:#?}");
-    assert!(is_about(" x=1") > 1, "{story:#?}");
+    let refused: Vec<_> = refused
+        .map(|report| Observation {
+            at: time,
+            what: report,
+        })
+        .collect();
+    recording.splice(first_step..first_step, refused);
+
+    let (story, _) = play_to_end(recording);
+    let count_lines_with = |text: &str| story.iter().filter(|line| line.contains(text)).count();
+    assert_eq!(count_lines_with("you propose secret=two"), 3, "{story:#?}");
+    assert_eq!(count_lines_with("secret=two was refused"), 3, "{story:#?}");
+    assert_eq!(count_lines_with("secret=two"), 6, "{story:#?}");
+    assert!(count_lines_with(" x=1") > 1, "{story:#?}");
 }
 
 /// A server that was cut off repeats its requests, and the others their refusals.
 #[test]
-fn a_repeated_step_is_told_once() {
-    let step = |recording: &[Observation]| {
-        let refusal = |observation: &Observation| match &observation.what {
-            Observed::Step(id, step) => Some((*id, step.clone())),
-            _ => None,
-        };
-        recording.iter().find_map(refusal).expect("a step")
-    };
-    let mut recording = recording();
-    let (id, mut step) = step(&recording);
-    let last = recording.last().expect("steps").at;
+fn repeated_step_is_narrated_once() {
+    let mut recording = record_leader_change();
+    let first_step = recording.iter().find_map(|observation| match &observation.what {
+        Observed::Step(id, step) => Some((*id, step.clone())),
+        _ => None,
+    });
+    let (id, mut step) = first_step.expect("a step");
+    let end = recording.last().expect("steps").at;
+
+    // Repeat a rejection three times in quick succession, and once much later.
     step.write = None;
     step.events = vec![Event::CheckFailed {
         leader: NodeId::new(9),
@@ -168,11 +190,13 @@ fn a_repeated_step_is_told_once() {
         hint: LogPosition::default(),
     }];
     for second in [1, 2, 3, 20] {
-        let at = VirtualTime::from_nanos(last.nanos() + second * 1_000_000_000);
-        let what = Observed::Step(id, step.clone());
-        recording.push(Observation { at, what });
+        recording.push(Observation {
+            at: VirtualTime::from_nanos(end.nanos() + second * 1_000_000_000),
+            what: Observed::Step(id, step.clone()),
+        });
     }
-    let (story, _) = play(recording);
+
+    let (story, _) = play_to_end(recording);
     let repeated = story.iter().filter(|line| line.contains("rejects"));
     assert_eq!(repeated.count(), 2, "{story:#?}");
 }
@@ -188,13 +212,14 @@ fn the_screen_offers_only_what_is_possible() {
         speed: Some(Speed::Max),
         ..Start::default()
     };
-    let world = ObservedWorld::recorded(recording());
+    let world = ObservedWorld::recorded(record_leader_change());
     let mut app = crate::app::start::observing(world, desk, start);
-    let all = keymap::help();
+
+    let all_keys = keymap::help();
     for (servers, proposes) in [(Servers::Live, true), (Servers::Recorded, false)] {
         let keys = keymap::help_for(servers);
         let offers = |text: &str| keys.iter().any(|hint| hint.what.contains(text));
-        assert!(all.iter().any(|hint| hint.what.contains("crash")) && !offers("crash"));
+        assert!(all_keys.iter().any(|hint| hint.what.contains("crash")) && !offers("crash"));
         assert!(!offers("partition") && !offers("workload") && offers("beginning"));
         assert_eq!(offers("write"), proposes, "{servers:?}");
     }
@@ -214,10 +239,11 @@ fn the_screen_offers_only_what_is_possible() {
         app.tick(Duration::from_millis(100));
     }
     assert_eq!(app.scene().view.pace, Pace::Paused);
-    let said = |app: &App<ObservedWorld>| app.scene().view.toast.as_ref().map(|toast| toast.text.clone());
+    let toast_text =
+        |app: &App<ObservedWorld>| app.scene().view.toast.as_ref().map(|toast| toast.text.clone());
     app.update(Action::ToggleRun);
-    assert!(said(&app).unwrap().contains("Home goes to the beginning"));
+    assert!(toast_text(&app).unwrap().contains("Home goes to the beginning"));
     app.update(Action::Ask(Question::Partition));
-    assert!(said(&app).unwrap().contains("This is a recording"));
+    assert!(toast_text(&app).unwrap().contains("This is a recording"));
     assert!(app.scene().view.overlay.is_none());
 }

@@ -29,16 +29,16 @@ use crate::cluster::session::Banner;
 const LOG_MAX: u64 = 2_000;
 
 /// A line that repeats another one is left out for this long.
-const REPETITION: Duration = Duration::from_secs(10);
+const REPETITION_WINDOW: Duration = Duration::from_secs(10);
 
-/// Maximum number of lines that are compared for this.
-const LINES_COMPARED: usize = 32;
+/// Maximum number of recent lines that are remembered to detect repetitions.
+const RECENT_STEPS_MAX: usize = 32;
 
 /// Maximum number of client requests that are kept.
 const CALLS_MAX: usize = 256;
 
 /// The properties that can be checked if the order of events on different servers is uncertain.
-const WITHOUT_ORDER: [Property; 8] = [
+const ORDER_INDEPENDENT_PROPERTIES: [Property; 8] = [
     Property::ElectionSafety,
     Property::LeaderAppendOnly,
     Property::LogMatching,
@@ -54,12 +54,12 @@ const WITHOUT_ORDER: [Property; 8] = [
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct ObservedView {
     pub(super) now: VirtualTime,
-    /// Number of observations up to now.
-    pub(super) place: usize,
-    /// Number of observations before the first known one.
-    pub(super) forgotten: u64,
-    /// Number of observations at exactly this time.
-    pub(super) carried_out: u32,
+    /// Number of stored observations that are applied, and so the index of the next one.
+    pub(super) applied_count: usize,
+    /// Number of observations before the first stored one.
+    pub(super) forgotten_count: u64,
+    /// Number of applied observations whose time is exactly `now`.
+    pub(super) applied_at_now: u32,
     pub(super) nodes: BTreeMap<NodeId, NodeView>,
     pub(super) incarnations: BTreeMap<NodeId, Incarnation>,
     pub(super) narrator: Narrator,
@@ -70,16 +70,19 @@ pub struct ObservedView {
     /// True if the order of events on different servers is certain.
     pub(super) has_order: bool,
     /// Properties that were violated. Each stops time only once.
-    pub(super) broken: BTreeSet<Property>,
+    pub(super) violated_properties: BTreeSet<Property>,
     pub(super) violation: Option<Banner>,
     pub(super) is_halted: bool,
-    pub(super) told: u64,
+    /// Number of story lines so far.
+    pub(super) line_count: u64,
     /// The last lines about single steps, with their times.
-    pub(super) last_steps: VecDeque<(VirtualTime, String)>,
+    pub(super) recent_steps: VecDeque<(VirtualTime, String)>,
+    /// The latest client requests, each with the server that received it.
     pub(super) calls: VecDeque<(NodeId, ClientCall)>,
-    pub(super) heard: u64,
+    /// Number of client requests so far, including those that were dropped from `calls`.
+    pub(super) call_count: u64,
     /// Keys that the user reads, until a server answers.
-    pub(super) reads: Vec<String>,
+    pub(super) pending_reads: Vec<String>,
     /// False if a server was unreachable, so that the screen does not know everything.
     pub(super) is_complete: bool,
 }
@@ -88,30 +91,30 @@ impl ObservedView {
     pub(super) fn new() -> Self {
         Self {
             now: VirtualTime::default(),
-            place: 0,
-            forgotten: 0,
-            carried_out: 0,
+            applied_count: 0,
+            forgotten_count: 0,
+            applied_at_now: 0,
             nodes: BTreeMap::new(),
             incarnations: BTreeMap::new(),
             narrator: Narrator::new(KeyValue::describe),
             is_printed: false,
             checker: None,
             has_order: true,
-            broken: BTreeSet::new(),
+            violated_properties: BTreeSet::new(),
             violation: None,
             is_halted: false,
-            told: 0,
-            last_steps: VecDeque::new(),
+            line_count: 0,
+            recent_steps: VecDeque::new(),
             calls: VecDeque::new(),
-            heard: 0,
-            reads: Vec::new(),
+            call_count: 0,
+            pending_reads: Vec::new(),
             is_complete: true,
         }
     }
 
-    pub(super) fn snapshot(&self) -> ClusterView {
-        let mut cluster = self.snapshot_of_all();
-        // A server that was removed and does not run is not interesting any more.
+    /// Returns the view of the cluster, without servers that were removed and are unreachable.
+    pub(super) fn to_cluster_view(&self) -> ClusterView {
+        let mut cluster = self.to_view_with_all_servers();
         if let Some(configuration) = cluster.configuration().cloned() {
             let is_shown = |node: &NodeView| node.unreachable.is_none() || configuration.is_member(node.id);
             cluster.nodes.retain(is_shown);
@@ -119,7 +122,8 @@ impl ObservedView {
         cluster
     }
 
-    fn snapshot_of_all(&self) -> ClusterView {
+    /// Returns the view of all known servers. Fields that only a simulation knows stay empty.
+    fn to_view_with_all_servers(&self) -> ClusterView {
         ClusterView {
             now: self.now,
             seed: 0,
@@ -130,7 +134,11 @@ impl ObservedView {
             partition: Vec::new(),
             links: BTreeMap::new(),
             trace_hash: 0,
-            broken: self.broken.iter().map(|property| property.title()).collect(),
+            broken: self
+                .violated_properties
+                .iter()
+                .map(|property| property.title())
+                .collect(),
             gossip: BTreeMap::new(),
             delivered: 0,
             committed: self
@@ -143,102 +151,146 @@ impl ObservedView {
     }
 
     /// True if every member of the cluster has reported its state, or can't be reached.
-    pub(super) fn is_cluster_known(&self) -> bool {
-        let cluster = self.snapshot_of_all();
+    pub(super) fn knows_all_members(&self) -> bool {
+        let cluster = self.to_view_with_all_servers();
         cluster.configuration().is_some_and(|configuration| {
             let members = configuration.members();
             members.iter().all(|id| self.nodes.contains_key(id))
         })
     }
 
-    /// Moves time to the next observation, and returns the new lines of the story.
-    pub(super) fn apply(&mut self, observation: &Observation) -> Vec<NarratedLine> {
-        let Observation { at, what } = observation;
-        if *at > self.now {
-            (self.now, self.carried_out) = (*at, 0);
+    /// Moves time forward to `time`. Does nothing if it is not in the future.
+    pub(super) fn advance_time_to(&mut self, time: VirtualTime) {
+        if time > self.now {
+            self.now = time;
+            self.applied_at_now = 0;
         }
-        self.place += 1;
-        self.carried_out += 1;
+    }
+
+    /// Applies the next observation, and returns the new lines of the story.
+    pub(super) fn apply_observation(&mut self, observation: &Observation) -> Vec<NarratedLine> {
+        self.advance_time_to(observation.at);
+        self.applied_count += 1;
+        self.applied_at_now += 1;
+
+        // The narrator describes Raft events and commands. A status line is about the observation
+        // itself, of which the narrator knows nothing.
         let mut lines = Vec::new();
-        // A line about the observation itself, of which the narrator knows nothing.
-        let mut own = None;
-        match what {
-            Observed::State(id, incarnation, state) => own = self.find(*id, *incarnation, state),
-            Observed::Gap(id) => self.forget(*id),
-            Observed::Step(id, step) => self.step(*id, step, &mut lines),
-            Observed::Unreachable(id, reason) => own = self.lose(*id, reason),
+        let mut status_line = None;
+        match &observation.what {
+            Observed::State(id, incarnation, state) => {
+                status_line = self.replace_server_state(*id, *incarnation, state);
+            }
+            Observed::Gap(id) => self.remove_from_checker(*id),
+            Observed::Step(id, step) => lines = self.apply_step(*id, step),
+            Observed::Unreachable(id, reason) => status_line = self.mark_unreachable(*id, reason),
             Observed::Called(id, call) => {
-                if self.calls.len() == CALLS_MAX {
-                    self.calls.pop_front();
-                }
-                self.calls.push_back((*id, call.clone()));
-                self.heard += 1;
-                own = self.answer(*id, call);
+                self.record_call(*id, call);
+                status_line = self.complete_pending_read(*id, call);
             }
             Observed::Commanded(command) => {
-                self.reads.extend(key_read(command));
-                let (at, ordinal) = (self.now, self.place as u64);
-                let what = TraceEvent::Commanded(command.clone());
-                lines.extend(tell_command_with_meaning(
-                    &mut self.narrator,
-                    &Record { at, ordinal, what },
-                ));
+                if let Some(line) = self.record_user_command(command) {
+                    lines.push(line);
+                }
             }
             Observed::Failed {
                 command,
                 outcome,
                 reason,
-            } => own = Some(self.fail(command, outcome, reason)),
+            } => status_line = Some(self.record_failed_command(command, outcome, reason)),
             Observed::ClocksDiffer => {
                 self.has_order = false;
-                self.checker = self.checker.take().map(|checker| checker.watching(WITHOUT_ORDER));
+                self.checker = self
+                    .checker
+                    .take()
+                    .map(|checker| checker.watching(ORDER_INDEPENDENT_PROPERTIES));
             }
         }
-        lines.extend(own.map(|line| (line, plain_meaning(&mut self.narrator))));
-        lines.retain(|(line, _)| !self.is_repeated(line));
-        self.told += lines.len() as u64;
+        if let Some(line) = status_line {
+            lines.push((line, plain_meaning(&mut self.narrator)));
+        }
+
+        self.drop_repeated_steps(&mut lines);
+        self.line_count += lines.len() as u64;
         lines
     }
 
-    fn tell(&mut self, what: TraceEvent) -> Vec<NarratedLine> {
-        let (at, ordinal) = (self.now, self.place as u64);
+    /// Stores a client's request to a server. Only the last [`CALLS_MAX`] requests are kept.
+    fn record_call(&mut self, server: NodeId, call: &ClientCall) {
+        if self.calls.len() == CALLS_MAX {
+            self.calls.pop_front();
+        }
+        self.calls.push_back((server, call.clone()));
+        self.call_count += 1;
+    }
+
+    /// Returns the story line for a command of the user. A read is remembered until its answer.
+    fn record_user_command(&mut self, command: &Command) -> Option<NarratedLine> {
+        if let Some(key) = key_read_by(command) {
+            self.pending_reads.push(key);
+        }
+
+        let record = self.to_trace_record(TraceEvent::Commanded(command.clone()));
+        tell_command_with_meaning(&mut self.narrator, &record)
+    }
+
+    /// Stamps an event with the time and the number of the current observation.
+    fn to_trace_record(&self, event: TraceEvent) -> Record {
+        Record {
+            at: self.now,
+            ordinal: self.applied_count as u64,
+            what: event,
+        }
+    }
+
+    /// Returns the story lines for an event of the current observation.
+    fn narrate_event(&mut self, event: TraceEvent) -> Vec<NarratedLine> {
         if self.is_printed {
             keep_notation(&mut self.narrator);
         }
-        tell_with_meanings(&mut self.narrator, &[Record { at, ordinal, what }], &[])
+
+        let record = self.to_trace_record(event);
+        tell_with_meanings(&mut self.narrator, &[record], &[])
     }
 
-    /// Returns true if the story has just told the same step. A server that was cut off tries the same
-    /// again and again, and these lines would push out the important ones.
-    fn is_repeated(&mut self, line: &StoryLine) -> bool {
-        if line.weight != Weight::Step {
-            return false;
-        }
-        // How long ago a server has heard from its leader is different each time.
-        let words: Vec<&str> = line.long.split(' ').collect();
-        let is_kept = |place: &usize| words.get(place + 1) != Some(&"ms");
-        let text: String = (0..words.len())
-            .filter(is_kept)
-            .map(|place| words[place])
-            .collect();
-        self.last_steps.retain(|(at, _)| self.now.since(*at) < REPETITION);
-        if self.last_steps.iter().any(|(_, last)| *last == text) {
-            return true;
-        }
-        if self.last_steps.len() == LINES_COMPARED {
-            self.last_steps.pop_front();
-        }
-        self.last_steps.push_back((self.now, text));
-        false
+    /// Removes lines about steps that the story has told recently, and remembers the other steps. A
+    /// server that was cut off retries again and again, and these lines would push out important
+    /// ones.
+    fn drop_repeated_steps(&mut self, lines: &mut Vec<NarratedLine>) {
+        let now = self.now;
+        lines.retain(|(line, _)| {
+            if line.weight != Weight::Step {
+                return true;
+            }
+
+            let key = repetition_key(line);
+            self.recent_steps
+                .retain(|(time, _)| now.since(*time) < REPETITION_WINDOW);
+            let is_repeated = self.recent_steps.iter().any(|(_, recent_key)| *recent_key == key);
+            if is_repeated {
+                return false;
+            }
+
+            if self.recent_steps.len() == RECENT_STEPS_MAX {
+                self.recent_steps.pop_front();
+            }
+            self.recent_steps.push_back((now, key));
+            true
+        });
     }
 
-    /// Describes the failure of a command of the user.
-    fn fail(&mut self, command: &Command, outcome: &str, reason: &str) -> StoryLine {
-        if let Some(key) = key_read(command)
-            && let Some(read) = self.reads.iter().position(|read| *read == key)
+    /// Returns the story line for a failed command of the user, e.g. `result: x=1 was refused`. If
+    /// the command was a read, it is no longer pending.
+    fn record_failed_command(&mut self, command: &Command, outcome: &str, reason: &str) -> StoryLine {
+        if let Some(key) = key_read_by(command)
+            && let Some(index) = self
+                .pending_reads
+                .iter()
+                .position(|pending_key| *pending_key == key)
         {
-            self.reads.remove(read);
+            self.pending_reads.remove(index);
         }
+
         let rule = "A request that was refused has no effect. If there was no answer, it can still take \
                     effect";
 
@@ -246,21 +298,54 @@ impl ObservedView {
         let short = format!("result: {outcome}");
         StoryLine {
             long: format!("{short}: {reason}"),
-            ..self.line(None, short, Weight::Turn, None, rule)
+            ..self.build_line(None, short, Weight::Turn, None, rule)
         }
     }
 
-    /// Takes over the complete state of a server.
-    fn find(&mut self, id: NodeId, incarnation: Incarnation, state: &NodeState) -> Option<StoryLine> {
+    /// Replaces a server's state by a complete report. Returns a story line about the reason for
+    /// the report, or `None` if the server was not known before.
+    fn replace_server_state(
+        &mut self,
+        id: NodeId,
+        incarnation: Incarnation,
+        state: &NodeState,
+    ) -> Option<StoryLine> {
+        let entries = Entries::new(state.base.index.next(), state.log.clone());
+        let log = Log::recovered(state.base, Arc::clone(&state.configuration), entries.clone());
+        let last_index = log.last_index();
+
+        let previous_view = self.nodes.insert(id, build_node_view(id, &state.summary, log));
+        let previous_incarnation = self.incarnations.insert(id, incarnation);
+        self.narrator = Narrator::from_here::<KeyValue>(&self.to_cluster_view());
+        self.check_reported_state(id, state, &entries);
+
+        let was_unreachable = previous_view?.unreachable.is_some();
+        let term = state.summary.term;
+        let line = if previous_incarnation.is_none() {
+            let text = format!("{id} can be reached: term {term}, last entry {last_index}");
+            let rule = "The screen asks each server for its last steps";
+            self.build_line(id, text, Weight::Turn, None, rule)
+        } else if previous_incarnation != Some(incarnation) {
+            let text = format!("{id} has restarted: term {term}, last entry {last_index}");
+            let rule = "A server starts with the term, vote and log on its disk";
+            self.build_line(id, text, Weight::Turn, None, rule)
+        } else if was_unreachable {
+            let text = format!("{id} can be reached again");
+            let rule = "It was running all the time";
+            self.build_line(id, text, Weight::Turn, None, rule)
+        } else {
+            let text = format!("{id} did more than the screen can show");
+            let rule = "A server keeps only its last steps for the screen";
+            self.build_line(id, text, Weight::Step, None, rule)
+        };
+        Some(line)
+    }
+
+    /// Passes the complete state of a server to the safety checks. `entries` is its log.
+    fn check_reported_state(&mut self, id: NodeId, state: &NodeState, entries: &Entries) {
         let NodeState { summary, base, .. } = state;
-        let entries = Entries::new(base.index.next(), state.log.clone());
-        let log = Log::recovered(*base, Arc::clone(&state.configuration), entries.clone());
-        let last = log.last_index();
-        let known = self.nodes.insert(id, view_of(id, summary, log));
-        let before = self.incarnations.insert(id, incarnation);
-        self.narrator = Narrator::from_here::<KeyValue>(&self.snapshot());
         let Summary { term, vote, .. } = *summary;
-        self.check(&Fact::Found(Found {
+        self.check_fact(&Fact::Found(Found {
             node: id,
             ballot: Ballot { term, vote },
             ballot_write: None,
@@ -269,77 +354,60 @@ impl ObservedView {
                 configuration: Some(&state.configuration),
                 snapshot: None,
             },
-            log: &entries,
+            log: entries,
             on_disk: summary.durable,
             under_way: &state.writes,
             commit: summary.commit,
             applied: summary.applied,
         }));
         if summary.role == RoleName::Leader {
-            self.check(&Fact::Led { node: id, term });
+            self.check_fact(&Fact::Led { node: id, term });
         }
-        let known = known?;
-        let (text, weight, rule) = if before.is_none() {
-            let text = format!("{id} can be reached: term {term}, last entry {last}");
-            (
-                text,
-                Weight::Turn,
-                "The screen asks each server for its last steps",
-            )
-        } else if before != Some(incarnation) {
-            let text = format!("{id} has restarted: term {term}, last entry {last}");
-            (
-                text,
-                Weight::Turn,
-                "A server starts with the term, vote and log on its disk",
-            )
-        } else if known.unreachable.is_some() {
-            let text = format!("{id} can be reached again");
-            (text, Weight::Turn, "It was running all the time")
-        } else {
-            let text = format!("{id} did more than the screen can show");
-            (
-                text,
-                Weight::Step,
-                "A server keeps only its last steps for the screen",
-            )
-        };
-        Some(self.line(id, text, weight, None, rule))
     }
 
-    /// Describes the answer to a read of the user.
-    fn answer(&mut self, id: NodeId, call: &ClientCall) -> Option<StoryLine> {
+    /// If `call` answers a pending read of the user, returns a story line such as
+    /// `S1 answers the read: x=1`. The read is then no longer pending.
+    fn complete_pending_read(&mut self, id: NodeId, call: &ClientCall) -> Option<StoryLine> {
         let CallEnd::Value(value) = &call.end else {
             return None;
         };
-        let read = self.reads.iter().position(|key| *key == call.key)?;
-        self.reads.remove(read);
+        let index = self.pending_reads.iter().position(|key| *key == call.key)?;
+        self.pending_reads.remove(index);
+
         let key = &call.key;
         let text = match value {
             Some(value) => format!("{id} answers the read: {key}={value}"),
             None => format!("{id} answers the read: {key} has no value"),
         };
         let rule = "A linearizable read sees everything that was acknowledged before it began";
-        Some(self.line(id, text, Weight::Turn, None, rule))
+        Some(self.build_line(id, text, Weight::Turn, None, rule))
     }
 
-    /// The checks must not compare other servers with an outdated state.
-    fn forget(&mut self, id: NodeId) {
+    /// Makes the safety checks forget a server, so that they don't compare the other servers with
+    /// its outdated state.
+    fn remove_from_checker(&mut self, id: NodeId) {
         if let Some(checker) = &mut self.checker {
             checker.forget(id);
         }
     }
 
-    /// Marks a server as unreachable. It keeps its last known state.
-    fn lose(&mut self, id: NodeId, reason: &str) -> Option<StoryLine> {
-        self.forget(id);
+    /// Marks a server as unreachable. It keeps its last known state. Returns a story line, unless
+    /// the server was unreachable already.
+    fn mark_unreachable(&mut self, id: NodeId, reason: &str) -> Option<StoryLine> {
+        self.remove_from_checker(id);
         self.is_complete = false;
+
         // If nothing is known about a server, it looks new.
-        let node = self.nodes.entry(id).or_insert_with(|| {
-            let state = Summary::default();
-            view_of(id, &state, Log::default())
-        });
-        let is_known = node.unreachable.replace(reason.to_owned()).is_some();
+        let node = self
+            .nodes
+            .entry(id)
+            .or_insert_with(|| build_node_view(id, &Summary::default(), Log::default()));
+        let was_unreachable = node.unreachable.is_some();
+        node.unreachable = Some(reason.to_owned());
+        if was_unreachable {
+            return None;
+        }
+
         let text = format!("{id} can't be reached: {reason}");
         let rule = "The server may have crashed, or only the way from this screen to it is broken. The \
                     screen shows its last known state";
@@ -349,11 +417,11 @@ impl ObservedView {
         } else {
             Mark::Cut
         };
-        let line = self.line(id, text, Weight::Turn, Some(mark), rule);
-        (!is_known).then_some(line)
+        Some(self.build_line(id, text, Weight::Turn, Some(mark), rule))
     }
 
-    fn line(
+    /// Builds a story line about the current observation. `rule` is the line's explanation.
+    fn build_line(
         &self,
         node: impl Into<Option<NodeId>>,
         text: String,
@@ -363,7 +431,7 @@ impl ObservedView {
     ) -> StoryLine {
         StoryLine {
             at: self.now,
-            ordinal: self.place as u64,
+            ordinal: self.applied_count as u64,
             node: node.into(),
             short: text.clone(),
             long: text,
@@ -377,66 +445,85 @@ impl ObservedView {
         }
     }
 
-    /// Applies one step of a server. The facts have the order that the checker needs.
-    fn step(&mut self, id: NodeId, step: &Step, lines: &mut Vec<NarratedLine>) {
+    /// Applies one step of a server, and returns its story lines. The facts must reach the checker
+    /// in this order: flushes, the write, leadership, the commit index, match indices.
+    fn apply_step(&mut self, id: NodeId, step: &Step) -> Vec<NarratedLine> {
         let Some(node) = self.nodes.get_mut(&id) else {
-            return;
+            return Vec::new();
         };
         let mut log = std::mem::take(&mut node.log);
-        let (before, term_before) = (node.commit, node.term);
+        let previous_commit = node.commit;
+        let previous_term = node.term;
         let Summary {
             role, term, commit, ..
         } = step.summary;
+
         for event in &step.events {
             if let Event::Flushed { sequence, .. } = event {
-                let through = *sequence;
-                self.check(&Fact::Durable { node: id, through });
+                self.check_fact(&Fact::Durable {
+                    node: id,
+                    through: *sequence,
+                });
             }
         }
-        let mut append = Entries::empty(log.last_index().next());
+
+        let mut appended = Entries::empty(log.last_index().next());
         if let Some(write) = &step.write {
-            append = Entries::new(write.first, write.append.clone());
-            write_to(&mut log, write, &append);
-            self.check_write(id, step, write, &append);
+            appended = Entries::new(write.first, write.append.clone());
+            apply_write_to_log(&mut log, write, &appended);
+            self.check_write(id, step, write, &appended);
         }
+
         if role == RoleName::Leader {
-            self.check(&Fact::Led { node: id, term });
+            self.check_fact(&Fact::Led { node: id, term });
         }
-        if commit != before {
-            self.check(&Fact::Committed {
+        if commit != previous_commit {
+            self.check_fact(&Fact::Committed {
                 node: id,
                 through: commit,
             });
         }
-        // The event of a new term does not contain it.
-        let is_adopted = |event: &Event| matches!(event, Event::AdoptedTerm { .. });
-        let known_term = if step.events.iter().any(is_adopted) {
-            term
-        } else {
-            term_before
-        };
-        self.narrator.learn(id, known_term, &append);
-        for event in &step.events {
-            if let Event::MatchAdvanced { follower, matched } = event {
-                let (follower, through) = (*follower, *matched);
-                self.check(&Fact::Matched {
-                    node: id,
-                    follower,
-                    through,
-                });
-            }
-            let event = event.clone();
-            lines.extend(self.tell(TraceEvent::Node { node: id, event }));
-        }
+
+        // `AdoptedTerm` does not contain the new term, so the narrator must learn it in advance.
+        let adopts_term = step
+            .events
+            .iter()
+            .any(|event| matches!(event, Event::AdoptedTerm { .. }));
+        let narrated_term = if adopts_term { term } else { previous_term };
+        self.narrator.learn(id, narrated_term, &appended);
+        let lines = self.check_and_narrate_events(id, &step.events);
         self.narrator
-            .learn(id, term, &Entries::empty(append.first_index()));
-        let mut view = view_of(id, &step.summary, log);
-        if let Some(node) = self.nodes.get(&id) {
-            count_votes(&mut view, node, &step.events);
+            .learn(id, term, &Entries::empty(appended.first_index()));
+
+        let mut new_view = build_node_view(id, &step.summary, log);
+        if let Some(previous_view) = self.nodes.get(&id) {
+            fill_in_votes(&mut new_view, previous_view, &step.events);
         }
-        self.nodes.insert(id, view);
+        self.nodes.insert(id, new_view);
+        lines
     }
 
+    /// Passes a server's new match indices to the safety checks, and returns the story lines for
+    /// its events.
+    fn check_and_narrate_events(&mut self, id: NodeId, events: &[Event]) -> Vec<NarratedLine> {
+        let mut lines = Vec::new();
+        for event in events {
+            if let Event::MatchAdvanced { follower, matched } = event {
+                self.check_fact(&Fact::Matched {
+                    node: id,
+                    follower: *follower,
+                    through: *matched,
+                });
+            }
+            lines.extend(self.narrate_event(TraceEvent::Node {
+                node: id,
+                event: event.clone(),
+            }));
+        }
+        lines
+    }
+
+    /// Passes a server's disk write to the safety checks.
     fn check_write(&mut self, id: NodeId, step: &Step, write: &JournalWrite, append: &Entries) {
         let Summary { term, vote, .. } = step.summary;
         // The contents of the snapshot are unknown, so they count as equal.
@@ -448,7 +535,7 @@ impl ObservedView {
                 configuration: Arc::clone(configuration),
                 data: SnapshotData::Memory(Bytes::new()),
             });
-        self.check(&Fact::Wrote {
+        self.check_fact(&Fact::Wrote {
             node: id,
             sequence: write.sequence,
             ballot: write.has_ballot.then_some(Ballot { term, vote }),
@@ -462,23 +549,32 @@ impl ObservedView {
         });
     }
 
-    /// Passes a fact to the checks. A violated property stops time once.
-    fn check(&mut self, fact: &Fact<'_>) {
-        if let (None, Fact::Found(found)) = (&self.checker, fact) {
-            let configuration = found.base.configuration.map(|known| Configuration::clone(known));
-            let checker = Checker::new(configuration.unwrap_or_default());
-            self.checker = Some(if self.has_order {
-                checker
-            } else {
-                checker.watching(WITHOUT_ORDER)
-            });
+    /// Passes a fact to the safety checks. The first violation of each property stops time.
+    fn check_fact(&mut self, fact: &Fact<'_>) {
+        // The checker needs a configuration, so it is created from the first complete state.
+        if self.checker.is_none()
+            && let Fact::Found(state) = fact
+        {
+            let configuration = state
+                .base
+                .configuration
+                .map(|shared| Configuration::clone(shared));
+            let mut checker = Checker::new(configuration.unwrap_or_default());
+            if !self.has_order {
+                checker = checker.watching(ORDER_INDEPENDENT_PROPERTIES);
+            }
+            self.checker = Some(checker);
         }
+
         let Some(checker) = &mut self.checker else {
             return;
         };
-        if let Err(violation) = checker.observe(fact)
-            && self.broken.insert(violation.property)
-        {
+        let Err(violation) = checker.observe(fact) else {
+            return;
+        };
+
+        let is_first_violation = self.violated_properties.insert(violation.property);
+        if is_first_violation {
             self.is_halted = true;
             self.violation = Some(Banner {
                 property: violation.property.title().to_owned(),
@@ -489,8 +585,22 @@ impl ObservedView {
     }
 }
 
-/// Returns the view of a server that can be reached.
-fn view_of(id: NodeId, summary: &Summary, log: Log) -> NodeView {
+/// Returns the text by which repeated lines are recognized: the line's words, without any number
+/// before `ms`. The time since a server last heard from its leader differs in each repetition.
+fn repetition_key(line: &StoryLine) -> String {
+    let words: Vec<&str> = line.long.split(' ').collect();
+    let mut key = String::new();
+    for (index, word) in words.iter().enumerate() {
+        let is_duration = words.get(index + 1) == Some(&"ms");
+        if !is_duration {
+            key.push_str(word);
+        }
+    }
+    key
+}
+
+/// Builds the view of a reachable server. Fields that a real server doesn't report stay empty.
+fn build_node_view(id: NodeId, summary: &Summary, log: Log) -> NodeView {
     let Summary {
         leader, term, vote, ..
     } = *summary;
@@ -500,7 +610,10 @@ fn view_of(id: NodeId, summary: &Summary, log: Log) -> NodeView {
         };
         (peer, PeerView { matched, next, flow })
     });
-    let (granted, refused) = (BTreeSet::from([id]), BTreeSet::new());
+
+    // The summary has no tally, so a candidate starts with only its own vote.
+    let granted = BTreeSet::from([id]);
+    let refused = BTreeSet::new();
     let role = match summary.role {
         RoleName::Follower => RoleView::Follower { leader },
         RoleName::PreCandidate => RoleView::PreCandidate { granted, refused },
@@ -511,6 +624,13 @@ fn view_of(id: NodeId, summary: &Summary, log: Log) -> NodeView {
             lease_end: None,
         },
     };
+
+    let has_snapshot = summary.snapshot > LogIndex::GENESIS;
+    let snapshot = has_snapshot.then(|| SnapshotView {
+        last: log.position_at(summary.snapshot).unwrap_or(log.base()),
+        bytes: 0,
+    });
+
     NodeView {
         id,
         condition: Condition::Up,
@@ -520,10 +640,7 @@ fn view_of(id: NodeId, summary: &Summary, log: Log) -> NodeView {
         commit: summary.commit,
         applied: summary.applied,
         durable: summary.durable,
-        snapshot: (summary.snapshot > LogIndex::GENESIS).then(|| SnapshotView {
-            last: log.position_at(summary.snapshot).unwrap_or(log.base()),
-            bytes: 0,
-        }),
+        snapshot,
         log,
         taking: None,
         incoming: None,
@@ -541,8 +658,8 @@ fn view_of(id: NodeId, summary: &Summary, log: Log) -> NodeView {
     }
 }
 
-/// Returns the key that a command reads.
-fn key_read(command: &Command) -> Option<String> {
+/// Returns the key that a command reads, e.g. `x` for `get x`. Returns `None` if it is not a read.
+fn key_read_by(command: &Command) -> Option<String> {
     let query = match command {
         Command::Read { query, .. } => query.strip_prefix("get ").unwrap_or(query),
         Command::Propose { command, .. } => command.strip_prefix("get ")?,
@@ -551,47 +668,53 @@ fn key_read(command: &Command) -> Option<String> {
     Some(query.trim().to_owned())
 }
 
-/// Adds the votes of a candidate. They are in its events, or did not change.
-fn count_votes(node: &mut NodeView, before: &NodeView, events: &[Event]) {
-    let is_same_election = node.term == before.term;
-    let tally = events.iter().rev().find_map(|event| match event {
+/// Sets the votes of a candidate or pre-candidate, which its summary lacks. They come from the
+/// latest tally in `events`, or else from its previous view.
+fn fill_in_votes(node: &mut NodeView, previous: &NodeView, events: &[Event]) {
+    let latest_tally = events.iter().rev().find_map(|event| match event {
         Event::OwnVoteCounted { tally }
         | Event::VoteCounted { tally, .. }
         | Event::PreVoteCounted { tally, .. } => Some(tally),
         _ => None,
     });
-    match (&mut node.role, &before.role) {
-        (RoleView::Candidate { granted, refused } | RoleView::PreCandidate { granted, refused }, _)
-            if tally.is_some() =>
-        {
-            if let Some(tally) = tally {
-                (*granted, *refused) = (tally.granted.clone(), tally.refused.clone());
-            }
-        }
-        (role @ RoleView::Candidate { .. }, same @ RoleView::Candidate { .. })
-        | (role @ RoleView::PreCandidate { .. }, same @ RoleView::PreCandidate { .. })
-            if is_same_election =>
-        {
-            role.clone_from(same);
-        }
-        _ => {}
+    if let Some(tally) = latest_tally
+        && let RoleView::Candidate { granted, refused } | RoleView::PreCandidate { granted, refused } =
+            &mut node.role
+    {
+        granted.clone_from(&tally.granted);
+        refused.clone_from(&tally.refused);
+        return;
+    }
+
+    // No vote was counted. The earlier votes still hold if the election is the same.
+    let is_same_phase = matches!(
+        (&node.role, &previous.role),
+        (RoleView::Candidate { .. }, RoleView::Candidate { .. })
+            | (RoleView::PreCandidate { .. }, RoleView::PreCandidate { .. })
+    );
+    if is_same_phase && node.term == previous.term {
+        node.role.clone_from(&previous.role);
     }
 }
 
-/// Updates the log of a server. Only its last part is kept.
-fn write_to(log: &mut Log, write: &JournalWrite, append: &Entries) {
+/// Applies a server's disk write to the screen's copy of its log. Only the last entries are kept.
+fn apply_write_to_log(log: &mut Log, write: &JournalWrite, appended: &Entries) {
     if let Some((base, configuration)) = &write.compact {
         log.compact(*base, Arc::clone(configuration));
     }
-    if let Some(from) = write.truncate.filter(|from| *from > log.base().index) {
-        log.truncate_from(from);
+    if let Some(first_removed) = write.truncate
+        && first_removed > log.base().index
+    {
+        log.truncate_from(first_removed);
     }
-    if append.first_index() == log.last_index().next() {
-        log.extend(append.clone());
+    if appended.first_index() == log.last_index().next() {
+        log.extend(appended.clone());
     }
+
+    // When the copy is twice as long as the limit, cut it back to the limit.
     if log.len() > 2 * LOG_MAX {
-        let base = log.last_index().number() - LOG_MAX;
-        if let Some(base) = log.position_at(LogIndex::new(base)) {
+        let new_base_index = LogIndex::new(log.last_index().number() - LOG_MAX);
+        if let Some(base) = log.position_at(new_base_index) {
             let configuration = Arc::clone(log.configuration_at(base.index));
             log.compact(base, configuration);
         }

@@ -36,7 +36,7 @@ impl<W: Playable> Session<W> {
     /// Returns the whole run of the current branch, also if the session shows its past. If the last
     /// command was undone, the run ends before it.
     pub fn whole_run(&self) -> Recording<'_> {
-        if self.travels.has_undone() {
+        if self.time_travel.has_undone() {
             return self.run_so_far();
         }
         let end = self.timeline.end();
@@ -49,7 +49,8 @@ impl<W: Playable> Session<W> {
 
     /// Returns true if the run is short enough to be shared and repeated.
     pub fn is_repeatable(&self) -> bool {
-        self.world.happened().saturating_sub(self.begun) <= REPLAY_MOST
+        let record_count = self.world.happened().saturating_sub(self.initial_trace_len);
+        record_count <= REPLAY_MOST
     }
 
     /// Executes a command of the user, records it, and counts it as work that must be saved.
@@ -59,43 +60,47 @@ impl<W: Playable> Session<W> {
     /// Returns the reason if the command is invalid. Nothing is recorded then.
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
         self.execute_and_record(command)?;
-        self.note_change();
+        self.record_user_change();
         if self.is_mirrored() {
             self.world.resume_files();
         }
         Ok(())
     }
 
-    /// Like [`command`](Self::command), for a command that is not the user's own.
+    /// Executes and records a command of a script. It doesn't count as work that must be saved.
     pub(crate) fn scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.as_script(|session| session.execute_and_record(command))
+        self.run_as_script(|session| session.execute_and_record(command))
     }
 
-    pub(super) fn as_script<T>(&mut self, commands: impl FnOnce(&mut Self) -> T) -> T {
+    /// Runs `work`, and credits its commands to a script instead of the user.
+    pub(super) fn run_as_script<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
         self.is_scripted = true;
-        let done = commands(self);
+        let result = work(self);
         self.is_scripted = false;
-        done
+        result
     }
 
-    /// Executes a command, records it in the timeline, and adds its events to the Story. The moves of a level
-    /// call this directly, because they are no work that must be saved.
+    /// Executes a command, records it in the timeline, and adds its events to the Story. The moves
+    /// of a level call this directly, because they don't count as work that must be saved.
     pub(crate) fn execute_and_record(&mut self, command: Command) -> Result<(), CommandError> {
         if let Some(live) = self.live {
-            if !live.follows {
+            if !live.shows_present {
                 let reason = "This is the past. End returns to the running cluster";
                 return Err(CommandError::Observed(reason.to_owned()));
             }
-            // The recording contains the command.
+            // A real cluster's recording will contain the command, so the timeline doesn't need it.
             return self.world.command(command);
         }
 
         let moment = self.timeline.here(&self.world);
         let story_line_count = self.world.told();
         self.world.command(command.clone())?;
+
+        // A command in the past begins a new branch.
         let left_branch = self.timeline.command(&mut self.world, moment, command);
-        self.branched(left_branch, story_line_count);
-        self.leave_cursor();
+        self.clear_redo_and_fork_story(left_branch, story_line_count);
+
+        self.clear_cursor();
         self.collect_story_lines();
         self.refresh_derived_state();
         Ok(())
@@ -114,66 +119,76 @@ impl<W: Playable> Session<W> {
         events: u32,
     ) -> Result<(), String> {
         let until = until.max(self.world.now());
-        let replayed = self.at_once(|session| {
-            session.work("repeating the run", until, |session| {
-                session.replay_all(commands, until, events)
+        let result = self.run_on_this_thread(|session| {
+            session.run_with_progress("repeating the run", until, |session| {
+                session.replay_commands_and_events(commands, until, events)
             })
         });
+
         self.collect_story_lines();
         self.refresh_derived_state();
-        replayed
+        result
     }
 
-    fn replay_all(
+    /// Executes each command at its recorded moment, then runs to the end of the recording.
+    fn replay_commands_and_events(
         &mut self,
         commands: &[TimedCommand],
         until: VirtualTime,
         events: u32,
     ) -> Result<(), String> {
         for timed in commands {
-            self.replay_into(timed.at, timed.after)?;
-            let done = self.replay_command(timed);
-            done.map_err(|error| format!("The command at {} can't be repeated: {error}", timed.at))?;
+            self.replay_events_until(timed.at, timed.after)?;
+            self.replay_command(timed)
+                .map_err(|error| format!("The command at {} can't be repeated: {error}", timed.at))?;
         }
-        self.replay_into(until, events)
+        self.replay_events_until(until, events)
     }
 
+    /// Executes a recorded command now, and adds it to the timeline.
     pub(super) fn replay_command(&mut self, timed: &TimedCommand) -> Result<(), CommandError> {
-        let given = self.timeline.here(&self.world);
+        let moment = self.timeline.here(&self.world);
         self.world.command(timed.command.clone())?;
         self.timeline
-            .command(&mut self.world, given, timed.command.clone());
+            .command(&mut self.world, moment, timed.command.clone());
         self.collect_story_lines();
         Ok(())
     }
 
-    fn replay_into(&mut self, at: VirtualTime, after: u32) -> Result<(), String> {
+    /// Executes all events before `time`, and the first `events` at `time`. Fails if the user stops
+    /// the replay, or if the run gets too long.
+    fn replay_events_until(&mut self, time: VirtualTime, events: u32) -> Result<(), String> {
         while self.is_repeatable() {
-            if self.replay_portion(at, after) {
+            let has_arrived = self.replay_portion(time, events);
+            if has_arrived {
                 return Ok(());
             }
-            if !self.world.goes_on() {
+
+            let is_cancelled = !self.world.goes_on();
+            if is_cancelled {
                 return Err(format!(
-                    "Stopped at {} of {at} s. Space continues from here",
+                    "Stopped at {} of {time} s. Space continues from here",
                     self.world.now()
                 ));
             }
         }
         Err(format!(
-            "The run is longer than {REPLAY_MOST} events, so it was repeated only up to {} of {at} s",
+            "The run is longer than {REPLAY_MOST} events, so it was repeated only up to {} of {time} s",
             self.world.now()
         ))
     }
 
-    /// Executes up to [`PORTION`] events, also after violations. Returns true if the moment is reached.
-    pub(super) fn replay_portion(&mut self, at: VirtualTime, after: u32) -> bool {
-        let mut left = PORTION;
-        let stop = self.play(&mut CommandPlayer::to(at, after), |_| {
-            left -= 1;
-            left > 0
+    /// Executes up to [`PORTION`] events, also after violations. Returns true if the cluster has
+    /// reached `time`, and has executed `events` events at that time.
+    pub(super) fn replay_portion(&mut self, time: VirtualTime, events: u32) -> bool {
+        let mut remaining_events = PORTION;
+        let stop_reason = self.play_while(&mut CommandPlayer::to(time, events), |_| {
+            remaining_events -= 1;
+            remaining_events > 0
         });
+
         self.collect_story_lines();
-        stop != PlayerStopReason::Interrupted
+        stop_reason != PlayerStopReason::Interrupted
     }
 
     /// Returns a sentence about a scheduled command that the cluster has refused since the last call.

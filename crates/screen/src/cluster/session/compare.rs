@@ -1,13 +1,13 @@
 //! Comparison of two branches of a session.
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::playground::{Branch, BranchId};
+use raft_simulator::playground::BranchId;
 
 use super::{Playable, Session};
 use crate::cluster::compare::{ComparedBranch, Comparison, Side};
 
 /// Number of requests that are kept of each branch.
-const REQUESTS: usize = 2;
+const REQUESTS_KEPT: usize = 2;
 
 impl<W: Playable> Session<W> {
     /// Compares the current branch with another one at a given time. A branch that ends earlier is
@@ -15,24 +15,33 @@ impl<W: Playable> Session<W> {
     ///
     /// Returns `None` if there is no such branch, if the time is no longer stored, or if the work
     /// was stopped. The session itself doesn't change.
-    pub fn compare(&mut self, other: &str, at: VirtualTime) -> Option<Comparison> {
-        let mut ids = self.timeline.branches().iter().map(Branch::id);
-        let other = ids.find(|id| id.to_string() == other)?;
-        let shown = self.journey.branch;
-        let here = self.timeline.return_point(&mut self.world)?;
-        let kept = self.travels.put_aside();
-        let sides = self.work("comparing", at, |session| {
-            [shown, other].map(|branch| Some((session.side(branch, at)?, session.so_far())))
-        });
-        let is_back = self.return_to(&here);
-        self.travels.put_back(kept);
-        self.refresh_derived_state();
+    pub fn compare(&mut self, other_name: &str, time: VirtualTime) -> Option<Comparison> {
+        let other_branch = self.find_branch_id_by_name(other_name)?;
+        let current_branch = self.journey.branch;
 
-        let ([Some(one), Some(other)], true) = (sides, is_back) else {
+        // Visiting the branches moves the session, so remember where it is.
+        let return_point = self.timeline.return_point(&mut self.world)?;
+        let saved_position = self.time_travel.save_position();
+
+        let [current, other] = self.run_with_progress("comparing", time, |session| {
+            [current_branch, other_branch].map(|branch| {
+                let side = session.visit_branch_at(branch, time)?;
+                Some((side, session.capture_compared_branch()))
+            })
+        });
+
+        // Go back even if a visit has failed.
+        let has_returned = self.return_to_point(&return_point);
+        self.time_travel.restore_position(saved_position);
+        self.refresh_derived_state();
+        if !has_returned {
             return None;
-        };
-        self.compared = [one.1, other.1];
-        Some(Comparison::new([one.0, other.0]))
+        }
+
+        let (current_side, current_details) = current?;
+        let (other_side, other_details) = other?;
+        self.compared = [current_details, other_details];
+        Some(Comparison::new([current_side, other_side]))
     }
 
     /// Returns both branches of the last comparison.
@@ -40,27 +49,38 @@ impl<W: Playable> Session<W> {
         &self.compared
     }
 
-    fn so_far(&self) -> ComparedBranch {
+    /// Copies the unfiltered story up to the current moment, and the latest requests.
+    fn capture_compared_branch(&self) -> ComparedBranch {
         let mut story = self.story.clone();
         story.show_only(None);
         story.truncate(self.journey.passed(story.len()));
         ComparedBranch {
             story,
-            requests: self.world.requests(REQUESTS),
+            requests: self.world.requests(REQUESTS_KEPT),
         }
     }
 
-    fn side(&mut self, branch: BranchId, at: VirtualTime) -> Option<Side> {
-        if !self.show(branch) {
+    /// Moves the session to a branch at `time`, and returns the state and the story there. Returns
+    /// `None` if that moment is no longer stored, or if the user has stopped the work.
+    fn visit_branch_at(&mut self, branch: BranchId, time: VirtualTime) -> Option<Side> {
+        let has_switched = self.go_to_end_of_branch(branch);
+        if !has_switched {
             return None;
         }
-        if self.timeline.end().at < at {
-            self.timeline.run_until(&mut self.world, at);
-            self.arrive(None);
-        } else if !self.go_to_time(at) {
-            return None;
+
+        if self.timeline.end().at < time {
+            // The branch ends too early, so extend it.
+            self.timeline.run_until(&mut self.world, time);
+            self.finish_jump(None);
+        } else {
+            let has_arrived = self.go_to_time(time);
+            if !has_arrived {
+                return None;
+            }
         }
-        if !self.world.goes_on() {
+
+        let is_cancelled = !self.world.goes_on();
+        if is_cancelled {
             return None;
         }
         Some(Side {
@@ -70,8 +90,12 @@ impl<W: Playable> Session<W> {
         })
     }
 
-    /// Switches to another branch, at this time.
-    pub fn switch_at(&mut self, branch: BranchId, at: VirtualTime) -> bool {
-        self.show(branch) && self.go_to_time(at)
+    /// Switches to another branch, and goes to `time` in it. Returns false if either step fails.
+    pub fn switch_at(&mut self, branch: BranchId, time: VirtualTime) -> bool {
+        let has_switched = self.go_to_end_of_branch(branch);
+        if !has_switched {
+            return false;
+        }
+        self.go_to_time(time)
     }
 }

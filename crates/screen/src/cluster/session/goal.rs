@@ -14,21 +14,26 @@ use super::{Playable, Session, Ticked};
 const GOAL_LIMIT: Duration = Duration::from_secs(10);
 
 impl<W: Playable> Session<W> {
-    /// Lets a tick end at the time that a note waits for, even if no event happens then.
+    /// Runs `tick`. If the current note waits for a time, the tick ends at exactly that time, even
+    /// if no event happens then.
     pub(crate) fn tick_for_note(
         &mut self,
-        until: Option<&Condition>,
+        note_condition: Option<&Condition>,
         tick: impl FnOnce(&mut Self) -> Ticked,
     ) -> Ticked {
-        let at = until
-            .and_then(time_of)
-            .filter(|at| self.goal.is_none() && *at > self.world.now());
-        let Some(at) = at else { return tick(self) };
+        let Some(note_time) = note_condition.and_then(time_of) else {
+            return tick(self);
+        };
+        if self.goal.is_some() || note_time <= self.world.now() {
+            return tick(self);
+        }
 
-        self.aim_at(None, at.since(self.world.now()));
+        // A temporary goal stops the tick at the note's time.
+        self.aim_at(None, note_time.since(self.world.now()));
         let ticked = tick(self);
         self.goal = None;
 
+        // The caller has set no goal, so don't report that one was reached.
         match ticked {
             Ticked::Goal if self.world.violation().is_some() => Ticked::Violation,
             Ticked::Goal => Ticked::RunsOn,
@@ -36,21 +41,21 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    /// Makes [`tick`](Self::tick) stop after the first event at which this condition is met and
-    /// this time has passed. Must be called before the commands that lead to it, so that the current
-    /// leader is known.
-    pub fn aim_at(&mut self, condition: Option<Condition>, after: Duration) {
-        self.goal = Some(CommandPlayer::for_note(
-            condition,
-            after,
-            &mut SessionPlayerAdapter(self),
-        ));
+    /// Sets a goal: [`tick`](Self::tick) stops after the first event at which `condition` is met
+    /// and `min_duration` has passed. Must be called before the commands that lead to the goal, so
+    /// that the current leader is known.
+    pub fn aim_at(&mut self, condition: Option<Condition>, min_duration: Duration) {
+        let player = CommandPlayer::for_note(condition, min_duration, &mut SessionPlayerAdapter(self));
+        self.goal = Some(player);
     }
 
-    /// Makes time follow a rehearsed run, and stop at its end. Gives the commands that are due now.
+    /// Sets the end of a rehearsed run as the goal, and schedules the run's commands.
     pub(crate) fn aim_along(&mut self, run: &RunSegment) {
-        self.goal = Some(CommandPlayer::to(run.until, run.events).after(run.commands.iter().cloned()));
-        self.run_while(self.world.now(), &|| true);
+        let player = CommandPlayer::to(run.until, run.events).after(run.commands.iter().cloned());
+        self.goal = Some(player);
+
+        // Execute the commands that are due now.
+        self.advance_to(self.world.now(), &|| true);
         self.collect_story_lines();
         self.refresh_derived_state();
     }
@@ -83,20 +88,21 @@ impl<W: Playable> Session<W> {
 
     /// Returns the time of the goal while it is in the future. Time stops there, even without an event.
     pub(super) fn goal_time(&self) -> Option<VirtualTime> {
-        self.goal.as_ref()?.time().filter(|at| *at > self.world.now())
+        let goal_time = self.goal.as_ref()?.time();
+        goal_time.filter(|time| *time > self.world.now())
     }
 
     /// Runs to the goal without drawing frames in between, up to the time `until`. Continues after
     /// violations. Returns false if the goal was not met.
     pub fn finish_goal(&mut self, until: VirtualTime) -> bool {
-        self.leave_undone();
-        self.leave_cursor();
+        self.fork_if_undone();
+        self.clear_cursor();
 
         if let Some(player) = self.goal.take() {
             let mut player = player.up_to(until).stopping_at_violations(false);
             let has_time = self.time_limit(GOAL_LIMIT);
-            self.at_once(|session| {
-                session.play(&mut player, |session| {
+            self.run_on_this_thread(|session| {
+                session.play_while(&mut player, |session| {
                     session.collect_story_lines();
                     has_time()
                 })

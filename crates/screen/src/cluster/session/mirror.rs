@@ -1,4 +1,4 @@
-//! The user's work, and the run that the data folder follows.
+//! Counts the user's actions, and decides which run the data folder follows.
 
 use raft_simulator::playground::BranchId;
 
@@ -9,45 +9,52 @@ use super::{Playable, Session};
 pub(crate) enum DataFolderSyncTarget {
     /// The end of the branch in which the user acted last.
     Branch(BranchId),
-    /// None, until the user acts.
+    /// No run, until the user acts.
     Waiting,
-    /// None, because the folder belongs to another cluster.
+    /// No run, because the folder belongs to another cluster.
     Never,
 }
 
 impl<W: Playable> Session<W> {
     /// Returns what the data folder must follow if this run is opened again at this moment.
     pub(crate) fn mirrored_again(&self) -> DataFolderSyncTarget {
+        if self.is_mirrored() {
+            return DataFolderSyncTarget::Branch(BranchId::MAIN);
+        }
+
         match self.data_folder_sync_target {
-            _ if self.is_mirrored() => DataFolderSyncTarget::Branch(BranchId::MAIN),
             DataFolderSyncTarget::Never => DataFolderSyncTarget::Never,
             DataFolderSyncTarget::Branch(_) | DataFolderSyncTarget::Waiting => DataFolderSyncTarget::Waiting,
         }
     }
 
-    pub(crate) fn mirror(&mut self, data_folder_sync_target: DataFolderSyncTarget) {
-        self.data_folder_sync_target = data_folder_sync_target;
+    /// Sets which run the data folder follows.
+    pub(crate) fn mirror(&mut self, target: DataFolderSyncTarget) {
+        self.data_folder_sync_target = target;
         self.refresh_derived_state();
     }
 
+    /// True if the session is at the end of the branch that the data folder follows.
     pub(crate) fn is_mirrored(&self) -> bool {
-        self.data_folder_sync_target == DataFolderSyncTarget::Branch(self.timeline.branch().id())
-            && !self.timeline.is_past(&self.world)
+        let current_branch = self.timeline.branch().id();
+        let follows_branch = self.data_folder_sync_target == DataFolderSyncTarget::Branch(current_branch);
+        follows_branch && !self.timeline.is_past(&self.world)
     }
 
     /// Returns a number that grows with each command, bookmark, edit and answer of the user. It is 0 if
     /// the user has only watched.
     pub(crate) fn work_done(&self) -> u64 {
-        self.work
+        self.user_action_count
     }
 
     /// Counts something that the user did, and that must not be lost.
     pub(crate) fn note_work(&mut self) {
-        self.work += 1;
+        self.user_action_count += 1;
     }
 
-    /// Counts a change of the cluster by the user.
-    pub(super) fn note_change(&mut self) {
+    /// Counts a change of the cluster by the user, and makes the data folder follow this branch
+    /// unless the folder belongs to another cluster.
+    pub(super) fn record_user_change(&mut self) {
         self.note_work();
         if self.data_folder_sync_target != DataFolderSyncTarget::Never {
             self.data_folder_sync_target = DataFolderSyncTarget::Branch(self.timeline.branch().id());
@@ -59,7 +66,7 @@ impl<W: Playable> Session<W> {
         self.world.sync_files();
     }
 
-    /// Returns the errors of those files since the last call.
+    /// Returns the errors of the mirror files since the last call, as messages for the user.
     pub fn drain_complaints(&mut self) -> Vec<String> {
         self.world.drain_complaints()
     }

@@ -1,4 +1,4 @@
-//! A look at another moment of the run, for the picture of an explanation.
+//! A preview of another moment of the run, which the screen shows beside an explanation.
 //!
 //! The session stays where it is. So saves, the data folder, tasks and notes never see that moment.
 
@@ -7,7 +7,7 @@ use raft_simulator::__private::explain::StoryEvent;
 use raft_simulator::__private::replay_world_past;
 use raft_simulator::playground::{ClientBar, ClusterView};
 
-use super::{Playable, Session, machine_facts_of, own_disks_of};
+use super::{Playable, Session, disk_overrides_of, machine_facts_of};
 use crate::cluster::details::{ClusterDetails, details};
 use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{Journey, Past};
@@ -24,44 +24,50 @@ pub(crate) struct MomentPreview {
     pub(crate) lost: Vec<LostMessage>,
 }
 
-/// Lends a cluster that `work` can send to any checkpoint of this one, which ends up unchanged.
-///
-/// A return restores each state machine from a snapshot, which a user's faulty one may not survive. So the
-/// cluster itself goes only if it has no spare, as with a student's programs or the observations of real
-/// servers.
-pub(super) fn aside<W: Playable, T>(world: &mut W, work: impl FnOnce(&mut W) -> T) -> Option<T> {
+/// Runs `work` on a scratch world that can return to any checkpoint of `world`. `world` ends up
+/// unchanged. Returns `None` if there is no spare world and no checkpoint can be taken.
+pub(super) fn with_scratch_world<W: Playable, T>(world: &mut W, work: impl FnOnce(&mut W) -> T) -> Option<T> {
+    // Prefer a spare world. Returning to a checkpoint restores each state machine from a snapshot,
+    // which a user's faulty state machine may not survive.
     if let Some(mut spare) = world.__private_spare() {
         return Some(work(&mut spare));
     }
 
-    let way_back = world.checkpoint()?;
-    let done = work(world);
-    world.return_to(&way_back);
-    Some(done)
+    // A student's programs and real servers have no spare. Use the world itself, and restore it.
+    let checkpoint = world.checkpoint()?;
+    let result = work(world);
+    world.return_to(&checkpoint);
+    Some(result)
 }
 
 impl<W: Playable> Session<W> {
-    /// Returns the moment that the picture shows instead of the session's own.
+    /// Returns the moment that the screen shows instead of the current one, if there is a preview.
     pub(crate) fn moment_preview(&self) -> Option<&MomentPreview> {
         self.moment_preview.as_deref()
     }
 
-    /// Shows the moment of a line, with this number of requests. Returns false if it is no longer stored.
-    pub(crate) fn begin_glimpse(&mut self, line: usize, requests: usize) -> bool {
+    /// Previews the cluster at a line of the story, with up to `request_count` client requests.
+    /// Returns false if that moment is no longer stored.
+    pub(crate) fn begin_glimpse(&mut self, line: usize, request_count: usize) -> bool {
         self.end_glimpse();
 
-        let untold = self.travels.untold;
-        let told = untold + self.story.history().number_of(line);
-        // The words of a deletion are about entries that are gone afterwards.
-        let is_deletion = matches!(self.story.meaning(line).event, StoryEvent::Deleted(_));
-        aside(&mut self.world, |world| {
-            if !replay_world_past(&mut self.timeline, world, told, is_deletion) {
+        let lines_before_session = self.time_travel.lines_before_session;
+        let line_number = lines_before_session + self.story.history().number_of(line);
+        // A line about a deletion describes entries that are gone afterwards, so stop just before
+        // it.
+        let stops_short = matches!(self.story.meaning(line).event, StoryEvent::Deleted(_));
+
+        with_scratch_world(&mut self.world, |world| {
+            let has_arrived = replay_world_past(&mut self.timeline, world, line_number, stops_short);
+            if !has_arrived {
                 return;
             }
 
+            // Locate the previewed moment in the story and on the timeline.
             let cluster = world.snapshot();
+            let lines_in_session = world.told().saturating_sub(lines_before_session);
             let past = Past {
-                passed: self.story.history().passed(world.told().saturating_sub(untold)),
+                passed: self.story.history().passed(lines_in_session),
                 end: self.journey.past.map_or(self.cluster.now, |past| past.end),
             };
             let is_past = past.passed < self.story.len() || cluster.now < past.end;
@@ -73,9 +79,9 @@ impl<W: Playable> Session<W> {
                     past: is_past.then_some(past),
                     ..self.journey.clone()
                 },
-                disks: own_disks_of(world),
+                disks: disk_overrides_of(world),
                 machine: machine_facts_of(world, &cluster),
-                requests: world.requests(requests),
+                requests: world.requests(request_count),
                 lost: world.lost().to_vec(),
                 cluster,
             }));
@@ -83,9 +89,10 @@ impl<W: Playable> Session<W> {
         self.moment_preview.is_some()
     }
 
-    /// Shows the session's own moment again.
+    /// Ends the preview, so that the screen shows the current moment again.
     pub(crate) fn end_glimpse(&mut self) {
-        if self.moment_preview.take().is_some() {
+        if self.moment_preview.is_some() {
+            self.moment_preview = None;
             self.story.trace_facts = details(&mut self.world).and_then(ClusterDetails::trace_facts);
         }
     }

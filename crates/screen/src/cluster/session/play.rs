@@ -13,45 +13,54 @@ use super::{Playable, Session};
 pub(super) struct SessionPlayerAdapter<'a, W: Playable>(pub(super) &'a mut Session<W>);
 
 impl<W: Playable> Session<W> {
-    /// Plays as long as `goes_on` returns true. It is called after each step.
-    pub(super) fn play(
+    /// Runs the player on this session until it stops, or until `should_continue` returns false.
+    /// `should_continue` is called after each step. Refused commands are skipped.
+    pub(super) fn play_while(
         &mut self,
         player: &mut CommandPlayer,
-        mut goes_on: impl FnMut(&mut Self) -> bool,
+        mut should_continue: impl FnMut(&mut Self) -> bool,
     ) -> PlayerStopReason {
         loop {
-            match player.play_while(
+            let stop_reason = player.play_while(
                 &mut SessionPlayerAdapter(self),
-                |SessionPlayerAdapter(session), _| goes_on(session),
-            ) {
-                // A lecture's command fails only if the lecturer has acted. The next `PgDn` restores the plan.
-                PlayerStopReason::Refused(..) => {}
-                stop => return stop,
+                |SessionPlayerAdapter(session), _| should_continue(session),
+            );
+
+            // A lecture's command fails only if the lecturer has acted. The next `PgDn` restores
+            // the plan.
+            let was_refused = matches!(stop_reason, PlayerStopReason::Refused(..));
+            if !was_refused {
+                return stop_reason;
             }
         }
     }
 
-    /// Does work that draws no frames. Servers on their own threads would spend most of it waiting for each
-    /// other, so they run on this one meanwhile.
-    pub(super) fn at_once<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
-        let host = self.world.host();
+    /// Runs `work` with all servers on this thread. Meant for work that draws no frames, in which
+    /// servers on separate threads would spend most of the time waiting for each other.
+    pub(super) fn run_on_this_thread<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+        let previous_host = self.world.host();
         self.world.run_on(HostKind::Inline);
-        let done = work(self);
-        self.world.run_on(host);
-        done
+        let result = work(self);
+        self.world.run_on(previous_host);
+        result
     }
 
-    /// Shows each event of some work to the guide of the notes, so that it misses none between two frames.
+    /// Runs `work`, and lets the guide of the notes check its condition after each event. Otherwise
+    /// the guide would miss a condition that holds only between two frames.
     pub(crate) fn guided<T>(&mut self, guide: &mut Guide, work: impl FnOnce(&mut Self) -> T) -> T {
         self.guide = Some(std::mem::take(guide));
-        let done = work(self);
+        let result = work(self);
+
         *guide = self.guide.take().unwrap_or_default();
         self.is_note_over = false;
-        done
+        result
     }
 
-    fn show_to_guide(&mut self) {
-        if let Some(guide) = self.guide.as_mut().filter(|guide| watches(guide).is_some()) {
+    /// Updates `is_note_over`, if the guide's current note waits for a condition.
+    fn check_note_condition(&mut self) {
+        if let Some(guide) = &mut self.guide
+            && watches(guide).is_some()
+        {
             self.is_note_over = is_step_over(guide, &self.world.snapshot(), self.timeline.commands());
         }
     }
@@ -72,7 +81,7 @@ impl<W: Playable> PlayableCluster for SessionPlayerAdapter<'_, W> {
 
     fn step(&mut self) -> bool {
         let has_stepped = self.0.timeline.step(&mut self.0.world);
-        self.0.show_to_guide();
+        self.0.check_note_condition();
         has_stepped
     }
 

@@ -22,7 +22,7 @@ pub trait Playable: Rewind + Sized {
     /// Returns the lines of the story since the last call. They leave out heartbeats.
     fn drain_story(&mut self) -> Vec<StoryLine>;
 
-    /// Returns the facts that only the clusters of raft-play know. This is no API.
+    /// Returns the extra information that only raft-play's clusters provide. This is no API.
     #[doc(hidden)]
     fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
         None
@@ -65,30 +65,30 @@ pub trait Playable: Rewind + Sized {
     fn work_on(&mut self, work: Option<Work>) -> Option<Work>;
 
     /// Takes over the open files of the previous cluster, which mirror the servers' disks.
-    fn take_files_from(&mut self, before: Self);
+    fn take_files_from(&mut self, previous: Self);
 
     /// Syncs the files that mirror the servers' disks.
     fn sync_files(&mut self);
 
-    /// Writes the current state to the user's data folder, if that has stayed at another one.
+    /// Writes the current state to the user's data folder, if the folder still has another state.
     fn resume_files(&mut self) {}
 
-    /// Returns the errors of those files since the last call.
+    /// Returns the errors of the mirror files since the last call, as messages for the user.
     fn drain_complaints(&mut self) -> Vec<String>;
 
-    /// Takes over what a real cluster has done since the last call. Returns the time up to which
+    /// Fetches a real cluster's observations since the last call. Returns the time up to which
     /// everything is known, or `None` if no real cluster is running.
     fn receive(&mut self) -> Option<VirtualTime> {
         None
     }
 
-    /// Attaches the run that led to the current state, and returns the one that was attached. The files
-    /// of the screen attach it to a cluster that they open, and take it from one that they save.
+    /// Attaches the run that led to the current state, and returns the previously attached one.
+    /// Opening a save attaches the run to the cluster, and writing a save takes it out.
     fn replace_past(&mut self, _past: Option<Past>) -> Option<Past> {
         None
     }
 
-    /// True if this cluster has the trace of the other one, but another state.
+    /// True if both clusters have the same trace but different states, as after editing a save.
     fn is_edit_of(&mut self, _other: &mut Self) -> bool {
         false
     }

@@ -16,8 +16,10 @@ pub(super) const SEARCH_LIMIT: Duration = Duration::from_secs(2);
 const GREATEST_SPEED_TICK: Duration = Duration::from_secs(1);
 /// Maximum wall time of [`Session::finish_line`].
 const FINISH_LIMIT: Duration = Duration::from_secs(1);
+/// The rate at which a search for the next line starts at [`Speed::Max`].
+const MAX_SPEED_SEARCH_RATE: Rate = Rate::new(100, 1);
 /// Number of events between two checks of the wall clock.
-const EVENTS_AT_ONCE: u32 = 100;
+const EVENTS_PER_CLOCK_CHECK: u32 = 100;
 /// Virtual time between two checks of the wall clock.
 const SLICE: Duration = Duration::from_millis(20);
 
@@ -30,11 +32,11 @@ pub(super) struct WallTimeLimit {
 
 impl WallTimeLimit {
     /// Starts the clock. Returns a function that returns true while there is time left.
-    pub(super) fn start(limit: Option<Self>) -> impl Fn() -> bool {
-        let begun = limit.map(|limit| limit.clock.now());
-        move || {
-            let limit = limit.zip(begun);
-            limit.is_none_or(|(Self { longest, clock }, begun)| clock.since(begun) < longest)
+    pub(super) fn start_timer(limit: Option<Self>) -> impl Fn() -> bool {
+        let timer = limit.map(|limit| (limit, limit.clock.now()));
+        move || match timer {
+            Some((limit, started_at)) => limit.clock.since(started_at) < limit.longest,
+            None => true,
         }
     }
 }
@@ -42,8 +44,10 @@ impl WallTimeLimit {
 /// A search for the next line of the story.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct NextStoryLineSearch {
-    from: VirtualTime,
-    wall: Duration,
+    /// The virtual time at which the search gives up.
+    deadline: VirtualTime,
+    /// The wall time that the search has taken so far.
+    elapsed_wall_time: Duration,
 }
 
 /// The result of a tick.
@@ -64,36 +68,50 @@ pub enum Ticked {
 }
 
 impl<W: Playable> Session<W> {
-    /// Advances virtual time by what corresponds to `wall`.
+    /// Advances virtual time by the amount that corresponds to the wall time `wall` at this speed.
     pub fn tick(&mut self, wall: Duration, speed: Speed) -> Ticked {
         self.search = None;
         if let Some(live) = self.live {
-            return self.tick_live(wall, speed, live);
+            return self.tick_live_cluster(wall, speed, live);
         }
-        self.leave_undone();
-        self.leave_cursor();
-        let ticked = self.run_for(wall, speed);
+
+        self.fork_if_undone();
+        self.clear_cursor();
+        let ticked = self.run_for_wall_time(wall, speed);
         self.refresh_derived_state();
         ticked
     }
 
     /// Shows the present of a real cluster, or plays its past until that has reached the present.
-    fn tick_live(&mut self, wall: Duration, speed: Speed, live: LiveClusterState) -> Ticked {
-        self.leave_cursor();
-        let rate = speed::rate(speed, &self.cluster).filter(|_| !live.follows);
-        let target = rate.map_or(live.known_until, |rate| {
-            self.world
+    fn tick_live_cluster(&mut self, wall: Duration, speed: Speed, live: LiveClusterState) -> Ticked {
+        self.clear_cursor();
+
+        // The speed applies only to the past.
+        let target = match speed::rate(speed, &self.cluster) {
+            Some(rate) if !live.shows_present => self
+                .world
                 .now()
                 .after(rate.virtual_in(wall))
-                .min(live.known_until)
-        });
+                .min(live.known_until),
+            _ => live.known_until,
+        };
         self.timeline.run_until(&mut self.world, target);
-        let follows = target == live.known_until;
-        self.live = Some(LiveClusterState { follows, ..live });
+
+        let shows_present = target == live.known_until;
+        self.live = Some(LiveClusterState {
+            shows_present,
+            ..live
+        });
         self.collect_story_lines();
-        if follows && self.world.forget_past() {
-            self.timeline = Timeline::new(&mut self.world);
+
+        // If the cluster drops its past to save memory, the timeline must start again from now.
+        if shows_present {
+            let has_forgotten = self.world.forget_past();
+            if has_forgotten {
+                self.timeline = Timeline::new(&mut self.world);
+            }
         }
+
         self.refresh_derived_state();
         if self.world.violation().is_some() {
             Ticked::Violation
@@ -104,27 +122,27 @@ impl<W: Playable> Session<W> {
 
     /// Runs towards the next line of the story. The longer the search takes, the faster it runs.
     pub fn tick_to_line(&mut self, wall: Duration, speed: Speed) -> Ticked {
-        let search = self.searching();
-        search.wall += wall;
-        let search = *search;
-        let rate = speed::rate(speed, &self.cluster).unwrap_or(Rate::new(100, 1));
-        let target = self
-            .world
-            .now()
-            .after(rate.times(haste(search.wall)).virtual_in(wall));
-        let ticked = self.search_until(target.min(search.from.after(SEARCH_LIMIT)), self.wall_time_limit);
-        self.end_of_search(ticked)
+        let search = self.start_or_resume_search();
+        search.elapsed_wall_time += wall;
+        let speedup = search_speedup(search.elapsed_wall_time);
+        let deadline = search.deadline;
+
+        let rate = speed::rate(speed, &self.cluster).unwrap_or(MAX_SPEED_SEARCH_RATE);
+        let target = self.world.now().after(rate.times(speedup).virtual_in(wall));
+        let ticked = self.search_for_line(target.min(deadline), self.wall_time_limit);
+        self.finish_search_tick(ticked)
     }
 
     /// Runs to the next line of the story without drawing frames in between.
     pub fn finish_line(&mut self) -> Ticked {
-        let search = *self.searching();
-        let limit = self.wall_time_limit.map(|limit| WallTimeLimit {
+        let deadline = self.start_or_resume_search().deadline;
+        let wall_time_limit = self.wall_time_limit.map(|limit| WallTimeLimit {
             longest: FINISH_LIMIT,
             ..limit
         });
-        let ticked = self.search_until(search.from.after(SEARCH_LIMIT), limit);
-        self.end_of_search(ticked)
+
+        let ticked = self.search_for_line(deadline, wall_time_limit);
+        self.finish_search_tick(ticked)
     }
 
     /// Returns true while a search for the next line is running.
@@ -133,108 +151,120 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the current search, or starts one.
-    fn searching(&mut self) -> &mut NextStoryLineSearch {
-        let from = self.world.now();
-        self.search.get_or_insert(NextStoryLineSearch {
-            from,
-            wall: Duration::ZERO,
+    fn start_or_resume_search(&mut self) -> &mut NextStoryLineSearch {
+        self.search.get_or_insert_with(|| NextStoryLineSearch {
+            deadline: self.world.now().after(SEARCH_LIMIT),
+            elapsed_wall_time: Duration::ZERO,
         })
     }
 
-    fn end_of_search(&mut self, ticked: Ticked) -> Ticked {
-        let given_up = self
+    /// Ends the search for the next line, unless it must continue in the next tick. Returns the
+    /// final result of this tick.
+    fn finish_search_tick(&mut self, ticked: Ticked) -> Ticked {
+        let is_past_deadline = self
             .search
-            .is_some_and(|search| self.world.now() >= search.from.after(SEARCH_LIMIT));
-        let ticked = match ticked {
+            .is_some_and(|search| self.world.now() >= search.deadline);
+        let result = match ticked {
             Ticked::RunsOn if self.is_over() => Ticked::End,
-            Ticked::RunsOn if given_up || !self.is_alive() => Ticked::NoLine,
-            ticked => ticked,
+            Ticked::RunsOn if is_past_deadline || !self.is_alive() => Ticked::NoLine,
+            other => other,
         };
-        if ticked != Ticked::RunsOn {
+
+        if result != Ticked::RunsOn {
             self.search = None;
         }
         self.refresh_derived_state();
-        ticked
+        result
     }
 
     /// Runs single events until one produces a line of the story, until `target`, or until the wall
     /// time is used up.
-    fn search_until(&mut self, target: VirtualTime, limit: Option<WallTimeLimit>) -> Ticked {
-        self.leave_undone();
-        self.leave_cursor();
-        let target = self.end.map_or(target, |end| target.min(end));
-        let has_time = WallTimeLimit::start(limit);
-        let told = self.world.told();
+    fn search_for_line(&mut self, target: VirtualTime, limit: Option<WallTimeLimit>) -> Ticked {
+        self.fork_if_undone();
+        self.clear_cursor();
+        let target = self.clamp_to_end(target);
+        let has_time = WallTimeLimit::start_timer(limit);
+        let initial_line_count = self.world.told();
 
         let mut player = CommandPlayer::endless()
             .up_to(target)
             .stopping_at_violations(true);
         let mut has_line = false;
-        let mut events: u32 = 0;
-        let stop = self.play(&mut player, |session| {
+        let mut event_count: u32 = 0;
+        let stop_reason = self.play_while(&mut player, |session| {
             has_line = session.collect_story_lines();
-            events += 1;
-            let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
-            !has_line && !is_late && !session.is_note_over
+            event_count += 1;
+            let is_out_of_time = event_count.is_multiple_of(EVENTS_PER_CLOCK_CHECK) && !has_time();
+            !has_line && !is_out_of_time && !session.is_note_over
         });
 
-        if stop == PlayerStopReason::Limit && self.is_alive() {
+        // No event is left up to the target, so move time there.
+        if stop_reason == PlayerStopReason::Limit && self.is_alive() {
             self.timeline.run_until(&mut self.world, target);
         }
-        if has_line || self.collect_story_lines() {
-            return self.stop_at_line(told);
+        if !has_line {
+            has_line = self.collect_story_lines();
         }
-        Ticked::RunsOn
+
+        if !has_line {
+            return Ticked::RunsOn;
+        }
+        if self.world.violation().is_some() {
+            return Ticked::Violation;
+        }
+        self.move_cursor_to_new_line(initial_line_count);
+        Ticked::Line
+    }
+
+    /// Returns `time`, or the end of the task if that is earlier.
+    pub(super) fn clamp_to_end(&self, time: VirtualTime) -> VirtualTime {
+        self.end.map_or(time, |end| time.min(end))
     }
 
     /// Returns the time of the next event or recorded command.
     pub(super) fn next_step_at(&self) -> Option<VirtualTime> {
-        let command = self.timeline.next_command().map(|next| next.at);
-        self.world.next_event_at().into_iter().chain(command).min()
+        let command_time = self.timeline.next_command().map(|command| command.at);
+        let event_time = self.world.next_event_at();
+        [event_time, command_time].into_iter().flatten().min()
     }
 
     /// Returns true if an event or a recorded command is scheduled up to `target`.
-    pub(super) fn is_due_by(&self, target: VirtualTime) -> bool {
-        self.next_step_at().is_some_and(|at| at <= target)
+    pub(super) fn has_step_due_by(&self, target: VirtualTime) -> bool {
+        self.next_step_at().is_some_and(|time| time <= target)
     }
 
-    /// Ends a search that began after `told` lines.
-    fn stop_at_line(&mut self, told: u64) -> Ticked {
-        if self.world.violation().is_some() {
-            return Ticked::Violation;
-        }
+    /// Runs the simulation for as long as the wall time `wall` corresponds to at this speed. It
+    /// runs in slices, because the automatic speed can change after each event.
+    fn run_for_wall_time(&mut self, wall: Duration, speed: Speed) -> Ticked {
+        let has_time = WallTimeLimit::start_timer(self.wall_time_limit);
+        // At the greatest speed without a limit of wall time, only virtual time can end the tick.
+        let is_unlimited = speed == Speed::Max && self.wall_time_limit.is_none();
+        let tick_end = is_unlimited.then(|| self.world.now().after(GREATEST_SPEED_TICK));
 
-        self.point_at_decision(told);
-        Ticked::Line
-    }
-
-    fn run_for(&mut self, wall: Duration, speed: Speed) -> Ticked {
-        let has_time = WallTimeLimit::start(self.wall_time_limit);
-        let end = match (speed, self.wall_time_limit) {
-            (Speed::Max, None) => Some(self.world.now().after(GREATEST_SPEED_TICK)),
-            (Speed::Max, Some(_)) | (Speed::Auto | Speed::Times { .. }, _) => None,
-        };
-        let mut left = self.unspent + wall;
-        self.unspent = Duration::ZERO;
+        let mut remaining_wall_time = self.unspent_wall_time + wall;
+        self.unspent_wall_time = Duration::ZERO;
         while !self.has_reached_goal()
             && !self.is_note_over
             && self.is_alive()
             && has_time()
-            && end.is_none_or(|end| self.world.now() < end)
+            && tick_end.is_none_or(|end| self.world.now() < end)
         {
-            match self.rate_now(speed) {
-                None => {
-                    let target = self.world.now().after(SLICE);
-                    self.run_while(target, &has_time);
-                }
-                Some(rate) if rate.virtual_in(left).is_zero() => {
-                    self.unspent = left;
+            match self.refresh_rate(speed) {
+                // The speed has no limit.
+                None => self.advance_to(self.world.now().after(SLICE), &has_time),
+                // The rest is too short for a virtual nanosecond, so keep it for the next tick.
+                Some(rate) if rate.virtual_in(remaining_wall_time).is_zero() => {
+                    self.unspent_wall_time = remaining_wall_time;
                     break;
                 }
-                Some(rate) => left = left.saturating_sub(self.run_slice(left, rate, speed, &has_time)),
+                Some(rate) => {
+                    let spent = self.run_slice(remaining_wall_time, rate, speed, &has_time);
+                    remaining_wall_time = remaining_wall_time.saturating_sub(spent);
+                }
             }
             self.collect_story_lines();
         }
+
         if self.has_reached_goal() {
             Ticked::Goal
         } else if self.world.violation().is_some() {
@@ -246,7 +276,9 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    fn rate_now(&mut self, speed: Speed) -> Option<Rate> {
+    /// Returns the current rate for a speed, or `None` if the speed has no limit.
+    fn refresh_rate(&mut self, speed: Speed) -> Option<Rate> {
+        // The automatic speed depends on the messages in flight, so it needs a fresh view.
         if speed == Speed::Auto {
             self.cluster = self.world.snapshot();
         }
@@ -256,49 +288,58 @@ impl<W: Playable> Session<W> {
     /// Runs until the rate can change. Returns the wall time that this corresponds to.
     fn run_slice(
         &mut self,
-        left: Duration,
+        remaining_wall_time: Duration,
         rate: Rate,
         speed: Speed,
         has_time: &impl Fn() -> bool,
     ) -> Duration {
-        let now = self.world.now();
-        let target = now.after(rate.virtual_in(left));
-        let stop = match (speed, self.world.next_event_at()) {
-            (Speed::Auto, Some(event)) => event.max(now),
-            (Speed::Auto, None) | (Speed::Times { .. } | Speed::Max, _) => now.after(SLICE),
+        let start = self.world.now();
+        let target = start.after(rate.virtual_in(remaining_wall_time));
+        // The automatic speed can change at the next event.
+        let slice_end = match (speed, self.world.next_event_at()) {
+            (Speed::Auto, Some(event_time)) => event_time.max(start),
+            (Speed::Auto, None) | (Speed::Times { .. } | Speed::Max, _) => start.after(SLICE),
         };
-        self.run_while(target.min(stop), has_time);
-        rate.wall_for(self.world.now().since(now))
+
+        self.advance_to(target.min(slice_end), has_time);
+        rate.wall_for(self.world.now().since(start))
     }
 
-    /// Runs until `target`, or until the wall time is used up. A few virtual milliseconds can
-    /// contain any number of events.
-    pub(super) fn run_while(&mut self, target: VirtualTime, has_time: &impl Fn() -> bool) {
-        let target = self.end.map_or(target, |end| end.min(target));
+    /// Runs until `target`. Stops early at the goal, at a violation, or when the wall time is used
+    /// up, because a few virtual milliseconds can contain any number of events.
+    pub(super) fn advance_to(&mut self, target: VirtualTime, has_time: &impl Fn() -> bool) {
+        let target = self.clamp_to_end(target);
         // In manual mode, time stands still, and a lecture gives its remaining commands at once.
-        let planned = self.goal_time().filter(|_| self.is_manual());
-        let limit = target.max(planned.unwrap_or_default());
+        let limit = match self.goal_time() {
+            Some(goal_time) if self.is_manual() => target.max(goal_time),
+            _ => target,
+        };
 
-        let goal = self.goal.take();
-        let has_goal = goal.is_some();
-        let player = goal.unwrap_or_else(CommandPlayer::endless);
+        // The goal is a player. Without a goal, use a temporary player that never finishes.
+        let has_goal = self.goal.is_some();
+        let player = self.goal.take().unwrap_or_else(CommandPlayer::endless);
         let mut player = player.up_to(limit).stopping_at_violations(true);
 
-        let mut events: u32 = 0;
-        let stop = self.play(&mut player, |session| {
-            events += 1;
-            let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
-            !is_late && !session.is_note_over
+        let mut event_count: u32 = 0;
+        let stop_reason = self.play_while(&mut player, |session| {
+            event_count += 1;
+            let is_out_of_time = event_count.is_multiple_of(EVENTS_PER_CLOCK_CHECK) && !has_time();
+            !is_out_of_time && !session.is_note_over
         });
-        if stop == PlayerStopReason::Limit {
+
+        // No event is left up to the target, so move time there.
+        if stop_reason == PlayerStopReason::Limit {
             self.timeline.run_until(&mut self.world, target);
         }
         self.goal = has_goal.then_some(player);
     }
 }
 
-/// Returns the speed factor of a search. It starts at 1, so that the user can follow nearby events.
-fn haste(wall: Duration) -> u32 {
-    let twentieths = u32::try_from(wall.as_millis() / 50).unwrap_or(u32::MAX);
-    twentieths.saturating_mul(twentieths).saturating_add(1)
+/// Returns the speed factor of a search for the next line. It starts at 1, so that the user can
+/// follow nearby events, and grows with the square of the elapsed wall time.
+fn search_speedup(elapsed: Duration) -> u32 {
+    const INTERVAL_MILLIS: u128 = 50;
+
+    let intervals = u32::try_from(elapsed.as_millis() / INTERVAL_MILLIS).unwrap_or(u32::MAX);
+    intervals.saturating_mul(intervals).saturating_add(1)
 }

@@ -18,83 +18,106 @@ impl<W: Playable> Session<W> {
     /// news. Stops early at a violation, and when the current note is over.
     pub(crate) fn settle(&mut self, follows_command: bool) -> WaitOutcome {
         self.go_on();
-        self.leave_undone();
-        self.leave_cursor();
+        self.fork_if_undone();
+        self.clear_cursor();
 
-        let outcome = self.run_rounds(follows_command);
+        let outcome = self.run_heartbeat_rounds_until_idle(follows_command);
         self.refresh_derived_state();
         outcome
     }
 
-    fn run_rounds(&mut self, follows_command: bool) -> WaitOutcome {
+    /// Runs one heartbeat round at a time, until a round without story lines leaves the cluster
+    /// idle. Something must have happened before that round. If `follows_command`, the command
+    /// counts.
+    fn run_heartbeat_rounds_until_idle(&mut self, follows_command: bool) -> WaitOutcome {
         let start = self.cluster.now;
-        let limit = self
-            .end
-            .into_iter()
-            .fold(start.after(SETTLING_MAX), VirtualTime::min);
+        let deadline = self.clamp_to_end(start.after(SETTLING_MAX));
         let settings = &self.cluster.settings;
-        let round = settings.heartbeat + 2 * settings.link.latency.max();
+        let round_duration = settings.heartbeat + 2 * settings.link.latency.max();
 
         // The first round still gets messages from before the command. With CheckQuorum, a leader can need
         // two timeouts to notice a fault.
-        let earliest = if settings.protections.check_quorum {
+        let earliest_idle_round = if settings.protections.check_quorum {
             start.after(2 * usual_effect(&self.cluster))
         } else {
-            start.after(round)
+            start.after(round_duration)
         };
 
         let mut has_time = self.patience();
-        let mut has_news = follows_command;
-        // A scene can switch to manual mode, in which time does not reach the end of a round.
-        let rounds = std::iter::successors(Some(start), |from| Some(from.after(round)));
-        for from in rounds.take_while(|from| *from < limit) {
-            let told = self.world.told();
-            let mut player = CommandPlayer::to(from.after(round).min(limit), 0).stopping_at_violations(true);
-            match self.play_past_side_effects(&mut player, |session| !session.is_note_over && has_time()) {
+        let mut has_anything_happened = follows_command;
+        // Count the rounds independently of the cluster's time. A scene can switch to manual mode,
+        // in which time does not reach the end of a round.
+        let mut round_start = start;
+        while round_start < deadline {
+            let round_end = round_start.after(round_duration);
+            let previous_line_count = self.world.told();
+
+            let mut player = CommandPlayer::to(round_end.min(deadline), 0).stopping_at_violations(true);
+            match self
+                .play_past_secondary_violations(&mut player, |session| !session.is_note_over && has_time())
+            {
                 PlayerStopReason::Violation => return WaitOutcome::Violation,
                 PlayerStopReason::Interrupted if self.is_note_over => break,
                 PlayerStopReason::Interrupted => return WaitOutcome::Stopped,
                 PlayerStopReason::Goal | PlayerStopReason::Limit | PlayerStopReason::Refused(..) => {}
             }
 
-            if self.world.told() > told {
-                has_news = true;
-            } else if has_news && from >= earliest && self.is_at_rest(from, limit) {
+            let has_new_lines = self.world.told() > previous_line_count;
+            let may_stop = has_anything_happened && round_start >= earliest_idle_round;
+            if has_new_lines {
+                has_anything_happened = true;
+            } else if may_stop && self.is_cluster_idle(round_start, deadline) {
                 break;
             }
+            round_start = round_end;
         }
         WaitOutcome::Met
     }
 
-    /// True if nothing is under way after the round that began at `from`.
-    fn is_at_rest(&mut self, from: VirtualTime, limit: VirtualTime) -> bool {
-        let is_asked = details(&mut self.world).is_some_and(|own| own.request_counts().waiting() > 0);
-        if is_asked || self.timeline.next_command().is_some() {
+    /// True if only routine messages are under way after the round that began at `round_start`, and
+    /// no election will begin before `deadline`.
+    fn is_cluster_idle(&mut self, round_start: VirtualTime, deadline: VirtualTime) -> bool {
+        let has_pending_request =
+            details(&mut self.world).is_some_and(|details| details.request_counts().waiting() > 0);
+        if has_pending_request || self.timeline.next_command().is_some() {
             return false;
         }
 
         let cluster = view_without_contents(&mut self.world);
-        let mut in_flight = cluster
+        let has_workload = cluster.settings.load.is_some();
+        let has_important_message = cluster
             .messages
             .iter()
-            .filter(|message| message.whereabouts == Whereabouts::OnTheWire);
-        let mut running = cluster.nodes.iter().filter(|node| node.is_up());
-        let is_busy = |node: &NodeView| {
-            !node.writes.is_empty() || node.taking.is_some() || may_time_out(node, &cluster, from, limit)
-        };
+            .any(|message| message.whereabouts == Whereabouts::OnTheWire && !is_routine(message, &cluster));
+        if has_workload || has_important_message {
+            return false;
+        }
 
-        cluster.settings.load.is_none()
-            && in_flight.all(|message| is_routine(message, &cluster))
-            && !running.any(is_busy)
+        let is_busy = |node: &NodeView| {
+            let is_saving = !node.writes.is_empty() || node.taking.is_some();
+            is_saving || may_time_out(node, &cluster, round_start, deadline)
+        };
+        !cluster.nodes.iter().filter(|node| node.is_up()).any(is_busy)
     }
 }
 
-/// True if a server has heard no leader since `from`, and its election timer ends before `limit`.
-fn may_time_out(node: &NodeView, cluster: &ClusterView, from: VirtualTime, limit: VirtualTime) -> bool {
-    let can_campaign =
-        !matches!(node.role, RoleView::Leader { .. }) && cluster.place_in(node.id, node) == Place::Voter;
-    can_campaign
-        && node
-            .timer
-            .is_some_and(|timer| timer.deadline < from.after(timer.duration).min(limit))
+/// True if a voter has heard no leader since `round_start`, and its election timer ends before
+/// `deadline`.
+fn may_time_out(
+    node: &NodeView,
+    cluster: &ClusterView,
+    round_start: VirtualTime,
+    deadline: VirtualTime,
+) -> bool {
+    let is_leader = matches!(node.role, RoleView::Leader { .. });
+    if is_leader || cluster.place_in(node.id, node) != Place::Voter {
+        return false;
+    }
+    let Some(timer) = node.timer else {
+        return false;
+    };
+
+    // A message from the leader restarts the timer, which would then end later than this.
+    let was_set_before_round = timer.deadline < round_start.after(timer.duration);
+    was_set_before_round && timer.deadline < deadline
 }

@@ -8,30 +8,31 @@ use crate::cluster::speed::{Rate, Speed};
 use crate::testing::Keyboard;
 
 /// A fake cluster with events at fixed times.
-struct Clockwork {
+struct FakeCluster {
     now: VirtualTime,
-    due: Vec<u64>,
-    told: Vec<StoryLine>,
-    lines: u64,
+    /// The times of the remaining events in nanoseconds, latest first.
+    event_times: Vec<u64>,
+    /// The lines that were not drained yet. Each event produces one.
+    new_lines: Vec<StoryLine>,
+    line_count: u64,
     cluster: ClusterView,
 }
 
-impl Clockwork {
+impl FakeCluster {
     fn new(due_micros: &[u64]) -> Self {
         let cluster = Keyboard::new(1, 1).app.scene().snapshot.clone();
-        let mut due: Vec<u64> = due_micros.iter().map(|micros| micros * 1000).collect();
-        due.reverse();
+        let event_times = due_micros.iter().rev().map(|micros| micros * 1000).collect();
         Self {
             now: VirtualTime::default(),
-            due,
-            told: Vec::new(),
-            lines: 0,
+            event_times,
+            new_lines: Vec::new(),
+            line_count: 0,
             cluster,
         }
     }
 }
 
-impl Rewind for Clockwork {
+impl Rewind for FakeCluster {
     type Checkpoint = ();
 
     fn now(&self) -> VirtualTime {
@@ -41,13 +42,15 @@ impl Rewind for Clockwork {
         0
     }
     fn next_event_at(&self) -> Option<VirtualTime> {
-        self.due.last().copied().map(VirtualTime::from_nanos)
+        self.event_times.last().copied().map(VirtualTime::from_nanos)
     }
     fn step(&mut self) -> bool {
-        let Some(nanos) = self.due.pop() else { return false };
+        let Some(nanos) = self.event_times.pop() else {
+            return false;
+        };
         self.now = VirtualTime::from_nanos(nanos);
-        self.lines += 1;
-        self.told.push(StoryLine {
+        self.line_count += 1;
+        self.new_lines.push(StoryLine {
             at: self.now,
             ordinal: 0,
             node: None,
@@ -77,7 +80,7 @@ impl Rewind for Clockwork {
         0
     }
     fn told(&mut self) -> u64 {
-        self.lines
+        self.line_count
     }
     fn repeat(&mut self, _: &Command) {}
     fn checkpoint(&mut self) -> Option<()> {
@@ -95,7 +98,7 @@ impl Rewind for Clockwork {
     fn run_on(&mut self, _: HostKind) {}
 }
 
-impl Playable for Clockwork {
+impl Playable for FakeCluster {
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
         match command {
             Command::Heal => Ok(()),
@@ -103,7 +106,7 @@ impl Playable for Clockwork {
         }
     }
     fn drain_story(&mut self) -> Vec<StoryLine> {
-        std::mem::take(&mut self.told)
+        std::mem::take(&mut self.new_lines)
     }
     fn snapshot(&mut self) -> ClusterView {
         let now = self.now;
@@ -134,9 +137,9 @@ impl Playable for Clockwork {
     }
 }
 
-const FAR: u64 = 1_000_000_000;
+const FAR_FUTURE_MICROS: u64 = 1_000_000_000;
 
-fn speed(numerator: u32, denominator: u32) -> Speed {
+fn fixed_speed(numerator: u32, denominator: u32) -> Speed {
     Speed::Times {
         numerator,
         denominator,
@@ -147,15 +150,19 @@ fn speed(numerator: u32, denominator: u32) -> Speed {
 #[test]
 fn no_time_is_lost_between_ticks() {
     for (numerator, denominator) in [(1, 1000), (1, 40), (3, 7), (1, 1), (7, 1)] {
-        let mut session = Session::new(Clockwork::new(&[FAR]));
-        let (mut wall, mut tick, mut ticks) = (Duration::ZERO, 1, 0);
+        let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
+        let mut wall = Duration::ZERO;
+        let mut tick_nanos = 1;
+        let mut ticks = 0;
         while wall < Duration::from_secs(2) {
-            tick = tick * 7919 % 33_000_001;
-            let elapsed = Duration::from_nanos(tick);
-            session.tick(elapsed, speed(numerator, denominator));
+            // A pseudo-random length of up to 33 ms.
+            tick_nanos = tick_nanos * 7919 % 33_000_001;
+            let elapsed = Duration::from_nanos(tick_nanos);
+            session.tick(elapsed, fixed_speed(numerator, denominator));
             wall += elapsed;
             ticks += 1;
         }
+
         let expected = Rate::new(numerator, denominator).virtual_in(wall);
         let passed = session.snapshot().now.since(VirtualTime::default());
         let difference = expected.abs_diff(passed);
@@ -168,7 +175,7 @@ fn no_time_is_lost_between_ticks() {
 
 #[test]
 fn the_automatic_speed_loses_no_time_at_events() {
-    let mut session = Session::new(Clockwork::new(&[1, 2, 3, 500, 501, 2_000, FAR]));
+    let mut session = Session::new(FakeCluster::new(&[1, 2, 3, 500, 501, 2_000, FAR_FUTURE_MICROS]));
     for _ in 0..100 {
         session.tick(Duration::from_millis(1), Speed::Auto);
     }
@@ -180,8 +187,8 @@ fn the_automatic_speed_loses_no_time_at_events() {
 }
 
 #[test]
-fn a_search_stops_behind_the_event_that_makes_the_line() {
-    let mut session = Session::new(Clockwork::new(&[40_000, 40_000, 90_000, FAR]));
+fn search_stops_after_event_that_produces_line() {
+    let mut session = Session::new(FakeCluster::new(&[40_000, 40_000, 90_000, FAR_FUTURE_MICROS]));
     for line in 1..=3 {
         let mut ticks = 0;
         while session.tick_to_line(Duration::from_millis(33), Speed::Auto) == Ticked::RunsOn {
@@ -194,32 +201,32 @@ fn a_search_stops_behind_the_event_that_makes_the_line() {
 }
 
 #[test]
-fn a_search_gives_up_after_its_time() {
-    let mut session = Session::new(Clockwork::new(&[FAR]));
+fn search_gives_up_at_its_limit() {
+    let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
     assert_eq!(session.finish_line(), Ticked::NoLine);
     assert_eq!(session.snapshot().now, VirtualTime::default().after(SEARCH_LIMIT));
     assert!(!session.is_searching());
 }
 
 #[test]
-fn only_what_was_accepted_is_kept() {
-    let mut session = Session::new(Clockwork::new(&[FAR]));
-    session.tick(Duration::from_millis(5), speed(1, 1));
+fn records_only_accepted_commands() {
+    let mut session = Session::new(FakeCluster::new(&[FAR_FUTURE_MICROS]));
+    session.tick(Duration::from_millis(5), fixed_speed(1, 1));
     session.command(Command::Heal).unwrap();
     session.command(Command::SpreadTimers).unwrap_err();
-    let [kept] = session.commands() else {
+    let [recorded] = session.commands() else {
         panic!("one command was accepted");
     };
-    assert_eq!(kept.at, VirtualTime::from_nanos(5_000_000));
-    assert_eq!(kept.command, Command::Heal);
+    assert_eq!(recorded.at, VirtualTime::from_nanos(5_000_000));
+    assert_eq!(recorded.command, Command::Heal);
 }
 
 #[test]
-fn a_long_story_forgets_its_beginning() {
+fn long_story_stays_within_line_limit() {
     let due: Vec<u64> = (1..=60_000).collect();
-    let mut session = Session::new(Clockwork::new(&due));
+    let mut session = Session::new(FakeCluster::new(&due));
     for _ in 0..100 {
-        session.tick(Duration::from_millis(10), speed(10, 1));
+        session.tick(Duration::from_millis(10), fixed_speed(10, 1));
         assert!(session.story().len() <= LINES_MAX);
     }
     assert_eq!(

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::__private::story::{NarratedLine, StoryHistory};
-use raft_simulator::playground::{BranchId, Moment, ReturnPoint, TimedCommand, Weight};
+use raft_simulator::playground::{Branch, BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
 use super::{Playable, Session};
 use crate::cluster::details::{ClusterDetails, details};
@@ -34,69 +34,67 @@ pub(super) struct Bookmark {
 /// The history of a session, except for the current branch.
 #[derive(Debug, Default)]
 pub(super) struct TimeTravelHistory {
-    /// The number of lines that the cluster had told before the session began.
-    pub(super) untold: u64,
+    /// The number of story lines that the cluster had produced before the session began.
+    pub(super) lines_before_session: u64,
     /// The line of the story that the user went to, by index.
     cursor: Option<usize>,
     /// The stories of the other branches, from the point where each one begins.
-    tails: BTreeMap<BranchId, BranchStory>,
-    /// The position before the last undo. Cleared when time continues.
-    pub(super) undoing: Option<Moment>,
+    branch_stories: BTreeMap<BranchId, BranchStory>,
+    /// The moment that the last undo went to. Cleared when time continues.
+    pub(super) undo_target: Option<Moment>,
     /// The positions that redo returns to, newest last.
-    pub(super) undone: Vec<(BranchId, Moment)>,
+    pub(super) redo_stack: Vec<(BranchId, Moment)>,
     pub(super) bookmarks: Vec<Bookmark>,
     /// The branch that the last command has left.
-    left: Option<BranchId>,
+    left_branch: Option<BranchId>,
     /// The commands that were typed in one line with the one before: their branch, and their index.
-    pub(super) joined: BTreeSet<(BranchId, usize)>,
+    pub(super) joined_commands: BTreeSet<(BranchId, usize)>,
 }
 
 /// The position and the redo history, saved while the session shows something else.
 pub(super) struct SavedTimelinePosition {
     cursor: Option<usize>,
-    undoing: Option<Moment>,
-    undone: Vec<(BranchId, Moment)>,
+    undo_target: Option<Moment>,
+    redo_stack: Vec<(BranchId, Moment)>,
 }
 
 /// The story of a branch, from the point where it begins.
 #[derive(Debug, Default)]
 struct BranchStory {
     /// The number of lines before the first one, counted from the start of the run.
-    from: u64,
+    first_line_number: u64,
     lines: Vec<NarratedLine>,
-    /// All lines before those, if the branch has shortened them itself.
+    /// All lines before `lines`, if the branch has shortened them itself.
     summary: Option<Arc<StoryHistory>>,
 }
 
 impl TimeTravelHistory {
-    pub(super) fn new(untold: u64) -> Self {
+    pub(super) fn new(lines_before_session: u64) -> Self {
         Self {
-            untold,
+            lines_before_session,
             ..Self::default()
         }
     }
 
     /// Returns true if a command was undone, and time has not continued since then.
     pub(super) fn has_undone(&self) -> bool {
-        self.undoing.is_some()
+        self.undo_target.is_some()
     }
 
-    /// Saves the position, to be restored by [`put_back`](Self::put_back).
-    pub(super) fn put_aside(&mut self) -> SavedTimelinePosition {
+    /// Saves the cursor and the undo state for [`restore_position`](Self::restore_position). Leaves
+    /// the redo stack empty.
+    pub(super) fn save_position(&mut self) -> SavedTimelinePosition {
         SavedTimelinePosition {
             cursor: self.cursor,
-            undoing: self.undoing,
-            undone: std::mem::take(&mut self.undone),
+            undo_target: self.undo_target,
+            redo_stack: std::mem::take(&mut self.redo_stack),
         }
     }
 
-    pub(super) fn put_back(&mut self, suspended: SavedTimelinePosition) {
-        let SavedTimelinePosition {
-            cursor,
-            undoing,
-            undone,
-        } = suspended;
-        (self.cursor, self.undoing, self.undone) = (cursor, undoing, undone);
+    pub(super) fn restore_position(&mut self, saved: SavedTimelinePosition) {
+        self.cursor = saved.cursor;
+        self.undo_target = saved.undo_target;
+        self.redo_stack = saved.redo_stack;
     }
 }
 
@@ -111,107 +109,131 @@ impl<W: Playable> Session<W> {
         self.journey.here(self.story.len())
     }
 
-    /// Returns how many of the first `told` lines of the cluster the story has.
-    fn passed(&self, told: u64) -> usize {
-        self.story
-            .history()
-            .passed(told.saturating_sub(self.travels.untold))
+    /// Returns how many of the cluster's first `line_count` lines the story has. It lacks those
+    /// from before the session, and those that shortening has dropped.
+    fn count_stored_lines(&self, line_count: u64) -> usize {
+        let lines_in_session = line_count.saturating_sub(self.time_travel.lines_before_session);
+        self.story.history().passed(lines_in_session)
     }
 
     /// Updates everything that is derived from the state of the cluster.
     pub(super) fn refresh_derived_state(&mut self) {
-        // A live cluster is looked at in each frame, although the session has not moved.
-        if self.snapshot_at != (self.timeline.branch().id(), self.timeline.here(&self.world)) {
+        // A live cluster is refreshed in each frame, so end a preview only if the session has
+        // moved.
+        if self.view_position != self.current_position() {
             self.moment_preview = None;
         }
 
-        self.note_end();
+        self.record_end_of_left_branch();
         if self.is_mirrored() {
             self.world.resume_files();
         }
+
         self.cluster = if self.omits_contents {
             crate::cluster::details::view_without_contents(&mut self.world)
         } else {
             self.world.snapshot()
         };
         self.story.trace_facts = details(&mut self.world).and_then(ClusterDetails::trace_facts);
-        self.own_disks = super::own_disks_of(&mut self.world);
+        self.disk_overrides = super::disk_overrides_of(&mut self.world);
         self.machine = super::machine_facts_of(&mut self.world, &self.cluster);
+
+        // Invalidate the caches. The client history is slow to compute, so keep it if it is
+        // unchanged.
         self.disk = None;
-        let clients_at = (self.timeline.branch().id(), self.world.clients_heard());
-        if self.clients_at.replace(clients_at) != Some(clients_at) {
+        let clients_cache_key = Some((self.timeline.branch().id(), self.world.clients_heard()));
+        if self.clients_cache_key != clients_cache_key {
+            self.clients_cache_key = clients_cache_key;
             self.clients.take();
         }
+
+        self.refresh_journey();
+    }
+
+    /// Recomputes the position in time, with the lists of branches and bookmarks.
+    fn refresh_journey(&mut self) {
         let (is_past, end) = match self.live {
-            Some(live) => (!live.follows, live.known_until),
+            Some(live) => (!live.shows_present, live.known_until),
             None => (self.timeline.is_past(&self.world), self.timeline.end().at),
         };
-        let told = self.world.told();
+        let line_count = self.world.told();
+        let past = is_past.then(|| Past {
+            passed: self.count_stored_lines(line_count),
+            end,
+        });
+
         let branches = self.timeline.branches();
-        let row = |branch: &raft_simulator::playground::Branch<W::Checkpoint>| BranchRow {
-            id: branch.id(),
-            from: branch.from().map(|(from, moment)| (from, moment.at)),
-            end: branch.end().at,
+        let branch_rows = if branches.len() > 1 {
+            branches.iter().map(to_branch_row).collect()
+        } else {
+            Vec::new()
         };
-        let branch = self.timeline.branch().id();
-        let bookmarks = self.travels.bookmarks.iter();
+        let bookmarks = self
+            .time_travel
+            .bookmarks
+            .iter()
+            .map(|bookmark| (bookmark.name.clone(), bookmark.moment.at));
+
         self.journey = Journey {
-            cursor: self.travels.cursor,
-            past: is_past.then(|| Past {
-                passed: self.passed(told),
-                end,
-            }),
-            branch,
-            branches: if branches.len() > 1 {
-                branches.iter().map(row).collect()
-            } else {
-                Vec::new()
-            },
-            bookmarks: bookmarks
-                .map(|bookmark| (bookmark.name.clone(), bookmark.moment.at))
-                .collect(),
+            cursor: self.time_travel.cursor,
+            past,
+            branch: self.timeline.branch().id(),
+            branches: branch_rows,
+            bookmarks: bookmarks.collect(),
         };
     }
 
     /// Forgets the line that the user went to, because time continues.
-    pub(super) fn leave_cursor(&mut self) {
-        self.travels.cursor = None;
+    pub(super) fn clear_cursor(&mut self) {
+        self.time_travel.cursor = None;
         self.story.choose_row(None);
     }
 
-    /// Goes to the moment after this line, and puts the cursor on a row that it decides.
+    /// Goes to the moment after `line`, and puts the cursor on `row`. One line can decide several
+    /// rows. Returns false if the moment is no longer stored.
     pub(crate) fn go_to_row(&mut self, row: usize, line: usize) -> bool {
         let has_arrived = self.go_to_line(line);
         self.story.choose_row(has_arrived.then_some(row));
         has_arrived
     }
 
-    /// Puts the cursor on a line after the first `told` ones. One event can have several lines, such as a
-    /// commit and the answer to its client. The cursor must not jump over a decision or a win among them.
-    pub(super) fn point_at_decision(&mut self, told: u64) {
-        let [first, end] = [told, self.world.told()].map(|told| self.passed(told));
-        let shown = || (first..end).filter(|line| self.story.is_shown(*line));
-        let decision = shown().find(|line| self.story.meaning(*line).decision.is_some());
-        let turn = shown().find(|line| self.story[*line].weight == Weight::Turn);
-        self.travels.cursor = decision.or(turn).or_else(|| shown().next_back());
+    /// Puts the cursor on the most important line after the cluster's first `old_line_count` lines.
+    ///
+    /// One event can have several lines, such as a commit and the answer to its client. The cursor
+    /// must not jump over a decision or a win among them.
+    pub(super) fn move_cursor_to_new_line(&mut self, old_line_count: u64) {
+        let new_line_count = self.world.told();
+        let first = self.count_stored_lines(old_line_count);
+        let end = self.count_stored_lines(new_line_count);
+        let new_lines = || (first..end).filter(|line| self.story.is_shown(*line));
+
+        let decision = new_lines().find(|line| self.story.meaning(*line).decision.is_some());
+        let turning_point = new_lines().find(|line| self.story[*line].weight == Weight::Turn);
+        self.time_travel.cursor = decision.or(turning_point).or_else(|| new_lines().next_back());
     }
 
-    /// Says whether a later part of a lecture asks about this run, so that the picture keeps the answer back.
+    /// Sets whether a later part of a lecture asks about this run. If so, the screen hides the
+    /// answer.
     pub(crate) const fn expect_question(&mut self, is_asked: bool) {
         self.story.is_asked_in_later_part = is_asked;
     }
 
     /// Puts the cursor on the decision that a server has just answered, so that the logs mark its reason.
     pub(crate) fn point_at_answer(&mut self, server: Option<NodeId>) {
-        // A server saves before it answers. An earlier decision than that is about another request.
-        let saving = self.cluster.settings.disk.latency.max() * 2;
-        let passed = (0..self.journey.passed(self.story.len())).rev();
-        let mut recent = passed.take_while(|line| self.cluster.now.since(self.story[*line].at) <= saving);
-        let is_it =
-            |line: &usize| self.story[*line].node == server && self.story.meaning(*line).decision.is_some();
+        if server.is_none() {
+            return;
+        }
 
-        if let Some(line) = recent.find(is_it).filter(|_| server.is_some()) {
-            self.travels.cursor = Some(line);
+        // A server saves before it answers. An earlier decision than that is about another request.
+        let max_save_duration = self.cluster.settings.disk.latency.max() * 2;
+        let past_lines = 0..self.journey.passed(self.story.len());
+        let is_recent = |line: &usize| self.cluster.now.since(self.story[*line].at) <= max_save_duration;
+        let is_decision_of_server =
+            |line: &usize| self.story[*line].node == server && self.story.meaning(*line).decision.is_some();
+        let latest_decision = past_lines.rev().take_while(is_recent).find(is_decision_of_server);
+
+        if let Some(line) = latest_decision {
+            self.time_travel.cursor = Some(line);
             self.story.choose_row(None);
             self.refresh_derived_state();
         }
@@ -219,28 +241,31 @@ impl<W: Playable> Session<W> {
 
     /// Goes to the moment after this line of the story. Returns false if it is no longer stored.
     pub fn go_to_line(&mut self, line: usize) -> bool {
-        let told = self.travels.untold + self.story.history().number_of(line);
-        let goal = self
-            .story
-            .get(line)
-            .map_or_else(VirtualTime::default, |line| line.at);
-        let has_arrived = self.work("repeating the run", goal, |session| {
-            session.timeline.go_past(&mut session.world, told)
+        // The timeline numbers lines from the start of the run, including those that the story
+        // lacks.
+        let line_number = self.time_travel.lines_before_session + self.story.history().number_of(line);
+        let line_time = self.story.get(line).map(|line| line.at).unwrap_or_default();
+
+        let has_arrived = self.run_with_progress("repeating the run", line_time, |session| {
+            session.timeline.go_past(&mut session.world, line_number)
         });
-        self.arrive(has_arrived.then_some(line));
+        let cursor = has_arrived.then_some(line);
+        self.finish_jump(cursor);
         has_arrived
     }
 
     /// Goes to the beginning of the run.
     pub fn go_home(&mut self) -> bool {
-        self.go_to(self.timeline.beginning())
+        self.go_to_moment(self.timeline.beginning())
     }
 
     /// Goes to the end of the current branch.
     pub fn go_to_end(&mut self) -> bool {
-        let has_arrived = self.go_to(self.timeline.end());
+        let has_arrived = self.go_to_moment(self.timeline.end());
+
+        // A real cluster has kept running, so catch up with its present.
         if let Some(live) = &mut self.live {
-            live.follows = true;
+            live.shows_present = true;
             self.timeline.run_until(&mut self.world, live.known_until);
             self.collect_story_lines();
             self.refresh_derived_state();
@@ -249,169 +274,214 @@ impl<W: Playable> Session<W> {
     }
 
     /// Goes to a time, after all events at that time.
-    pub fn go_to_time(&mut self, at: VirtualTime) -> bool {
-        if at >= self.timeline.end().at {
+    pub fn go_to_time(&mut self, time: VirtualTime) -> bool {
+        if time >= self.timeline.end().at {
             return self.go_to_end();
         }
-        let done = self.timeline.branch().commands();
-        let before = Moment {
-            at,
+
+        // Jump to just before everything at this time, then execute those events and commands.
+        let commands = self.timeline.branch().commands();
+        let moment_before = Moment {
+            at: time,
             after: 0,
-            commands: done.partition_point(|timed| timed.at < at),
+            commands: commands.partition_point(|command| command.at < time),
         };
-        let has_arrived = self.go_to(before);
+        let has_arrived = self.go_to_moment(moment_before);
         if has_arrived {
-            self.timeline.run_until(&mut self.world, at);
-            self.arrive(None);
+            self.timeline.run_until(&mut self.world, time);
+            self.finish_jump(None);
         }
         has_arrived
     }
 
-    pub(super) fn go_to(&mut self, goal: Moment) -> bool {
-        let has_arrived = self.work("repeating the run", goal.at, |session| {
+    /// Goes to a moment of the current branch. Returns false if it is no longer stored, or if the
+    /// user has stopped the replay.
+    pub(super) fn go_to_moment(&mut self, goal: Moment) -> bool {
+        let has_arrived = self.run_with_progress("repeating the run", goal.at, |session| {
             session.timeline.go_to(&mut session.world, goal)
         });
-        self.arrive(None);
+        self.finish_jump(None);
         has_arrived
     }
 
-    /// Updates the session after a jump in time.
-    pub(super) fn arrive(&mut self, cursor: Option<usize>) {
-        self.travels.undoing = None;
-        self.search = None;
-        if let Some(live) = &mut self.live {
-            live.follows = false;
+    /// Goes to a moment of any branch. Returns false if that fails.
+    pub(super) fn go_to_moment_in_branch(&mut self, branch: BranchId, moment: Moment) -> bool {
+        if branch != self.timeline.branch().id() {
+            let has_switched = self.go_to_end_of_branch(branch);
+            if !has_switched {
+                return false;
+            }
         }
-        self.unspent = std::time::Duration::ZERO;
+        self.go_to_moment(moment)
+    }
+
+    /// Updates the session after a jump in time, and puts the cursor on this line of the story.
+    pub(super) fn finish_jump(&mut self, cursor: Option<usize>) {
+        // Drop the state that belongs to the previous position.
+        self.time_travel.undo_target = None;
+        self.search = None;
+        self.unspent_wall_time = Duration::ZERO;
+        if let Some(live) = &mut self.live {
+            live.shows_present = false;
+        }
+
         self.collect_story_lines();
-        self.travels.cursor = cursor;
+        self.time_travel.cursor = cursor;
         self.story.choose_row(None);
         self.refresh_derived_state();
     }
 
     /// Makes the last command and the one before it one step for [`undo`](Self::undo).
     pub(crate) fn join_last_command(&mut self) {
-        if let Some(last) = self.timeline.commands().len().checked_sub(1) {
-            self.travels.joined.insert((self.timeline.branch().id(), last));
+        if let Some(last_index) = self.timeline.commands().len().checked_sub(1) {
+            let branch = self.timeline.branch().id();
+            self.time_travel.joined_commands.insert((branch, last_index));
         }
     }
 
-    fn is_joined(&self, command: usize) -> bool {
-        // A branch shares its first commands with the one that it comes from.
-        let mut owner = self.timeline.branch();
-        while let Some((origin, _)) = owner.from().filter(|(_, fork)| command < fork.commands)
-            && let Some(origin) = self
-                .timeline
-                .branches()
-                .iter()
-                .find(|branch| branch.id() == origin)
+    /// True if this command of the current branch is undone together with the command before it.
+    fn is_joined_to_previous_command(&self, command_index: usize) -> bool {
+        // A branch shares its first commands with its parent. Find the branch in which the user
+        // gave this command.
+        let mut branch = self.timeline.branch();
+        while let Some((parent_id, fork)) = branch.from()
+            && command_index < fork.commands
+            && let Some(parent) = self.find_branch(parent_id)
         {
-            owner = origin;
+            branch = parent;
         }
-        self.travels.joined.contains(&(owner.id(), command))
+        self.time_travel
+            .joined_commands
+            .contains(&(branch.id(), command_index))
     }
 
     /// Goes back to the moment before the last command, and before those that were typed with it.
     pub fn undo(&mut self) -> Undone {
-        let here = self.timeline.here(&self.world);
+        let start = self.timeline.here(&self.world);
+
+        // Find the first command of the last group.
         let mut commands = self.timeline.commands().iter().enumerate();
-        let Some((index, first)) = commands.rfind(|(index, _)| !self.is_joined(*index)) else {
+        let group_start = commands.rfind(|(index, _)| !self.is_joined_to_previous_command(*index));
+        let Some((first_index, first_command)) = group_start else {
             return Undone::Nothing;
         };
-        let goal = Moment {
-            at: first.at,
-            after: first.after,
-            commands: index,
+
+        let target = Moment {
+            at: first_command.at,
+            after: first_command.after,
+            commands: first_index,
         };
-        if !self.go_to(goal) {
+        let has_arrived = self.go_to_moment(target);
+        if !has_arrived {
             return Undone::Lost;
         }
-        self.travels.undone.push((self.journey.branch, here));
-        self.travels.undoing = Some(goal);
-        let next = self.journey.past.and_then(|past| self.story.get(past.passed));
-        let first = next.map_or_else(String::new, |line| line.short.clone());
-        Undone::Back(match here.commands - index - 1 {
-            0 => first,
-            others => format!("{first}, and {others} more"),
-        })
+        self.time_travel.redo_stack.push((self.journey.branch, start));
+        self.time_travel.undo_target = Some(target);
+
+        // The next line of the story describes the first undone command.
+        let next_line = self.journey.past.and_then(|past| self.story.get(past.passed));
+        let description = next_line.map(|line| line.short.clone()).unwrap_or_default();
+        let other_command_count = start.commands - first_index - 1;
+        if other_command_count == 0 {
+            Undone::Back(description)
+        } else {
+            Undone::Back(format!("{description}, and {other_command_count} more"))
+        }
     }
 
     /// Must be called before time continues. If a command was undone, time continues without it, on
     /// a new branch.
-    pub(super) fn leave_undone(&mut self) {
-        if self.travels.undoing.take().is_some() {
-            let told = self.world.told();
-            let left = self.timeline.leave(&self.world);
-            self.branched(left, told);
-            self.note_change();
+    pub(super) fn fork_if_undone(&mut self) {
+        if !self.time_travel.has_undone() {
+            return;
         }
+
+        let line_count = self.world.told();
+        let left_branch = self.timeline.leave(&self.world);
+        self.clear_redo_and_fork_story(left_branch, line_count);
+        self.record_user_change();
     }
 
-    /// Goes to the position before the last undo. Returns `None` if there is none.
+    /// Goes to the position before the last undo, and returns whether that worked. Returns `None`
+    /// if there is nothing to redo.
     pub fn redo(&mut self) -> Option<bool> {
-        let (branch, moment) = self.travels.undone.pop()?;
-        let is_there = branch == self.journey.branch || self.show(branch);
-        Some(is_there && self.go_to(moment))
+        let (branch, moment) = self.time_travel.redo_stack.pop()?;
+        if branch != self.journey.branch {
+            let has_switched = self.go_to_end_of_branch(branch);
+            if !has_switched {
+                return Some(false);
+            }
+        }
+        Some(self.go_to_moment(moment))
     }
 
     /// Returns true if there is a branch with this name.
     pub fn has_branch(&self, name: &str) -> bool {
-        let mut branches = self.timeline.branches().iter();
-        branches.any(|branch| branch.id().to_string() == name)
+        self.find_branch_id_by_name(name).is_some()
     }
 
-    /// Switches to the end of another branch. Returns `None` if there is no branch with this name.
-    pub fn switch(&mut self, name: &str) -> Option<bool> {
-        let branches = self.timeline.branches().iter();
-        let mut ids = branches.map(raft_simulator::playground::Branch::id);
-        let id = ids.find(|id| id.to_string() == name)?;
-        Some(self.show(id))
+    /// Switches to the end of another branch, and returns whether that worked. Returns `None` if
+    /// there is no branch with this name.
+    pub fn switch(&mut self, branch_name: &str) -> Option<bool> {
+        let id = self.find_branch_id_by_name(branch_name)?;
+        Some(self.go_to_end_of_branch(id))
     }
 
-    pub(super) fn show(&mut self, id: BranchId) -> bool {
-        let shown = self.timeline.branch().id();
-        if id == shown {
+    /// Goes to the end of a branch. A switch to another branch clears the redo stack. Returns false
+    /// if the branch can't be restored.
+    pub(super) fn go_to_end_of_branch(&mut self, id: BranchId) -> bool {
+        if id == self.timeline.branch().id() {
             return self.go_to_end();
         }
-        let ends = self.timeline.branches().iter().find(|branch| branch.id() == id);
-        let goal = ends.map_or_else(VirtualTime::default, |branch| branch.end().at);
-        let has_arrived = self.change_branch(id, |session| {
-            session.work("repeating the run", goal, |session| {
+
+        let end_time = self
+            .find_branch(id)
+            .map(|branch| branch.end().at)
+            .unwrap_or_default();
+        let has_arrived = self.jump_and_swap_story(id, |session| {
+            session.run_with_progress("repeating the run", end_time, |session| {
                 session.timeline.switch(&mut session.world, id)
             })
         });
         if has_arrived {
-            self.travels.undone.clear();
+            self.time_travel.redo_stack.clear();
         }
         has_arrived
     }
 
-    /// Returns to a stored position, also on another branch.
-    pub(super) fn return_to(&mut self, point: &ReturnPoint<W::Checkpoint>) -> bool {
-        self.change_branch(point.branch(), |session| {
+    /// Returns to a stored position, also on another branch. Returns false if that fails.
+    pub(super) fn return_to_point(&mut self, point: &ReturnPoint<W::Checkpoint>) -> bool {
+        self.jump_and_swap_story(point.branch(), |session| {
             session.timeline.return_to_point(&mut session.world, point)
         })
     }
 
-    /// Switches to another branch, and replaces the story.
-    fn change_branch(&mut self, id: BranchId, go: impl FnOnce(&mut Self) -> bool) -> bool {
-        let shown = self.timeline.branch().id();
-        if id == shown {
-            let has_arrived = go(self);
-            self.arrive(None);
+    /// Calls `jump`, which moves the timeline to `target_branch` and returns whether that worked.
+    /// If the branch changes, replaces the story by that of the new branch.
+    fn jump_and_swap_story(&mut self, target_branch: BranchId, jump: impl FnOnce(&mut Self) -> bool) -> bool {
+        let current_branch = self.timeline.branch().id();
+        if target_branch == current_branch {
+            let has_arrived = jump(self);
+            self.finish_jump(None);
             return has_arrived;
         }
-        self.put_story_aside(shown);
-        let has_arrived = go(self);
-        self.take_story_out(if has_arrived { id } else { shown });
-        self.arrive(None);
+
+        self.store_branch_story(current_branch);
+        let has_arrived = jump(self);
+        let reached_branch = if has_arrived {
+            target_branch
+        } else {
+            current_branch
+        };
+        self.load_branch_story(reached_branch);
+        self.finish_jump(None);
         has_arrived
     }
 
     /// Returns the branch that the last command has left, if it started a new one. Resets the
     /// value.
     pub fn take_left(&mut self) -> Option<BranchId> {
-        self.travels.left.take()
+        self.time_travel.left_branch.take()
     }
 
     /// Records commands as a new branch that begins now, and stays at its beginning. Returns false if
@@ -420,156 +490,228 @@ impl<W: Playable> Session<W> {
         let (Some((first, rest)), Some(last)) = (commands.split_first(), commands.last()) else {
             return true;
         };
-        let here = self.timeline.here(&self.world);
-        // Only a command in the past begins a branch.
+        let fork_moment = self.timeline.here(&self.world);
+
+        // Only a command in the past begins a branch, so give the current branch a short future.
         if !self.timeline.is_past(&self.world) {
             self.timeline
-                .run_until(&mut self.world, here.at.after(Duration::from_millis(1)));
+                .run_until(&mut self.world, fork_moment.at.after(Duration::from_millis(1)));
             self.collect_story_lines();
             self.refresh_derived_state();
         }
-        if !self.go_to(here) || self.scripted_command(first.command.clone()).is_err() {
+        let has_returned = self.go_to_moment(fork_moment);
+        if !has_returned {
+            return false;
+        }
+
+        // The first command begins the branch. It is not the user's, so don't report the fork.
+        let first_result = self.scripted_command(first.command.clone());
+        if first_result.is_err() {
             return false;
         }
         self.take_left();
-        let start = self.timeline.here(&self.world);
-        let replayed = self.as_script(|session| session.replay(rest, last.at, last.after));
-        replayed.is_ok() && self.go_to(start)
-    }
 
-    /// Must be called after a command. If the command has started a branch, both branches share the
-    /// story so far.
-    pub(super) fn branched(&mut self, left: Option<BranchId>, told: u64) {
-        self.travels.undoing = None;
-        self.travels.undone.clear();
-        self.travels.left = left;
-        if let Some(left) = left {
-            self.put_story_aside(left);
-            let from = told
-                .saturating_sub(self.travels.untold)
-                .min(self.story.history().told());
-            self.story.rewrite(|history| history.truncate(from));
-
-            self.travels.tails.insert(
-                self.timeline.branch().id(),
-                BranchStory {
-                    from,
-                    ..BranchStory::default()
-                },
-            );
-            self.travels.tails.retain(|id, _| {
-                let mut branches = self.timeline.branches().iter();
-                branches.any(|branch| branch.id() == *id)
-            });
+        // Record the other commands, and go back.
+        let branch_start = self.timeline.here(&self.world);
+        let replay_result = self.run_as_script(|session| session.replay(rest, last.at, last.after));
+        if replay_result.is_err() {
+            return false;
         }
+        self.go_to_moment(branch_start)
     }
 
-    /// Stores the story of a branch from the point where it begins.
-    fn put_story_aside(&mut self, id: BranchId) {
-        let (history, tail) = (self.story.history(), self.travels.tails.entry(id).or_default());
-        if let Some(summary) = history.summary().filter(|summary| summary.told() > tail.from) {
-            (tail.from, tail.summary) = (summary.told(), Some(Arc::clone(summary)));
+    /// Must be called after a command or a fork. Clears the undo state. If a new branch has begun,
+    /// stores the story of `left_branch`, and keeps only the lines that both branches share: the
+    /// cluster's first `shared_line_count` lines.
+    pub(super) fn clear_redo_and_fork_story(
+        &mut self,
+        left_branch: Option<BranchId>,
+        shared_line_count: u64,
+    ) {
+        self.time_travel.undo_target = None;
+        self.time_travel.redo_stack.clear();
+        self.time_travel.left_branch = left_branch;
+        let Some(left_branch) = left_branch else {
+            return;
+        };
+
+        // The lines after the fork belong to the old branch.
+        self.store_branch_story(left_branch);
+        let lines_in_session = shared_line_count.saturating_sub(self.time_travel.lines_before_session);
+        let first_line_number = lines_in_session.min(self.story.history().told());
+        self.story
+            .edit_history(|history| history.truncate(first_line_number));
+
+        let new_story = BranchStory {
+            first_line_number,
+            ..BranchStory::default()
+        };
+        self.time_travel
+            .branch_stories
+            .insert(self.timeline.branch().id(), new_story);
+
+        // The timeline removes an old branch if there are too many. Drop its story, too.
+        let branches = self.timeline.branches();
+        self.time_travel
+            .branch_stories
+            .retain(|id, _| branches.iter().any(|branch| branch.id() == *id));
+    }
+
+    /// Stores the current story as that of branch `id`, from the point where the branch begins.
+    fn store_branch_story(&mut self, id: BranchId) {
+        let history = self.story.history();
+        let stored = self.time_travel.branch_stories.entry(id).or_default();
+
+        // If shortening has reached this branch's lines, its summary replaces all earlier lines.
+        if let Some(summary) = history.summary()
+            && summary.told() > stored.first_line_number
+        {
+            stored.first_line_number = summary.told();
+            stored.summary = Some(Arc::clone(summary));
         }
-        tail.lines = self.story.told_from(history.passed(tail.from));
+
+        let first_index = history.passed(stored.first_line_number);
+        stored.lines = self.story.narrated_lines_from(first_index);
     }
 
-    /// Restores the story of a branch from its own lines and those of the branches that it comes
-    /// from.
-    fn take_story_out(&mut self, id: BranchId) {
+    /// Replaces the current story by that of branch `id`. It is assembled from the stored lines of
+    /// the branch and its ancestors.
+    fn load_branch_story(&mut self, id: BranchId) {
+        // One segment for each branch, from the first run down to this one.
         let lineage = self.lineage(id);
-        let tails: Vec<&BranchStory> = lineage
+        let segments: Vec<&BranchStory> = lineage
             .iter()
             .rev()
-            .filter_map(|id| self.travels.tails.get(id))
+            .filter_map(|id| self.time_travel.branch_stories.get(id))
             .collect();
 
-        let mut story = StoryHistory::default();
-        for (place, tail) in tails.iter().enumerate() {
-            match &tail.summary {
-                Some(summary) => story = StoryHistory::after(Arc::clone(summary)),
-                None => story.truncate(tail.from),
+        let mut assembled = StoryHistory::default();
+        for (index, segment) in segments.iter().enumerate() {
+            match &segment.summary {
+                Some(summary) => assembled = StoryHistory::after(Arc::clone(summary)),
+                None => assembled.truncate(segment.first_line_number),
             }
-            let end = tails.get(place + 1).map_or(u64::MAX, |next| next.from);
-            story.extend((tail.from..end).zip(&tail.lines).map(|(_, told)| told.clone()));
-        }
-        self.story.rewrite(|history| *history = story);
 
-        if let Some(tail) = self.travels.tails.get_mut(&id) {
-            tail.lines = Vec::new();
+            // Take the segment's lines up to the point where the next segment begins.
+            let end_number = segments
+                .get(index + 1)
+                .map_or(u64::MAX, |next| next.first_line_number);
+            let numbered_lines = (segment.first_line_number..end_number).zip(&segment.lines);
+            assembled.extend(numbered_lines.map(|(_, line)| line.clone()));
+        }
+        self.story.edit_history(|history| *history = assembled);
+
+        // The current story has the branch's lines, so free the stored copy.
+        if let Some(stored) = self.time_travel.branch_stories.get_mut(&id) {
+            stored.lines = Vec::new();
         }
     }
 
-    /// Returns a branch and all branches that it comes from, up to the first run.
+    /// Returns a branch and its ancestors, ending with the first run.
     pub(crate) fn lineage(&self, id: BranchId) -> Vec<BranchId> {
-        let mut line = vec![id];
-        let origin = |id: BranchId| {
-            let branch = self.timeline.branches().iter().find(|branch| branch.id() == id);
-            branch.and_then(|branch| Some(branch.from()?.0))
-        };
-        while let Some(before) = line.last().and_then(|id| origin(*id)) {
-            line.push(before);
+        let mut lineage = vec![id];
+        let mut current = id;
+        while let Some(branch) = self.find_branch(current)
+            && let Some((parent, _)) = branch.from()
+        {
+            lineage.push(parent);
+            current = parent;
         }
-        line
+        lineage
     }
 
     /// Creates a bookmark at the current moment. Replaces a bookmark with the same name.
     pub fn bookmark(&mut self, name: &str) {
-        self.travels.bookmarks.retain(|bookmark| bookmark.name != name);
+        self.time_travel
+            .bookmarks
+            .retain(|bookmark| bookmark.name != name);
         self.add_bookmark(name);
     }
 
     /// Like [`bookmark`](Self::bookmark), for the text of a slide. Two slides can have the same text.
     pub(crate) fn note(&mut self, text: &str) {
-        const ROUND_NANOS: [u64; 4] = [1_000_000, 100_000, 10_000, 1_000];
-
-        // Between two events, the exact time does not matter. A lesson then says `wait 431ms`.
-        let here = self.timeline.here(&self.world);
-        let marks = self.travels.bookmarks.iter().map(|bookmark| bookmark.moment.at);
-        let stops = marks.chain(self.commands().last().map(|last| last.at));
-        let last = stops
-            .filter(|at| *at <= here.at)
-            .fold(self.timeline.beginning().at, VirtualTime::max);
-        let waited = here.at.nanos() - last.nanos();
-        let mut round = ROUND_NANOS
-            .into_iter()
-            .map(|unit| last.after(Duration::from_nanos(waited.next_multiple_of(unit))));
-
-        let is_open_end = !self.timeline.is_past(&self.world) && self.end.is_none();
-        if let Some(round) = round.find(|at| here.after == 0 && is_open_end && !self.is_due_by(*at)) {
-            self.timeline.run_until(&mut self.world, round);
+        if let Some(round_time) = self.find_round_time_for_slide() {
+            self.timeline.run_until(&mut self.world, round_time);
         }
         self.add_bookmark(text);
     }
 
-    /// Deletes the newest bookmark up to this moment, and returns its name.
-    pub(crate) fn delete_note(&mut self) -> Option<String> {
-        let (here, lineage) = (self.timeline.here(&self.world), self.lineage(self.journey.branch));
-        let is_passed = |mark: &Bookmark| mark.moment <= here && lineage.contains(&mark.branch);
-        let place = self.travels.bookmarks.iter().rposition(is_passed)?;
+    /// Returns a time from now on that is a round duration after the last bookmark or command, so
+    /// that a lesson can say `wait 431ms`. Between two events, the exact time does not matter.
+    /// Returns `None` if time can't move there without changing the run.
+    fn find_round_time_for_slide(&self) -> Option<VirtualTime> {
+        /// The units to round up to, in nanoseconds, best first.
+        const ROUNDING_UNITS: [u64; 4] = [1_000_000, 100_000, 10_000, 1_000];
 
-        let deleted = self.travels.bookmarks.remove(place);
+        let here = self.timeline.here(&self.world);
+        let is_between_events = here.after == 0;
+        let is_at_open_end = !self.timeline.is_past(&self.world) && self.end.is_none();
+        if !is_between_events || !is_at_open_end {
+            return None;
+        }
+
+        // The lesson's wait begins at the last bookmark or command, or else with the run.
+        let bookmark_times = self
+            .time_travel
+            .bookmarks
+            .iter()
+            .map(|bookmark| bookmark.moment.at);
+        let last_command_time = self.commands().last().map(|command| command.at);
+        let wait_start = bookmark_times
+            .chain(last_command_time)
+            .filter(|time| *time <= here.at)
+            .fold(self.timeline.beginning().at, VirtualTime::max);
+        let waited_nanos = here.at.nanos() - wait_start.nanos();
+
+        ROUNDING_UNITS
+            .into_iter()
+            .map(|unit| wait_start.after(Duration::from_nanos(waited_nanos.next_multiple_of(unit))))
+            .find(|time| !self.has_step_due_by(*time))
+    }
+
+    /// Deletes the newest bookmark up to this moment, and returns its name. Only bookmarks on the
+    /// current branch and its ancestors count.
+    pub(crate) fn delete_note(&mut self) -> Option<String> {
+        let here = self.timeline.here(&self.world);
+        let lineage = self.lineage(self.journey.branch);
+        let is_passed = |bookmark: &Bookmark| bookmark.moment <= here && lineage.contains(&bookmark.branch);
+        let index = self.time_travel.bookmarks.iter().rposition(is_passed)?;
+
+        let deleted = self.time_travel.bookmarks.remove(index);
         self.note_work();
         self.refresh_derived_state();
         Some(deleted.name)
     }
 
     fn add_bookmark(&mut self, name: &str) {
-        let bookmarks = &mut self.travels.bookmarks;
+        let bookmarks = &mut self.time_travel.bookmarks;
         bookmarks.push(Bookmark {
             name: name.to_owned(),
             branch: self.timeline.branch().id(),
             moment: self.timeline.here(&self.world),
         });
         bookmarks.sort_by_key(|bookmark| bookmark.moment);
+
         self.note_work();
         self.refresh_derived_state();
     }
 
-    /// Goes to a bookmark. Returns `None` if there is no bookmark with this name.
+    /// Goes to a bookmark, and returns whether that worked. Returns `None` if there is no bookmark
+    /// with this name.
     pub fn go_to_bookmark(&mut self, name: &str) -> Option<bool> {
-        let mut bookmarks = self.travels.bookmarks.iter();
-        let bookmark = bookmarks.find(|bookmark| bookmark.name == name)?.clone();
-        let is_there = bookmark.branch == self.timeline.branch().id() || self.show(bookmark.branch);
-        Some(is_there && self.go_to(bookmark.moment))
+        let bookmark = self
+            .time_travel
+            .bookmarks
+            .iter()
+            .find(|bookmark| bookmark.name == name)?;
+        Some(self.go_to_moment_in_branch(bookmark.branch, bookmark.moment))
+    }
+}
+
+fn to_branch_row<C>(branch: &Branch<C>) -> BranchRow {
+    BranchRow {
+        id: branch.id(),
+        from: branch.from().map(|(parent, fork)| (parent, fork.at)),
+        end: branch.end().at,
     }
 }

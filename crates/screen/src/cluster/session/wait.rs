@@ -14,35 +14,43 @@ const WALL_MAX: Duration = Duration::from_secs(10);
 /// The end of a wait.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum WaitOutcome {
+    /// The wait's time has passed, or its condition is met.
     Met,
+    /// A violation has stopped time.
     Violation,
     /// The user has stopped it, or the computer is too slow for the rest.
     Stopped,
-    /// The session is back where it was.
+    /// The wait has reached its limit. The session is back where it was.
     Unmet(RehearsalError),
 }
 
 impl<W: Playable> Session<W> {
-    /// Lets time run. Stops early at a violation. `leader` is the latest one, which may be down by now.
+    /// Lets time run as an `until` or `wait` command says. Stops early at a violation. `leader` is
+    /// the latest leader, which may be down by now.
     pub(crate) fn wait(&mut self, wait: &WaitCommand, leader: Option<NodeId>) -> WaitOutcome {
         self.go_on();
-        self.leave_undone();
-        self.leave_cursor();
-        let here = self.timeline.here(&self.world);
+        self.fork_if_undone();
+        self.clear_cursor();
+        let start = self.timeline.here(&self.world);
 
-        let leader = leader.and_then(|id| Some((self.cluster.node(id)?.term, id)));
-        let mut player = CommandPlayer::waiting(wait, leader, 0, here.at).stopping_at_violations(true);
-        if let Some(limit) = self.end.into_iter().chain(player.limit()).min() {
+        let term_and_leader = leader.and_then(|id| Some((self.cluster.node(id)?.term, id)));
+        let mut player =
+            CommandPlayer::waiting(wait, term_and_leader, 0, start.at).stopping_at_violations(true);
+        let earliest_limit = [self.end, player.limit()].into_iter().flatten().min();
+        if let Some(limit) = earliest_limit {
             player = player.up_to(limit);
         }
+        let stop_reason =
+            self.run_on_this_thread(|session| session.play_past_secondary_violations(&mut player, |_| true));
 
-        let stop = self.at_once(|session| session.play_past_side_effects(&mut player, |_| true));
-        // A time after the end of a task means its end.
-        let end = self
-            .end
-            .filter(|end| stop == PlayerStopReason::Limit && player.time() > Some(*end));
-        if let Some(end) = end {
-            self.timeline.run_until(&mut self.world, end);
+        // A wait for a time after the end of a task is met at that end.
+        let mut has_reached_task_end = false;
+        if let Some(task_end) = self.end
+            && stop_reason == PlayerStopReason::Limit
+            && player.time().is_some_and(|time| time > task_end)
+        {
+            self.timeline.run_until(&mut self.world, task_end);
+            has_reached_task_end = true;
         }
         self.collect_story_lines();
         self.refresh_derived_state();
@@ -51,14 +59,14 @@ impl<W: Playable> Session<W> {
             WaitCommand::Until(condition) => Some(condition),
             WaitCommand::For(_) | WaitCommand::Events(_) => None,
         };
-        match stop {
+        match stop_reason {
             PlayerStopReason::Violation => WaitOutcome::Violation,
             PlayerStopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
-            PlayerStopReason::Limit if end.is_none() => {
+            PlayerStopReason::Limit if !has_reached_task_end => {
                 let error = why_unmet(condition, &self.cluster, self.story.names());
 
-                // A minute of heartbeats is of no use to the user.
-                self.go_to(here);
+                // Go back, because a minute of heartbeats is of no use to the user.
+                self.go_to_moment(start);
                 WaitOutcome::Unmet(error)
             }
             PlayerStopReason::Goal
@@ -71,27 +79,34 @@ impl<W: Playable> Session<W> {
         }
     }
 
-    /// Returns a function that returns false when a wait has taken too long, or when the user has stopped it.
+    /// Starts the wall-time limit of a wait. Returns a function that returns false when the wait
+    /// has taken too long, or when the user has stopped it.
     pub(crate) fn patience(&self) -> impl FnMut() -> bool + use<W> {
         let has_time = self.time_limit(WALL_MAX);
         let mut work = self.begin_work("waiting");
         move || has_time() && work.goes_on(VirtualTime::default())
     }
 
-    /// If a rule is off, goes on after each violation that is not its first harm.
-    pub(super) fn play_past_side_effects(
+    /// Runs the player while `should_continue` returns true, within the wall-time limit of a wait.
+    /// If a rule is off, only the first violation that a client can notice stops it.
+    pub(super) fn play_past_secondary_violations(
         &mut self,
         player: &mut CommandPlayer,
-        mut goes_on: impl FnMut(&Self) -> bool,
+        mut should_continue: impl FnMut(&Self) -> bool,
     ) -> PlayerStopReason {
         let mut has_time = self.patience();
         loop {
-            let stop = self.play(player, |session| {
+            let stop_reason = self.play_while(player, |session| {
                 session.collect_story_lines();
-                has_time() && goes_on(session)
+                has_time() && should_continue(session)
             });
-            if stop != PlayerStopReason::Violation || !self.resume_after_secondary_violation() {
-                return stop;
+            if stop_reason != PlayerStopReason::Violation {
+                return stop_reason;
+            }
+
+            let has_resumed = self.resume_after_secondary_violation();
+            if !has_resumed {
+                return stop_reason;
             }
         }
     }
