@@ -1,4 +1,5 @@
-//! The picture of the cluster: cards for the servers, islands for the groups, and the messages between.
+//! The cluster pane. Each server is drawn as a *card*, and each group of a network partition as an
+//! *island* of cards. Messages travel along the links between the cards.
 
 mod beside;
 mod card;
@@ -26,50 +27,58 @@ use crate::describe::groups::PartitionGroup;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{Overlay, Pane, PaneInput};
 
-/// Height from which the pane keeps its frame around islands.
-const ROOMY_FROM: u16 = 16;
+/// Minimum height at which the pane keeps its frame during a partition, when islands have frames
+/// too.
+const MIN_HEIGHT_FOR_NESTED_FRAMES: u16 = 16;
 
-/// The parts of the pane.
+/// The positions of everything in the cluster pane.
 struct ClusterPaneLayout {
     has_frame: bool,
     inner: Rect,
     client: Option<ClientCardAreas>,
-    layout: ServerLayout,
+    servers: ServerLayout,
 }
 
 impl ClusterPaneLayout {
-    fn of(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
-        let has_frame = !input.view.presents && (area.height >= ROOMY_FROM || input.groups().len() < 2);
+    /// Lays out the pane. Returns `None` if the servers don't fit into `area`.
+    fn new(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
+        let view = input.view;
+        let has_frame =
+            !view.presents && (area.height >= MIN_HEIGHT_FOR_NESTED_FRAMES || input.groups().len() < 2);
         let inner = if has_frame { pane::inner(area) } else { area };
 
-        // On a projector, the servers are centred until there is a client. A scene keeps the client's
-        // place, because the leader's count is drawn there, and the notes can refer to it.
-        let view = input.view;
-        let has_place = !view.presents || !view.requests.is_empty() || !view.notes.steps.is_empty();
+        // In a presentation, the servers are centred until there is a request. A scene with notes
+        // always reserves the client's area: the leader's replica count is drawn there, and the
+        // notes can refer to it.
+        let wants_client = !view.presents || !view.requests.is_empty() || !view.notes.steps.is_empty();
+        let mut server_area = inner;
+        let mut client = None;
+        if wants_client {
+            client = ClientCardAreas::split_from(&mut server_area);
+        }
 
-        // Many servers need the client's place, too.
-        let mut rest = inner;
-        let client = has_place.then(|| ClientCardAreas::take(&mut rest)).flatten();
-        let beside_client = ServerLayout::of(input, rest);
-        let (client, layout) = match beside_client {
-            Some(layout) => (client, layout),
-            None => (None, ServerLayout::of(input, inner)?),
-        };
+        // If the servers don't fit next to the client, they get the client's area too.
+        let mut servers = ServerLayout::of(input, server_area);
+        if servers.is_none() {
+            client = None;
+            servers = ServerLayout::of(input, inner);
+        }
+
         Some(Self {
             has_frame,
             inner,
             client,
-            layout,
+            servers: servers?,
         })
     }
 }
 
 /// True if a pane of this size has room for all servers.
 pub(super) fn fits(input: &PaneInput<'_>, area: Rect) -> bool {
-    ClusterPaneLayout::of(input, area).is_some()
+    ClusterPaneLayout::new(input, area).is_some()
 }
 
-/// The facts that the pane has found room for. The logs need not repeat them.
+/// The optional parts that the cluster pane had room for. The logs pane need not repeat them.
 #[derive(Default)]
 pub(super) struct DrawnClusterParts {
     pub(super) has_client: bool,
@@ -77,6 +86,8 @@ pub(super) struct DrawnClusterParts {
     pub(super) remarked: BTreeSet<NodeId>,
 }
 
+/// Draws the cluster pane: its frame, the servers and the client. Draws nothing if the servers
+/// don't fit.
 pub(super) fn draw(
     input: &PaneInput<'_>,
     faults: &[FaultLabel],
@@ -85,41 +96,45 @@ pub(super) fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) -> DrawnClusterParts {
-    let Some(parts) = ClusterPaneLayout::of(input, area) else {
+    let Some(layout) = ClusterPaneLayout::new(input, area) else {
         return DrawnClusterParts::default();
     };
-    if parts.has_frame {
-        pane::draw("Cluster", &legend(input), theme, area, buffer);
+    if layout.has_frame {
+        pane::draw("Cluster", &format_legend(input), theme, area, buffer);
     }
 
-    let remarked = draw_seating(input, &parts.layout, faults, theme, buffer);
-    if let Some(client) = &parts.client {
-        client.draw_texts(input, shows_counts, theme, buffer);
-        client.draw(input, &parts.layout, parts.inner, theme, buffer);
+    let servers_with_remark = draw_seating(input, &layout.servers, faults, theme, buffer);
+    if let Some(client) = &layout.client {
+        client.draw_verdicts_and_progress(input, shows_counts, theme, buffer);
+        client.draw_card_and_link(input, &layout.servers, layout.inner, theme, buffer);
     }
+
     DrawnClusterParts {
-        has_client: parts.client.is_some(),
-        remarked,
+        has_client: layout.client.is_some(),
+        remarked: servers_with_remark,
     }
 }
 
-/// Explains the signs that stay on the screen for a while. A message explains itself.
-fn legend(input: &PaneInput<'_>) -> String {
+/// Returns the hint in the pane's frame, e.g. `only the links of S3` or `line: a vote`.
+///
+/// It explains only symbols that stay on the screen for a while. Messages carry their own labels.
+fn format_legend(input: &PaneInput<'_>) -> String {
     let cluster = input.snapshot;
     if matches!(input.view.overlay, Some(Overlay::Why(_))) {
-        let is_ahead = input.journey.cursor >= Some(input.journey.passed(input.story.len()));
-        if is_ahead {
+        let past_line_count = input.journey.passed(input.story.len());
+        let is_cursor_in_future = input.journey.cursor >= Some(past_line_count);
+        if is_cursor_in_future {
             "just before this step".to_owned()
         } else {
             format!("at {} s", cluster.now)
         }
-    } else if lines::few_working_links(input).is_some() {
+    } else if lines::working_links_if_mostly_cut(input).is_some() {
         "only these links work".to_owned()
     } else if !input.cut_links().is_empty() {
         format!("{} cut link", glyph::DOWN)
     } else if let Some(server) = input.focused_servers().first() {
         format!("only the links of {}", input.story.names().of(*server))
-    } else if is_tied(cluster) || !input.votes_for_rivals().is_empty() {
+    } else if has_split_vote(cluster) || !input.votes_for_rivals().is_empty() {
         "line: a vote".to_owned()
     } else if cluster.is_observed {
         String::new()
@@ -130,13 +145,14 @@ fn legend(input: &PaneInput<'_>) -> String {
     }
 }
 
-/// True if several candidates have votes of other servers.
-fn is_tied(cluster: &ClusterView) -> bool {
+/// True if more than one candidate has a vote from another server.
+fn has_split_vote(cluster: &ClusterView) -> bool {
     let votes = election::votes(cluster);
     votes.iter().any(|vote| vote.candidate != votes[0].candidate)
 }
 
-/// Draws the islands with their servers and messages. Returns the servers that have got a remark on their role.
+/// Draws the islands with their cards, links and messages. Returns the servers that got a remark on
+/// their role, such as `(stale)`.
 pub(super) fn draw_seating(
     input: &PaneInput<'_>,
     layout: &ServerLayout,
@@ -144,32 +160,43 @@ pub(super) fn draw_seating(
     theme: &Theme,
     buffer: &mut Buffer,
 ) -> BTreeSet<NodeId> {
-    let mut remarked = BTreeSet::new();
+    let mut servers_with_remark = BTreeSet::new();
     for island in &layout.islands {
         if let Some(frame) = island.frame {
-            draw_island(&island.group, theme, frame, buffer);
+            draw_island_frame(&island.group, theme, frame, buffer);
         }
-        for (id, area) in &island.seats {
-            if let Some(node) = input.snapshot.node(*id) {
-                let fault = faults
-                    .iter()
-                    .filter(|fault| !fault.is_hidden)
-                    .find(|fault| [FaultSite::Server(*id), FaultSite::AllDisks].contains(&fault.site));
-                card::draw(input, node, fault, theme, *area, buffer);
+
+        for &(id, card_area) in &island.cards {
+            if let Some(node) = input.snapshot.node(id) {
+                let fault = find_server_fault(faults, id);
+                card::draw_server_card(input, node, fault, theme, card_area, buffer);
             }
         }
-        remarked.extend(wires::draw(input, island, faults, theme, buffer));
+
+        let mut island_remarks = wires::draw_links_and_labels(input, island, faults, theme, buffer);
+        servers_with_remark.append(&mut island_remarks);
     }
-    remarked
+    servers_with_remark
 }
 
-fn draw_island(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Returns the first visible fault that affects this server or all disks.
+fn find_server_fault(faults: &[FaultLabel], server: NodeId) -> Option<&FaultLabel> {
+    let sites = [FaultSite::Server(server), FaultSite::AllDisks];
+    faults
+        .iter()
+        .find(|fault| !fault.is_hidden && sites.contains(&fault.site))
+}
+
+/// Draws a dashed frame with the group's title. Its colour shows whether the group is a majority.
+fn draw_island_frame(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let style = match group.is_majority {
         Some(true) => theme.good,
         Some(false) => theme.wall,
         None => theme.warn,
     };
     pane::outline(pane::DASHED, style.remove_modifier(Modifier::BOLD), area, buffer);
+
+    // The title leaves room for a corner and a space on each side.
     let title = longest(&group.titles(), area.width.saturating_sub(4));
     if !title.is_empty() {
         Pen::new(buffer, area, 0)
@@ -178,7 +205,12 @@ fn draw_island(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut B
     }
 }
 
-pub(super) fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
-    let node = ClusterPaneLayout::of(input, area).and_then(|parts| parts.layout.node_at(place));
-    node.map_or(Hit::Pane(Pane::Cluster), Hit::Node)
+/// Returns what a click at `position` hits: a server's card, or else the pane itself.
+pub(super) fn hit(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+    if let Some(layout) = ClusterPaneLayout::new(input, area)
+        && let Some(server) = layout.servers.node_at(position)
+    {
+        return Hit::Node(server);
+    }
+    Hit::Pane(Pane::Cluster)
 }

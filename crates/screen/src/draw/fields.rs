@@ -1,4 +1,4 @@
-//! The state of a server and a message, with the names of the paper's Figure 2.
+//! The fields pane: the state of a server and of a message, named as in Figure 2 of the paper.
 
 use std::collections::BTreeMap;
 
@@ -14,119 +14,140 @@ use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
-/// A heading, and fields with their values.
+/// Distance from the start of a field's name to the start of its value.
+const NAME_COLUMN_WIDTH: u16 = 15;
+
+/// The fields of one server or one message, under a heading.
 pub(super) struct Figure2FieldGroup {
     pub(super) heading: String,
+    /// Determines the colour of the heading.
     term: Term,
+    /// The name and the value of each field.
     pub(super) fields: Vec<(&'static str, String)>,
 }
 
-/// Draws the fields of the selected server, and of a message from or to it.
+/// Draws the fields of the selected server, and of a message in flight if there is a suitable one.
 pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let inner = pane::draw("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
-    let Some(node) = input
-        .view
-        .selected(input.snapshot)
-        .and_then(|id| input.snapshot.node(id))
-    else {
+    let selected_id = input.view.selected(input.snapshot);
+    let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) else {
         return;
     };
+
     let names = input.story.names();
-    let message = message_of(node.id, input.snapshot);
-    let groups: Vec<Figure2FieldGroup> = [
-        Some(fields_of(node, names, input.view.notes.hide_answer())),
-        message.map(|message| fields_of_message(message, names)),
-    ]
-    .into_iter()
-    .flatten()
-    .collect();
-    // The groups stand side by side, because the pane can be low.
-    let width = inner.width / u16::try_from(groups.len()).unwrap_or(1);
-    for (place, group) in (0..).zip(&groups) {
-        let area = Rect {
-            x: inner.x + width * place,
-            width,
+    let mut groups = vec![fields_of(node, names, input.view.notes.hide_answer())];
+    if let Some(message) = choose_message_to_show(node.id, input.snapshot) {
+        groups.push(collect_message_fields(message, names));
+    }
+
+    // The groups are side by side, because the pane can be low.
+    let group_width = inner.width / u16::try_from(groups.len()).unwrap_or(1);
+    for (index, group) in (0..).zip(&groups) {
+        let group_area = Rect {
+            x: inner.x + group_width * index,
+            width: group_width,
             ..inner
         };
-        draw_group(group, theme, area, buffer);
+        draw_field_group(group, theme, group_area, buffer);
     }
 }
 
-/// Draws a heading and its fields.
-fn draw_group(group: &Figure2FieldGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the heading in the first row, and one field in each following row.
+fn draw_field_group(group: &Figure2FieldGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let heading = format!(" {} ", group.heading);
     Pen::new(buffer, area, 0).write(&heading, theme.term_block(group.term));
+
     for (row, (name, value)) in (1..).zip(&group.fields) {
+        let gap = NAME_COLUMN_WIDTH.saturating_sub(text_width(name)).max(1);
         Pen::new(buffer, area, row)
             .skip(1)
             .write(name, theme.base)
-            .skip(15_u16.saturating_sub(text_width(name)).max(1))
+            .skip(gap)
             .write(value, theme.accent);
     }
 }
 
-/// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
-/// committed.
+/// Returns the state of a server, e.g. `currentTerm` and `votedFor`.
+///
+/// `hides_commits` leaves out the fields that show what is committed, while a note hides its
+/// answer.
 pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Figure2FieldGroup {
-    let vote = node
-        .vote
-        .map_or_else(|| "none".to_owned(), |vote| names.of(vote).to_string());
-    let mut fields = vec![("currentTerm", node.term.to_string()), ("votedFor", vote)];
-    // A server loses the rest of its state when it stops.
+    let voted_for = match node.vote {
+        Some(candidate) => names.of(candidate).to_string(),
+        None => "none".to_owned(),
+    };
+    let mut fields = vec![("currentTerm", node.term.to_string()), ("votedFor", voted_for)];
+
+    // The other fields are volatile, so a server loses them when it stops.
     if node.condition != Condition::Down {
         if !hides_commits {
             fields.push(("commitIndex", node.commit.to_string()));
         }
         if let RoleView::Leader { peers, .. } = &node.role {
-            let listed = |index: fn(&PeerView) -> LogIndex| listed(peers, index);
-            fields.push(("nextIndex[]", listed(|peer| peer.next)));
-            fields.push(("matchIndex[]", listed(|peer| peer.matched)));
+            fields.push(("nextIndex[]", format_peer_indices(peers, |peer| peer.next)));
+            fields.push(("matchIndex[]", format_peer_indices(peers, |peer| peer.matched)));
         } else if !hides_commits {
             fields.push(("lastApplied", node.applied.to_string()));
         }
     }
-    let brief = label::cut(names, label::ORDINARY_NAME);
-    let others = match &node.role {
-        RoleView::Leader { peers, .. } => {
-            let peers: Vec<String> = peers.keys().map(|id| brief.of(*id).to_string()).collect();
-            format!(" · the lists are for {}", peers.join(" "))
-        }
-        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } | RoleView::Follower { .. } => {
-            String::new()
-        }
-    };
+
     Figure2FieldGroup {
-        heading: format!("{}{others}", brief.of(node.id)),
+        heading: format_server_heading(node, names),
         term: node.term,
         fields,
     }
 }
 
-fn listed(peers: &BTreeMap<NodeId, PeerView>, index: fn(&PeerView) -> LogIndex) -> String {
-    let indices: Vec<String> = peers.values().map(|peer| index(peer).to_string()).collect();
+/// Returns e.g. `S2`, or for a leader `S1 · the lists are for S2 S3`.
+fn format_server_heading(node: &NodeView, names: &ServerNames) -> String {
+    let short_names = label::cut(names, label::ORDINARY_NAME);
+    let name = short_names.of(node.id);
+
+    match &node.role {
+        RoleView::Leader { peers, .. } => {
+            let peer_names: Vec<String> = peers.keys().map(|id| short_names.of(*id).to_string()).collect();
+            format!("{name} · the lists are for {}", peer_names.join(" "))
+        }
+        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } | RoleView::Follower { .. } => {
+            name.to_string()
+        }
+    }
+}
+
+/// Lists one index of each peer in the order of their IDs, e.g. `4 4 2`.
+fn format_peer_indices(
+    peers: &BTreeMap<NodeId, PeerView>,
+    select_index: fn(&PeerView) -> LogIndex,
+) -> String {
+    let indices: Vec<String> = peers
+        .values()
+        .map(|peer| select_index(peer).to_string())
+        .collect();
     indices.join(" ")
 }
 
-/// Returns a message with fields that the audience knows from the paper: if possible one of this
-/// server, and one that is more than a heartbeat.
-fn message_of(node: NodeId, cluster: &ClusterView) -> Option<&MessageView> {
-    let has_fields = |message: &&MessageView| {
+/// Chooses a message in flight whose fields the audience knows from the paper.
+///
+/// Prefers a message from or to `server`, then one that is more than a heartbeat, then the newest.
+fn choose_message_to_show(server: NodeId, cluster: &ClusterView) -> Option<&MessageView> {
+    let is_figure_2_request = |message: &&MessageView| {
         matches!(
             message.envelope.message,
             Message::AppendEntries(_) | Message::RequestVote(_)
         )
     };
-    let messages = cluster.messages.iter().filter(has_fields);
-    messages.max_by_key(|message| {
-        let is_own = message.envelope.from == node || message.envelope.to == node;
-        (is_own, !is_routine(message, cluster), message.id)
+
+    let requests = cluster.messages.iter().filter(is_figure_2_request);
+    requests.max_by_key(|message| {
+        let involves_server = message.envelope.from == server || message.envelope.to == server;
+        (involves_server, !is_routine(message, cluster), message.id)
     })
 }
 
-fn fields_of_message(message: &MessageView, names: &ServerNames) -> Figure2FieldGroup {
+/// Returns the arguments of a request, under a heading such as `RequestVote S1 → S2, term 3`.
+fn collect_message_fields(message: &MessageView, names: &ServerNames) -> Figure2FieldGroup {
     let envelope = &message.envelope;
-    let brief = label::cut(names, label::ORDINARY_NAME);
-    let (name, fields) = match &envelope.message {
+    let (rpc_name, fields) = match &envelope.message {
         Message::AppendEntries(request) => (
             "AppendEntries",
             vec![
@@ -144,13 +165,12 @@ fn fields_of_message(message: &MessageView, names: &ServerNames) -> Figure2Field
         ),
         _ => ("", Vec::new()),
     };
+
+    let short_names = label::cut(names, label::ORDINARY_NAME);
+    let sender = short_names.of(envelope.from);
+    let receiver = short_names.of(envelope.to);
     Figure2FieldGroup {
-        heading: format!(
-            "{name} {} → {}, term {}",
-            brief.of(envelope.from),
-            brief.of(envelope.to),
-            envelope.term
-        ),
+        heading: format!("{rpc_name} {sender} → {receiver}, term {}", envelope.term),
         term: envelope.term,
         fields,
     }

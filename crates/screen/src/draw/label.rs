@@ -9,64 +9,72 @@ use crate::draw::text::{digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Width of a name for which every place makes room. A longer one can be cut.
+/// Every part of the screen has room for a name of this width. A longer name may be truncated.
 pub(super) const ORDINARY_NAME: u16 = 8;
 
-/// Returns names of up to this width.
-pub(super) fn cut(names: &ServerNames, columns: u16) -> ServerNames {
+/// Returns the names of all servers, each truncated to `max_width`.
+pub(super) fn cut(names: &ServerNames, max_width: u16) -> ServerNames {
     names
         .all()
-        .map(|(id, _)| Some(cut_name(names, id, columns)))
+        .map(|(id, _)| Some(truncate_name(names, id, max_width)))
         .collect()
 }
 
-/// Cuts a name with `…`. If another name begins in the same way, its last character stays: `Frankf…2`.
-fn cut_name(names: &ServerNames, id: NodeId, columns: u16) -> String {
+/// Truncates a server's name with `…`, e.g. `Frankfu…`. If another name would then look the same,
+/// keeps the last character too, e.g. `Frankf…2`.
+fn truncate_name(names: &ServerNames, id: NodeId, max_width: u16) -> String {
     let name = names.of(id).to_string();
-    let cut = fit(&name, columns);
-    let has_twin = names
+    let truncated = fit(&name, max_width);
+    let is_ambiguous = names
         .all()
-        .any(|(other, own)| other != id && fit(own, columns) == cut);
+        .any(|(other_id, other_name)| other_id != id && fit(other_name, max_width) == truncated);
 
-    match name.char_indices().next_back() {
-        Some((at, last)) if has_twin && columns > 3 => {
-            let room = columns - width(&name[at..]);
-            format!("{}{last}", fit(&name, room))
-        }
-        _ => cut.into_owned(),
+    if is_ambiguous
+        && max_width > 3
+        && let Some((last_offset, last_character)) = name.char_indices().next_back()
+    {
+        let prefix_width = max_width - width(&name[last_offset..]);
+        return format!("{}{last_character}", fit(&name, prefix_width));
     }
+    truncated.into_owned()
 }
 
-/// True if the names do not show the numbers by which keys pick their servers. `P1` does, but `Bob` and
-/// `S0` do not.
+/// True if any custom name doesn't show its server's number, which is the key that selects the
+/// server. For server 1, `P1` shows the number, but `Bob` and `S0` don't.
 pub(super) fn hide_numbers(names: &ServerNames) -> bool {
     names.custom_names().any(|(id, name)| {
-        name.trim_start_matches(|sign: char| !sign.is_ascii_digit()) != id.number().to_string()
+        let from_first_digit = name.trim_start_matches(|character: char| !character.is_ascii_digit());
+        from_first_digit != id.number().to_string()
     })
 }
 
-/// The widths of a column in which each server has its number and its name: `2 Bob`.
+/// The widths of a column in which each server has its number and its name, e.g. `2 Bob`.
 #[derive(Clone, Copy)]
 pub(super) struct NameColumnWidths {
-    /// The number and the space after it. 0 without numbers.
+    /// Width of the number and the space after it. 0 if numbers aren't shown.
     pub(super) number: u16,
     pub(super) name: u16,
 }
 
 impl NameColumnWidths {
-    /// Makes room for names of up to `most` cells, and for the numbers if the names hide them.
-    pub(super) fn of(input: &PaneInput<'_>, most: u16) -> Self {
+    /// Makes room for the widest name, up to `max_name_width`, and for the servers' numbers if the
+    /// names don't show them.
+    pub(super) fn of(input: &PaneInput<'_>, max_name_width: u16) -> Self {
         let names = input.story.names();
         let ids = || input.snapshot.nodes.iter().map(|node| node.id);
-        let widest = ids().map(|id| width(&names.of(id).to_string())).max();
-        let highest = ids().map(NodeId::number).max().unwrap_or(0);
+        let name_widths = ids().map(|id| width(&names.of(id).to_string()));
+        let name_width = name_widths.max().unwrap_or(0).min(max_name_width);
+
+        let highest_number = ids().map(NodeId::number).max().unwrap_or(0);
+        let number_width = if hide_numbers(names) {
+            digits(highest_number) + 1
+        } else {
+            0
+        };
+
         Self {
-            number: if hide_numbers(names) {
-                digits(highest) + 1
-            } else {
-                0
-            },
-            name: widest.unwrap_or(0).min(most),
+            number: number_width,
+            name: name_width,
         }
     }
 
@@ -74,30 +82,33 @@ impl NameColumnWidths {
         self.number + self.name
     }
 
-    /// Makes the column as narrow as `room`. The numbers give way before a name is cut.
-    pub(super) fn within(self, room: u16) -> Self {
+    /// Narrows the column to `max_width`. Drops the numbers before it truncates the names.
+    pub(super) fn shrink_to(self, max_width: u16) -> Self {
         Self {
-            number: if self.width() <= room { self.number } else { 0 },
-            name: self.name.min(room),
+            number: if self.width() <= max_width { self.number } else { 0 },
+            name: self.name.min(max_width),
         }
     }
 
-    /// Returns the number of a server with its space. It is empty without numbers.
+    /// Returns a server's number, right-aligned and followed by a space. Returns an empty string if
+    /// numbers aren't shown.
     pub(super) fn number_of(self, id: NodeId) -> String {
-        match usize::from(self.number).checked_sub(1) {
-            Some(columns) => format!("{:>columns$} ", id.number()),
-            None => String::new(),
+        if self.number == 0 {
+            return String::new();
         }
+
+        let digit_count = usize::from(self.number - 1);
+        format!("{:>digit_count$} ", id.number())
     }
 
-    /// Returns the name of a server, cut to the column.
+    /// Returns a server's name, truncated to the column's width.
     pub(super) fn name_of(self, id: NodeId, names: &ServerNames) -> String {
-        cut_name(names, id, self.name)
+        truncate_name(names, id, self.name)
     }
 }
 
-/// Returns the symbol of a role or a condition.
-pub(super) const fn symbol(status: ServerStatus) -> char {
+/// Returns the symbol for a server's role, or for a condition such as being down.
+pub(super) const fn status_symbol(status: ServerStatus) -> char {
     match status {
         ServerStatus::Leader | ServerStatus::StaleLeader => glyph::LEADER,
         ServerStatus::Candidate => glyph::CANDIDATE,
@@ -110,8 +121,8 @@ pub(super) const fn symbol(status: ServerStatus) -> char {
     }
 }
 
-/// Returns the style of the symbol and the word of a role.
-pub(super) fn style(status: ServerStatus, term: Term, theme: &Theme) -> Style {
+/// Returns the style for the symbol and the name of a server's role or condition.
+pub(super) fn status_style(status: ServerStatus, term: Term, theme: &Theme) -> Style {
     match status {
         ServerStatus::Down => theme.bad,
         ServerStatus::Frozen | ServerStatus::Unreachable => theme.warn,

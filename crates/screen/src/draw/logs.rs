@@ -1,8 +1,8 @@
-//! The logs. Each server has a row, in the order of the groups. The last row counts the copies of the
-//! selected server's entries, unless time stands at a decision.
+//! The logs pane. Each server has a row, called its *lane*, sorted by partition group. The last row
+//! counts the replicas of the selected server's entries, unless time is paused at a decision.
 //!
-//! A filled entry is one that its server *knows* to be committed. The last row shows what is really on
-//! the disks.
+//! A filled entry is one that its server *knows* to be committed. The last row shows what is really
+//! on the disks.
 
 mod cell;
 mod columns;
@@ -22,37 +22,54 @@ use ratatui::style::Style;
 
 use self::cell::{LogCell, LogCellStyle};
 use self::columns::LogColumn;
-use self::heading::letter;
+use self::heading::group_letter;
 use self::table::{LogTableLayout, ServerLogLane};
 use super::layout::take_bottom;
 use super::text::{Pen, longest, width};
 use super::{Hit, pane};
 use crate::describe::content;
-use crate::describe::decision::DecisionAnnotations;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, PaneInput};
 
-/// Draws the pane with its frame. The servers in `remarked` have their remarks beside their cards.
+/// The columns of the pane's top edge that the title and the frame need. The hint gets the rest.
+const TITLE_AND_FRAME_WIDTH: u16 = 12;
+
+/// Draws the logs pane with its frame. The lanes of `servers_with_remark` don't repeat the remark
+/// that is already beside their cards.
 pub(super) fn draw_pane(
     input: &PaneInput<'_>,
-    remarked: BTreeSet<NodeId>,
+    servers_with_remark: BTreeSet<NodeId>,
     theme: &Theme,
     mut area: Rect,
     buffer: &mut Buffer,
 ) {
-    let table = LogTableLayout::of(input, pane::inner(area), true).without_remarks_on(remarked);
-    let hint = hint(input, &table, theme, area.width.saturating_sub(12));
-    pane::draw("Logs", &theme.spelled(&hint), theme, area, buffer);
+    let table = LogTableLayout::of(input, pane::inner(area), true).without_remarks_on(servers_with_remark);
+    let hint_text = hint(
+        input,
+        &table,
+        theme,
+        area.width.saturating_sub(TITLE_AND_FRAME_WIDTH),
+    );
+    pane::draw("Logs", &theme.spelled(&hint_text), theme, area, buffer);
     draw(input, &table, theme, buffer);
+
     if table.is_course {
-        marks::draw_on_edge(input, &table, theme, take_bottom(&mut area, 1), buffer);
+        let bottom_edge = take_bottom(&mut area, 1);
+        marks::draw_comparison_on_edge(input, &table, theme, bottom_edge, buffer);
     }
 }
 
-/// Returns the keys of the cursor, or else explains the signs that are in the table.
-pub(super) fn hint(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, room: u16) -> String {
-    if input.view.finger().is_some() {
+/// Returns the hint in the pane's frame. With a cursor in the logs, it lists the cursor's keys.
+/// Otherwise it is a legend, e.g. `≠ differs from S1 · filled: committed`.
+pub(super) fn hint(
+    input: &PaneInput<'_>,
+    table: &LogTableLayout<'_>,
+    theme: &Theme,
+    max_width: u16,
+) -> String {
+    let has_cursor = input.view.finger().is_some();
+    if has_cursor {
         let can_edit = input.view.servers == Servers::Simulated
             && input.view.assignment.is_none()
             && !input.story.machine_vtable().is_custom_machine();
@@ -63,143 +80,208 @@ pub(super) fn hint(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Th
         };
         return keys.to_owned();
     }
-    let cells = |lane: &ServerLogLane<'_>| -> Vec<LogCell> {
-        table
-            .columns
-            .iter()
-            .filter_map(|column| LogCell::of(input, lane.node, column.span))
-            .collect()
-    };
-    let cells: Vec<LogCell> = table.lanes.iter().flat_map(cells).collect();
-    let has = |sign| cells.iter().any(|cell| cell.sign == Some(sign));
+
+    // Drop the least important items until the rest fits.
+    let mut items = collect_legend_items(input, table, theme);
+    while width(&items.join(" · ")) > max_width {
+        items.pop();
+    }
+    items.join(" · ")
+}
+
+/// Returns an explanation for each notation that is visible in the table, most important first.
+fn collect_legend_items(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme) -> Vec<String> {
+    let cells = collect_visible_cells(input, table);
+    let has_marker = |marker| cells.iter().any(|cell| cell.marker == Some(marker));
     let is_course = input.view.course.is_some();
-    let (shown, all) = (table.lanes.len(), input.snapshot.nodes.len());
-    let leader = input.snapshot.current_leader();
-    let commits = if theme.has_colours() {
-        "filled: committed".to_owned()
-    } else {
-        format!("{} commit index", glyph::COMMIT)
-    };
-    let folds_entries = |column: &LogColumn| {
+    let mut items = Vec::new();
+
+    // Explain which servers and indices are shown.
+    let lane_count = table.lanes.len();
+    let server_count = input.snapshot.nodes.len();
+    if lane_count < server_count {
+        items.push(format!("{lane_count} of {server_count} servers: ← →"));
+    }
+    if let Some(group_legend) = explain_group_letters(table) {
+        items.push(group_legend);
+    }
+    if input.view.log_scroll.is_some() {
+        items.push("[ ] scroll".to_owned());
+    }
+
+    // Explain the contents of the cells.
+    if let Some(leader) = input.snapshot.current_leader()
+        && has_marker(glyph::CONFLICT)
+    {
+        let leader_name = table.heading.format_name(leader.id, input);
+        items.push(format!("{} differs from {leader_name}", glyph::CONFLICT));
+    }
+    if has_marker(glyph::CHECK) {
+        items.push(format!("{} marked as committed", glyph::CHECK));
+    }
+    if is_course && table.columns.iter().any(|column| column.widths.term > 0) {
+        items.push("t1: term 1".to_owned());
+    }
+    if !is_course && cells.iter().any(|cell| cell.is_committed) {
+        if theme.has_colours() {
+            items.push("filled: committed".to_owned());
+        } else {
+            items.push(format!("{} commit index", glyph::COMMIT));
+        }
+    }
+    if let Some(command_legend) = explain_command_shorthand(input, table) {
+        items.push(command_legend);
+    }
+    if has_marker(glyph::PENDING) {
+        items.push(format!("{} not on disk yet", glyph::PENDING));
+    }
+    if !is_course && has_folded_entries(table) {
+        items.push("×2: two entries (press [)".to_owned());
+    }
+    let has_divider = |column: &LogColumn| column.widths.term > 0 && column.widths.value > 0;
+    if !is_course && table.columns.iter().any(has_divider) {
+        items.push(format!("term{}command", cell::choose_divider(input, theme)));
+    }
+
+    items
+}
+
+fn collect_visible_cells(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Vec<LogCell> {
+    let mut cells = Vec::new();
+    for lane in &table.lanes {
+        for column in &table.columns {
+            if let Some(cell) = LogCell::new(input, lane.node, column.span) {
+                cells.push(cell);
+            }
+        }
+    }
+    cells
+}
+
+/// True if a folded column ends with an entry that a visible server has and hasn't compacted.
+fn has_folded_entries(table: &LogTableLayout<'_>) -> bool {
+    table.columns.iter().any(|column| {
+        let last_index = LogIndex::new(column.span.last);
         column.span.is_folded()
             && table
                 .lanes
                 .iter()
-                .any(|lane| lane.node.log.entry(LogIndex::new(column.span.last)).is_some())
-    };
-    let is_folded = table.columns.iter().any(folds_entries);
-    let has_both = |column: &LogColumn| column.widths.number > 0 && column.widths.value > 0;
-    let parts = [
-        (shown < all).then(|| format!("{shown} of {all} servers: ← →")),
-        letters(table),
-        input.view.log_scroll.map(|_| "[ ] scroll".to_owned()),
-        leader.filter(|_| has(glyph::CONFLICT)).map(|leader| {
-            format!(
-                "{} differs from {}",
-                glyph::CONFLICT,
-                table.heading.name_of(leader.id, input)
-            )
-        }),
-        has(glyph::CHECK).then(|| format!("{} marked as committed", glyph::CHECK)),
-        (is_course && table.columns.iter().any(|column| column.widths.number > 0))
-            .then(|| "t1: term 1".to_owned()),
-        (!is_course && cells.iter().any(|cell| cell.is_committed)).then_some(commits),
-        shorthand(input, table),
-        has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
-        (!is_course && is_folded).then(|| "×2: two entries (press [)".to_owned()),
-        (!is_course && table.columns.iter().any(has_both))
-            .then(|| format!("term{}command", cell::divider(input, theme))),
-    ];
-    let parts: Vec<String> = parts.into_iter().flatten().collect();
-    let mut hints = (0..=parts.len()).rev().map(|count| parts[..count].join(" · "));
-    hints.find(|hint| width(hint) <= room).unwrap_or_default()
+                .any(|lane| lane.node.log.entry(last_index).is_some())
+    })
 }
 
-/// Explains the newest visible command whose short form is not obvious.
-fn shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
+/// Explains the newest visible command whose short form isn't obvious, such as a read or a delete.
+fn explain_command_shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
     if table.is_course || input.story.machine_vtable().is_custom_machine() {
         return None;
     }
 
     let log = &input.snapshot.reference()?.log;
-    let shown = table
-        .columns
-        .iter()
-        .rev()
-        .filter(|column| !column.span.is_folded() && column.widths.value > 0);
-    shown
-        .filter_map(|column| log.entry(LogIndex::new(column.span.last)))
-        .find_map(|entry| content::legend(&entry.payload))
+    for column in table.columns.iter().rev() {
+        let shows_command = !column.span.is_folded() && column.widths.value > 0;
+        if shows_command
+            && let Some(entry) = log.entry(LogIndex::new(column.span.last))
+            && let Some(explanation) = content::legend(&entry.payload)
+        {
+            return Some(explanation);
+        }
+    }
+    None
 }
 
-/// Explains the letters of the groups, if there is no room for lines between them.
-fn letters(table: &LogTableLayout<'_>) -> Option<String> {
-    let last =
-        (table.groups.len() > 1 && table.separators.is_empty()).then(|| letter(table.groups.len() - 1))?;
-    let majority = table
+/// Returns e.g. `groups A–C, B is a majority`, or `None` if the lanes have no group letters.
+/// Letters are used if there is no room for separator lines between the groups.
+fn explain_group_letters(table: &LogTableLayout<'_>) -> Option<String> {
+    let has_letters = table.groups.len() > 1 && table.separators.is_empty();
+    if !has_letters {
+        return None;
+    }
+
+    let last_letter = group_letter(table.groups.len() - 1);
+    let majority_index = table
         .groups
         .iter()
         .position(|group| group.is_majority == Some(true));
-    let majority = majority.map(|group| format!(", {} is a majority", letter(group)));
-    Some(format!("groups A–{last}{}", majority.unwrap_or_default()))
+    let majority_note = match majority_index {
+        Some(index) => format!(", {} is a majority", group_letter(index)),
+        None => String::new(),
+    };
+    Some(format!("groups A–{last_letter}{majority_note}"))
 }
 
+/// Draws the table without a frame: the titles, the lanes, the group separators and the footer.
 pub(super) fn draw(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, buffer: &mut Buffer) {
-    for &titles in &table.titles {
-        draw_titles(input, table, theme, titles, buffer);
+    for &row in &table.title_rows {
+        draw_column_titles(input, table, theme, row, buffer);
     }
     for lane in &table.lanes {
-        let has_remark = !table.remarked.contains(&lane.node.id);
-        table.heading.draw(input, lane, has_remark, theme, buffer);
-        let covered = draw_snapshot(input, table, lane, theme, buffer);
-        for column in &table.columns[covered..] {
-            draw_cell(input, table, lane, column, theme, buffer);
-        }
-        if let Some(decision_annotations) = &table.decision_annotations {
-            marks::draw_on(lane, decision_annotations, table, theme, buffer);
-        }
+        draw_lane(input, table, lane, theme, buffer);
     }
     for &row in &table.separators {
-        let mut pen = Pen::new(buffer, row, 0);
-        pen.skip(1).write(
-            &glyph::DASH
-                .to_string()
-                .repeat(usize::from(row.width.saturating_sub(2))),
-            theme.wall,
-        );
+        let length = usize::from(row.width.saturating_sub(2));
+        let dashes = glyph::DASH.to_string().repeat(length);
+        Pen::new(buffer, row, 0).skip(1).write(&dashes, theme.wall);
     }
-    match (table.copies, &table.decision_annotations) {
-        (Some(row), None) => counts::draw(input, table, theme, row, buffer),
-        (
-            Some(row),
-            Some(DecisionAnnotations {
-                pointer: Some(pointer),
-                ..
-            }),
-        ) => {
-            marks::draw_pointer(pointer, table, theme, row, buffer);
+
+    // At a decision, the footer has the decision's pointer instead of the replica counts.
+    let Some(footer) = table.footer else { return };
+    if let Some(annotations) = &table.decision_annotations {
+        if let Some(pointer) = &annotations.pointer {
+            marks::draw_column_pointer(pointer, table, theme, footer, buffer);
         }
-        _ => {}
+    } else {
+        counts::draw_replica_counts(input, table, theme, footer, buffer);
+    }
+}
+
+/// Draws one server's row: its heading, its snapshot, its entries and the marks of a decision.
+fn draw_lane(
+    input: &PaneInput<'_>,
+    table: &LogTableLayout<'_>,
+    lane: &ServerLogLane<'_>,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
+    let shows_remark = !table.servers_with_remark.contains(&lane.node.id);
+    table
+        .heading
+        .draw_for_lane(input, lane, shows_remark, theme, buffer);
+
+    let snapshot_column_count = draw_snapshot_block(input, table, lane, theme, buffer);
+    for column in &table.columns[snapshot_column_count..] {
+        draw_cell(input, table, lane, column, theme, buffer);
+        draw_commit_index_mark(input, lane, column, theme, buffer);
+    }
+
+    if let Some(annotations) = &table.decision_annotations {
+        marks::annotate_lane(lane, annotations, table, theme, buffer);
     }
 }
 
 /// Returns the part of a row that belongs to a column.
-fn area_of(column: &LogColumn, row: Rect) -> Rect {
-    let own = Rect {
+fn cell_area(column: &LogColumn, row: Rect) -> Rect {
+    let unclipped_area = Rect {
         x: row.x + column.offset,
-        width: column.widths.width,
+        width: column.widths.total,
         ..row
     };
-    own.intersection(row)
+    unclipped_area.intersection(row)
 }
 
-fn centre(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
+fn write_centred(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
     Pen::new(buffer, area, 0)
         .skip(area.width.saturating_sub(width(text)) / 2)
         .write(text, style);
 }
 
-fn draw_titles(
+/// Returns the log index of the story line that is being explained, if that line is about an entry.
+fn find_explained_index(input: &PaneInput<'_>) -> Option<LogIndex> {
+    let line_index = input.view.explained()?;
+    input.story.get(line_index)?.why.index
+}
+
+/// Draws the row above the lanes: the heading's titles, and the log indices of each column.
+fn draw_column_titles(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
@@ -207,69 +289,83 @@ fn draw_titles(
     buffer: &mut Buffer,
 ) {
     table.heading.draw_titles(theme, row, buffer);
-    let asked = input
-        .view
-        .explained()
-        .and_then(|line| input.story.get(line)?.why.index);
+
+    let explained_index = find_explained_index(input);
     for column in &table.columns {
-        let is_asked = asked == Some(LogIndex::new(column.span.first)) && !column.span.is_folded();
-        let style = if is_asked { theme.chosen } else { theme.faint };
-        let mut area = area_of(column, row);
-        // The entries of the course are short, also in a wide column.
+        let is_explained =
+            explained_index == Some(LogIndex::new(column.span.first)) && !column.span.is_folded();
+        let style = if is_explained { theme.chosen } else { theme.faint };
+
+        // The course's entries are short even in a wide column, so keep the title near the left.
+        let mut area = cell_area(column, row);
         if input.view.course.is_some() {
             area.width = area.width.min(width(&column.label) + 4);
         }
-        centre(&column.label, style, area, buffer);
+        write_centred(&column.label, style, area, buffer);
     }
 }
 
-/// Draws the compacted entries of a log as one block. Returns the number of its columns.
-fn draw_snapshot(
+/// Draws the compacted entries of a log as one block. Returns the number of columns that it covers.
+fn draw_snapshot_block(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
     lane: &ServerLogLane<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) -> usize {
-    let columns = &table.columns;
-    // A real server can have reported only the end of its log, and the course has its own words.
-    let base = lane.node.log.base();
-    let has_snapshot = lane
-        .node
+    let node = lane.node;
+    let base = node.log.base();
+    let column_count = table
+        .columns
+        .partition_point(|column| column.span.last <= base.index.number());
+
+    // A real server may have reported only the end of its log, so missing entries don't imply a
+    // snapshot. The course uses a different wording.
+    let has_snapshot = node
         .snapshot
         .is_some_and(|snapshot| snapshot.last.index >= base.index);
-    let count = columns.partition_point(|column| column.span.last <= base.index.number());
-    if count == 0 || !has_snapshot || input.view.course.is_some() || lane.node.unknown.log {
+    if column_count == 0 || !has_snapshot || input.view.course.is_some() || node.unknown.log {
         return 0;
     }
 
-    let area = area_of(&columns[0], lane.area).union(area_of(&columns[count - 1], lane.area));
-    let (sign, index, term) = (glyph::SNAPSHOT, base.index, base.term);
-    let forms = [
-        format!(" {sign} snapshot up to {index}, term {term}"),
-        format!(" {sign} snapshot up to {index}"),
-        format!(" {sign} snapshot"),
+    let first_cell = cell_area(&table.columns[0], lane.area);
+    let last_cell = cell_area(&table.columns[column_count - 1], lane.area);
+    let area = first_cell.union(last_cell);
+
+    let symbol = glyph::SNAPSHOT;
+    let wordings = [
+        format!(" {symbol} snapshot up to {}, term {}", base.index, base.term),
+        format!(" {symbol} snapshot up to {}", base.index),
+        format!(" {symbol} snapshot"),
         "snapshot".to_owned(),
-        format!("{sign}{index}"),
-        sign.to_string(),
+        format!("{symbol}{}", base.index),
+        symbol.to_string(),
     ];
-    let style = match input.commit(lane.node) {
-        Some(_) => theme.committed(term),
-        None => theme.term_tinted(term),
+    let style = match input.commit(node) {
+        Some(_) => theme.committed(base.term),
+        None => theme.term_tinted(base.term),
     };
+
     buffer.set_style(area, style);
-    heighten(table, style, theme, area, buffer);
-    Pen::new(buffer, area, 0).write(&longest(&forms, area.width), style);
-    count
+    extend_cell_background(table, style, theme, area, buffer);
+    Pen::new(buffer, area, 0).write(&longest(&wordings, area.width), style);
+    column_count
 }
 
-/// Makes a cell as high as the table allows.
-fn heighten(table: &LogTableLayout<'_>, style: Style, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Makes a cell as high as the table's pitch allows. In ASCII mode, cells stay one row high.
+fn extend_cell_background(
+    table: &LogTableLayout<'_>,
+    style: Style,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     if !theme.is_ascii {
-        cell::heighten(style, table.pitch, area, buffer);
+        cell::extend_background_vertically(style, table.pitch, area, buffer);
     }
 }
 
+/// Draws a lane's entries in one column, either filled or outlined.
 fn draw_cell(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
@@ -278,91 +374,114 @@ fn draw_cell(
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    let (node, area, last) = (
-        lane.node,
-        area_of(column, lane.area),
-        LogIndex::new(column.span.last),
-    );
+    let node = lane.node;
+    let area = cell_area(column, lane.area);
     let is_selected = input.view.selected(input.snapshot) == Some(node.id);
-    let is_pointed_at = is_selected && input.view.finger() == Some(Some(last));
-    match LogCell::of(input, node, column.span) {
-        Some(cell) => {
-            // Large cells with a tint would look filled.
-            let is_large = table::reach(table.pitch) > 0 || input.is_about_logs();
-            let can_outline = is_large && theme.has_colours() && !is_pointed_at;
-            let outlined_term = if can_outline { cell.open_term() } else { None };
-            let style = match outlined_term {
-                _ if is_pointed_at => theme.chosen,
-                Some(term) => theme.term(term),
-                None => cell.style(node, theme),
-            };
-            let divider = cell::divider(input, theme);
-            cell.draw(
-                column.widths,
-                LogCellStyle {
-                    style,
-                    divider,
-                    theme,
-                },
-                area,
-                buffer,
-            );
-            if outlined_term.is_some() {
-                cell::outline(style, table.pitch, column.widths, area, buffer);
-            } else {
-                heighten(table, style, theme, area, buffer);
-            }
+    let cursor_index = input.view.finger().flatten();
+    let has_cursor = is_selected && cursor_index == Some(LogIndex::new(column.span.last));
+
+    let Some(cell) = LogCell::new(input, node, column.span) else {
+        if has_cursor {
+            buffer.set_style(area, theme.chosen);
         }
-        None if is_pointed_at => buffer.set_style(area, theme.chosen),
-        None => {}
-    }
-    if !theme.has_colours() && input.view.course.is_none() && input.commit(node) == Some(last) {
-        let gap = Rect {
-            x: area.right(),
-            width: 1,
-            ..area
-        }
-        .intersection(lane.area);
-        for row in 0..gap.height {
-            Pen::new(buffer, gap, row).put(glyph::COMMIT, theme.strong);
-        }
+        return;
+    };
+
+    // A large tinted cell would look filled, and so committed. Outline it instead.
+    let is_large = table::cell_overhang(table.pitch) > 0 || input.is_about_logs();
+    let can_outline = is_large && theme.has_colours() && !has_cursor;
+    let outlined_term = if can_outline {
+        cell.uncommitted_term()
+    } else {
+        None
+    };
+    let style = if has_cursor {
+        theme.chosen
+    } else if let Some(term) = outlined_term {
+        theme.term(term)
+    } else {
+        cell.fill_style(node, theme)
+    };
+
+    let cell_style = LogCellStyle {
+        style,
+        divider: cell::choose_divider(input, theme),
+        theme,
+    };
+    cell.draw(column.widths, cell_style, area, buffer);
+
+    if outlined_term.is_some() {
+        cell::draw_outline(style, table.pitch, column.widths, area, buffer);
+    } else {
+        extend_cell_background(table, style, theme, area, buffer);
     }
 }
 
-/// Returns the newest indices that are visible without a gap.
+/// Without colours, draws a bar after the column if it ends at the server's commit index.
+fn draw_commit_index_mark(
+    input: &PaneInput<'_>,
+    lane: &ServerLogLane<'_>,
+    column: &LogColumn,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
+    let uses_mark = !theme.has_colours() && input.view.course.is_none();
+    if !uses_mark || input.commit(lane.node) != Some(LogIndex::new(column.span.last)) {
+        return;
+    }
+
+    let cell = cell_area(column, lane.area);
+    let gap_after_cell = Rect {
+        x: cell.right(),
+        width: 1,
+        ..cell
+    };
+    let mark_area = gap_after_cell.intersection(lane.area);
+    for row in 0..mark_area.height {
+        Pen::new(buffer, mark_area, row).put(glyph::COMMIT, theme.strong);
+    }
+}
+
+/// Returns the indices in the rightmost run of unfolded columns, or `1..=1` if there is none.
 pub(super) fn in_view(table: &LogTableLayout<'_>) -> RangeInclusive<u64> {
-    let spans = table.columns.iter().rev().map(|column| column.span);
-    let mut entries = spans
+    let spans_from_right = table.columns.iter().rev().map(|column| column.span);
+    let mut unfolded_run = spans_from_right
         .skip_while(|span| span.is_folded())
         .take_while(|span| !span.is_folded());
-    let last = entries.next().map_or(1, |span| span.last);
-    entries.last().map_or(last, |span| span.first)..=last
+
+    let newest_index = unfolded_run.next().map_or(1, |span| span.last);
+    let oldest_index = unfolded_run.last().map_or(newest_index, |span| span.first);
+    oldest_index..=newest_index
 }
 
-pub(super) fn hit(table: &LogTableLayout<'_>, place: Position) -> Hit {
+/// Returns what a click at `position` hits: a server's heading, a log entry, or else the pane
+/// itself.
+pub(super) fn hit(table: &LogTableLayout<'_>, position: Position) -> Hit {
+    // Cells can extend above and below the row of their lane.
+    let project_onto = |lane: &ServerLogLane<'_>| Position::new(position.x, lane.area.y);
     let is_hit = |lane: &&ServerLogLane<'_>| {
-        let is_near = place.y.abs_diff(lane.area.y) <= table::reach(table.pitch);
-        is_near && lane.area.contains(Position::new(place.x, lane.area.y))
+        let is_near = position.y.abs_diff(lane.area.y) <= table::cell_overhang(table.pitch);
+        is_near && lane.area.contains(project_onto(lane))
     };
     let Some(lane) = table.lanes.iter().find(is_hit) else {
         return Hit::Pane(Pane::Logs);
     };
-    let place = Position::new(place.x, lane.area.y);
-    if place.x < lane.area.x + table.heading.width() {
+
+    if position.x < lane.area.x + table.heading.width() {
         return Hit::Node(lane.node.id);
     }
-    let column = table
-        .columns
-        .iter()
-        .find(|column| area_of(column, lane.area).contains(place));
-    let index = column
-        .filter(|column| !column.span.is_folded())
-        .map(|column| LogIndex::new(column.span.first));
-    match index.filter(|index| lane.node.log.entry(*index).is_some()) {
-        Some(index) => Hit::Entry {
-            node: lane.node.id,
-            index,
-        },
-        None => Hit::Pane(Pane::Logs),
+
+    let is_column_hit = |column: &&LogColumn| cell_area(column, lane.area).contains(project_onto(lane));
+    let Some(column) = table.columns.iter().find(is_column_hit) else {
+        return Hit::Pane(Pane::Logs);
+    };
+
+    let index = LogIndex::new(column.span.first);
+    if column.span.is_folded() || lane.node.log.entry(index).is_none() {
+        return Hit::Pane(Pane::Logs);
+    }
+    Hit::Entry {
+        node: lane.node.id,
+        index,
     }
 }

@@ -1,5 +1,5 @@
-//! The pane with the state of a user's state machine. It marks what the last entry has changed. After a
-//! mistake of the state machine, it shows the two states side by side instead.
+//! The pane with the state of a user's state machine. It marks what the last entry has changed.
+//! After a mistake of the state machine, it shows the two differing states side by side instead.
 
 mod rows;
 mod table;
@@ -18,71 +18,88 @@ use crate::describe::values::pairs_of;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 
-/// The rows of the frame, and of the titles of two states.
-const AROUND_SIDES: usize = 3;
+/// The rows that a comparison needs for the pane's frame and for the titles of the two states.
+const FRAME_AND_TITLE_HEIGHT: usize = 3;
+/// The columns that the frame's top edge needs around the pane's title and hint.
+const TITLE_AND_HINT_PADDING: u16 = 8;
 
-fn table_of(sides: &[StateComparisonSide; 2], room: Size) -> StateDiffTable {
-    let pairs = pairs_of(&sides[0].contents, &sides[1].contents);
-    StateDiffTable::of(&pairs, &[ShownDiffSides::Old, ShownDiffSides::New], room)
+/// Builds the table that shows two states side by side.
+fn build_comparison_table(sides: &[StateComparisonSide; 2], max_size: Size) -> StateDiffTable {
+    let diffs = pairs_of(&sides[0].contents, &sides[1].contents);
+    StateDiffTable::new(&diffs, &[ShownDiffSides::Old, ShownDiffSides::New], max_size)
 }
 
-/// Returns the height that shows both states whole.
-pub(super) fn rows_of_sides(sides: &[StateComparisonSide; 2], columns: u16) -> u16 {
-    let lines = table_of(sides, Size::new(columns.saturating_sub(2), u16::MAX)).len();
-    u16::try_from(lines + AROUND_SIDES).unwrap_or(u16::MAX)
+/// Returns the height that the pane needs to show both states completely.
+pub(super) fn rows_of_sides(sides: &[StateComparisonSide; 2], pane_width: u16) -> u16 {
+    let inner_width = pane_width.saturating_sub(2);
+    let table = build_comparison_table(sides, Size::new(inner_width, u16::MAX));
+    u16::try_from(table.line_count() + FRAME_AND_TITLE_HEIGHT).unwrap_or(u16::MAX)
 }
 
+/// Draws the two states that show a mistake, or else the state of the selected server.
 pub(super) fn draw(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let input = &frame.pane_input;
-    let selected = input
-        .view
-        .selected(input.snapshot)
-        .and_then(|id| input.snapshot.node(id));
-    let left_out = match (frame.sides(), selected) {
-        (Some(sides), _) => draw_sides(sides, theme, area, buffer),
-        (None, Some(node)) => draw_server(frame, node, theme, area, buffer),
-        (None, None) => 0,
+    let selected_id = input.view.selected(input.snapshot);
+
+    let hidden_row_count = if let Some(sides) = frame.sides() {
+        draw_state_comparison(sides, theme, area, buffer)
+    } else if let Some(node) = selected_id.and_then(|id| input.snapshot.node(id)) {
+        draw_server_state(frame, node, theme, area, buffer)
+    } else {
+        return;
     };
 
-    if left_out > 0 {
-        let rows = if left_out == 1 { "more row" } else { "more rows" };
-        pane::foot(&inspector::more(left_out, rows, input), theme, area, buffer);
+    if hidden_row_count > 0 {
+        let noun = if hidden_row_count == 1 {
+            "more row"
+        } else {
+            "more rows"
+        };
+        pane::foot(
+            &inspector::more(hidden_row_count, noun, input),
+            theme,
+            area,
+            buffer,
+        );
     }
 }
 
-/// Returns the number of rows that are left out.
-fn draw_sides(sides: &[StateComparisonSide; 2], theme: &Theme, area: Rect, buffer: &mut Buffer) -> usize {
+/// Draws the pane with two states side by side. Returns the number of rows that didn't fit.
+fn draw_state_comparison(
+    sides: &[StateComparisonSide; 2],
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> usize {
     let hint = format!("{} they differ here", glyph::CONFLICT);
     let mut inner = pane::draw("The two states", &hint, theme, area, buffer);
-    let titles = take_top(&mut inner, 1);
+    let title_row = take_top(&mut inner, 1);
 
-    let table = table_of(sides, inner.as_size());
-    table.draw_titles(
-        sides.iter().map(|side| side.title),
-        theme,
-        &mut Pen::new(buffer, titles, 0),
-    );
-    table.draw(&[inner], theme, buffer)
+    let table = build_comparison_table(sides, inner.as_size());
+    let titles = sides.iter().map(|side| side.title);
+    table.draw_titles(titles, theme, &mut Pen::new(buffer, title_row, 0));
+    table.draw_lines(&[inner], theme, buffer)
 }
 
-/// Returns the number of rows that are left out.
-fn draw_server(
+/// Draws the pane with one server's state, and marks what the last applied entry has changed.
+/// Returns the number of rows that didn't fit.
+fn draw_server_state(
     frame: &FrameInput<'_>,
     node: &NodeView,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) -> usize {
-    let name = format!("State of {}", frame.pane_input.story.names().of(node.id));
+    let title = format!("State of {}", frame.pane_input.story.names().of(node.id));
     let change = frame.machine.change_of(node);
-    let hint = change.map(summary).unwrap_or_default();
-    // The frame needs eight columns around both texts.
-    let hint = fit(&hint, area.width.saturating_sub(width(&name) + 8));
-    let inner = pane::draw(&name, &hint, theme, area, buffer);
+    let hint = change.map(format_change_summary).unwrap_or_default();
+    let hint_room = area.width.saturating_sub(width(&title) + TITLE_AND_HINT_PADDING);
+    let inner = pane::draw(&title, &fit(&hint, hint_room), theme, area, buffer);
 
-    let before = change.map_or(&node.contents, |change| &change.before);
-    let pairs = pairs_of(before, &node.contents);
-    if pairs.is_empty() {
+    // Without a change, compare the state with itself, so that nothing is marked.
+    let previous_contents = change.map_or(&node.contents, |change| &change.before);
+    let diffs = pairs_of(previous_contents, &node.contents);
+    if diffs.is_empty() {
         let text = match node.condition {
             Condition::Down => "The server is down. After a restart, it builds its state again from its disk",
             Condition::Up | Condition::Frozen => "empty",
@@ -91,15 +108,21 @@ fn draw_server(
         return 0;
     }
 
-    let table = StateDiffTable::of(&pairs, &[ShownDiffSides::Change], inner.as_size());
-    table.draw(&table.columns(inner), theme, buffer)
+    let table = StateDiffTable::new(&diffs, &[ShownDiffSides::Change], inner.as_size());
+    table.draw_lines(&table.split_into_columns(inner), theme, buffer)
 }
 
-fn summary(change: &AppliedStateChange) -> String {
-    let AppliedStateChange { index, what, .. } = change;
+/// Returns `changed by entry 7: ` or `not changed by entry 7: `, followed by that entry's
+/// description.
+fn format_change_summary(change: &AppliedStateChange) -> String {
+    let AppliedStateChange {
+        index,
+        what: description,
+        ..
+    } = change;
     if change.before == change.after {
-        format!("not changed by entry {index}: {what}")
+        format!("not changed by entry {index}: {description}")
     } else {
-        format!("changed by entry {index}: {what}")
+        format!("changed by entry {index}: {description}")
     }
 }

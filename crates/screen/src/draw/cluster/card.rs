@@ -1,5 +1,5 @@
-//! A server as a card: name and term in its upper edge, and its election timer as its lower edge. It
-//! says only what its server knows.
+//! Draws a server as a card. Its top edge has the name and the term, and its bottom edge is the
+//! election timer. A card shows only what its server knows.
 
 use raft_simulator::playground::NodeView;
 use ratatui::buffer::Buffer;
@@ -17,51 +17,78 @@ use crate::draw::{label, pane};
 use crate::state::view::PaneInput;
 
 /// Maximum width of a name on a card.
-const LONG_NAME: u16 = 14;
-/// Height from which a card has a margin inside its frame.
-pub(super) const MARGIN_FROM: u16 = 6;
-/// Width of the marker, and of the two corners of a frame.
-const MARKER_AND_CORNERS: u16 = 3;
+const MAX_NAME_WIDTH: u16 = 14;
+/// Minimum height of a card that has a margin inside its frame.
+pub(super) const MIN_HEIGHT_WITH_MARGIN: u16 = 6;
+/// Total width of the selection marker and the two corners of a frame.
+const MARKER_AND_CORNERS_WIDTH: u16 = 3;
+/// The election timer gets the warning colour below this many thousandths of the longest timeout.
+const TIMER_WARNING_PERMILLE: u64 = 200;
 
-/// Returns the width of a card's first row without the name. A card without a frame has its symbol and
-/// a space in place of the corners.
-fn beside_name(input: &PaneInput<'_>) -> u16 {
+/// Returns the width that a card's top row needs for everything but the name. A card without a
+/// frame has its role symbol and a space instead of the two corners.
+fn top_row_width_without_name(input: &PaneInput<'_>) -> u16 {
     let terms = input.snapshot.nodes.iter().map(|node| node.term.number());
-    MARKER_AND_CORNERS + width(" t") + digits(terms.max().unwrap_or(0))
+    let highest_term = terms.max().unwrap_or(0);
+    MARKER_AND_CORNERS_WIDTH + width(" t") + digits(highest_term)
 }
 
-/// Returns the sizes that a card needs for the names, if it is at least as large as `least`. The first
-/// one shows most.
-pub(super) fn sizes(input: &PaneInput<'_>, least: Size) -> Vec<Size> {
-    let beside = beside_name(input);
-    let ordinary = NameColumnWidths::of(input, ORDINARY_NAME);
-    let mut widths = vec![
-        NameColumnWidths::of(input, LONG_NAME).width() + beside,
-        ordinary.width() + beside,
-        ordinary.name + beside,
+/// Returns the card sizes to try, widest first. Each is `min_size`, widened to fit the server
+/// names.
+pub(super) fn candidate_sizes(input: &PaneInput<'_>, min_size: Size) -> Vec<Size> {
+    let width_without_name = top_row_width_without_name(input);
+    let long_names = NameColumnWidths::of(input, MAX_NAME_WIDTH);
+    let ordinary_names = NameColumnWidths::of(input, ORDINARY_NAME);
+    let mut card_widths = vec![
+        long_names.width() + width_without_name,
+        ordinary_names.width() + width_without_name,
+        // Without the server's number.
+        ordinary_names.name + width_without_name,
     ];
-    // In a frame, the term can make way for a name.
-    if least.height > 1 && !input.story.names().is_empty() {
-        widths.push(ordinary.name + MARKER_AND_CORNERS);
+
+    // A card with a frame can move the term to its bottom edge, to make room for a custom name.
+    let has_frame = min_size.height > 1;
+    if has_frame && !input.story.names().is_empty() {
+        card_widths.push(ordinary_names.name + MARKER_AND_CORNERS_WIDTH);
     }
 
-    let size = |width: u16| Size::new(width.max(least.width), least.height);
-    let mut sizes: Vec<Size> = widths.into_iter().map(size).collect();
+    let to_size = |card_width: u16| Size::new(card_width.max(min_size.width), min_size.height);
+    let mut sizes: Vec<Size> = card_widths.into_iter().map(to_size).collect();
     sizes.dedup();
     sizes
 }
 
-/// Returns the room for the name on a card, and true if the term fits beside it. All cards get the same.
-fn name_column(input: &PaneInput<'_>, card: Rect) -> (NameColumnWidths, bool) {
-    let whole = NameColumnWidths::of(input, LONG_NAME);
-    let beside_term = card.width.saturating_sub(beside_name(input));
-    if card.height == 1 || whole.name.min(ORDINARY_NAME) <= beside_term {
-        return (whole.within(beside_term), true);
-    }
-    (whole.within(card.width - MARKER_AND_CORNERS), false)
+/// How a card divides its top row. This is the same for all cards.
+#[derive(Clone, Copy)]
+struct TopRowLayout {
+    name_column: NameColumnWidths,
+    /// False if the term must move to the bottom edge.
+    has_room_for_term: bool,
 }
 
-pub(super) fn draw(
+impl TopRowLayout {
+    fn new(input: &PaneInput<'_>, card: Rect) -> Self {
+        let full_name_column = NameColumnWidths::of(input, MAX_NAME_WIDTH);
+        let room_beside_term = card.width.saturating_sub(top_row_width_without_name(input));
+
+        // A single-row card has no bottom edge to move the term to.
+        let min_name_width = full_name_column.name.min(ORDINARY_NAME);
+        let has_room_for_term = card.height == 1 || min_name_width <= room_beside_term;
+        let name_room = if has_room_for_term {
+            room_beside_term
+        } else {
+            card.width - MARKER_AND_CORNERS_WIDTH
+        };
+
+        Self {
+            name_column: full_name_column.shrink_to(name_room),
+            has_room_for_term,
+        }
+    }
+}
+
+/// Draws a server's card: with a frame, or as plain text if `area` has only one row.
+pub(super) fn draw_server_card(
     input: &PaneInput<'_>,
     node: &NodeView,
     fault: Option<&FaultLabel>,
@@ -69,147 +96,250 @@ pub(super) fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let texts = input.face(node);
-    let is_selected = input.view.selected(input.snapshot) == Some(node.id);
-    let marker = if is_selected { glyph::HERE } else { ' ' };
-    let symbol = label::symbol(texts.status);
-    let (column, has_room_for_term) = name_column(input, area);
-    let number = column.number_of(node.id);
-    let name = column.name_of(node.id, input.story.names());
-    let is_leader = texts.status == ServerStatus::Leader;
-    let role = if is_leader {
-        theme.term_tinted(node.term).add_modifier(Modifier::BOLD)
-    } else {
-        label::style(texts.status, node.term, theme)
+    let card = ServerCard {
+        node,
+        texts: input.face(node),
+        top_row: TopRowLayout::new(input, area),
+        theme,
     };
-    let (name_style, term_style) = match texts.status {
-        ServerStatus::Down => (theme.faint, theme.faint),
-        _ => (theme.strong, theme.term(node.term)),
-    };
+
     if area.height == 1 {
-        let mut pen = Pen::new(buffer, area, 0);
-        pen.put(marker, theme.accent)
-            .write(&number, theme.faint)
-            .write(&name, name_style)
-            .put(' ', Style::new())
-            .put(symbol, role);
-        let end = vote_in_line(input, node, pen.left()).or(texts.term.map(|term| format!(" t{term}")));
-        pen.write(&end.unwrap_or_default(), term_style);
-        return;
+        card.draw_as_single_row(input, area, buffer);
+    } else {
+        card.draw_frame(input, area, buffer);
+        card.draw_contents(fault, pane::inner(area), buffer);
+    }
+}
+
+/// A card that is being drawn.
+struct ServerCard<'a> {
+    node: &'a NodeView,
+    texts: ServerCardTexts,
+    top_row: TopRowLayout,
+    theme: &'a Theme,
+}
+
+impl ServerCard<'_> {
+    fn is_leader(&self) -> bool {
+        self.texts.status == ServerStatus::Leader
     }
 
-    let edge = if texts.status.is_active() {
-        term_style
-    } else {
-        theme.faint
-    };
-    let border = if is_leader { pane::HEAVY } else { pane::ROUND };
-    pane::outline(border, edge, area, buffer);
-    let edges = Rect {
-        x: area.x + 1,
-        width: area.width - 2,
-        ..area
-    };
-    let mut pen = Pen::new(buffer, edges, 0);
-    pen.put(marker, theme.accent)
-        .write(&number, theme.faint)
-        .write(&name, name_style)
-        .put(' ', edge);
-    let mut timer = edges;
-    if let Some(term) = texts.term.as_ref().filter(|_| !has_room_for_term) {
-        let term = format!(" t{term}");
-        timer.width = edges.width.saturating_sub(width(&term));
-        Pen::new(buffer, edges, area.height - 1)
-            .skip(timer.width)
-            .write(&term, term_style);
-    } else if let Some(term) = &texts.term {
-        let forms = [
+    fn is_down(&self) -> bool {
+        self.texts.status == ServerStatus::Down
+    }
+
+    fn role_style(&self) -> Style {
+        if self.is_leader() {
+            self.theme
+                .term_tinted(self.node.term)
+                .add_modifier(Modifier::BOLD)
+        } else {
+            label::status_style(self.texts.status, self.node.term, self.theme)
+        }
+    }
+
+    fn term_style(&self) -> Style {
+        if self.is_down() {
+            self.theme.faint
+        } else {
+            self.theme.term(self.node.term)
+        }
+    }
+
+    /// Writes the selection marker, the server's number if needed, and its name, e.g. `▸2 Bob`.
+    fn write_name(&self, input: &PaneInput<'_>, pen: &mut Pen<'_>) {
+        let theme = self.theme;
+        let id = self.node.id;
+        let name_column = self.top_row.name_column;
+
+        let is_selected = input.view.selected(input.snapshot) == Some(id);
+        let marker = if is_selected { glyph::HERE } else { ' ' };
+        let name_style = if self.is_down() { theme.faint } else { theme.strong };
+
+        pen.put(marker, theme.accent)
+            .write(&name_column.number_of(id), theme.faint)
+            .write(&name_column.name_of(id, input.story.names()), name_style);
+    }
+
+    /// Draws a card without a frame: the name, the role symbol, and the vote or the term.
+    fn draw_as_single_row(&self, input: &PaneInput<'_>, area: Rect, buffer: &mut Buffer) {
+        let mut pen = Pen::new(buffer, area, 0);
+        self.write_name(input, &mut pen);
+        pen.put(' ', Style::new())
+            .put(label::status_symbol(self.texts.status), self.role_style());
+
+        if let Some(vote) = format_campaign_vote(input, self.node, pen.left()) {
+            pen.write(&vote, self.term_style());
+        } else if let Some(term) = &self.texts.term {
+            pen.write(&format!(" t{term}"), self.term_style());
+        }
+    }
+
+    /// Draws the frame, with the name, the term and the election timer on its edges.
+    fn draw_frame(&self, input: &PaneInput<'_>, area: Rect, buffer: &mut Buffer) {
+        let term_style = self.term_style();
+        let frame_style = if self.texts.status.is_active() {
+            term_style
+        } else {
+            self.theme.faint
+        };
+        let border = if self.is_leader() {
+            pane::HEAVY
+        } else {
+            pane::ROUND
+        };
+        pane::outline(border, frame_style, area, buffer);
+
+        let between_corners = Rect {
+            x: area.x + 1,
+            width: area.width - 2,
+            ..area
+        };
+        let mut top_pen = Pen::new(buffer, between_corners, 0);
+        self.write_name(input, &mut top_pen);
+        top_pen.put(' ', frame_style);
+
+        // The term goes after the name. If there is no room, it takes the end of the timer's edge.
+        let bottom_row = area.height - 1;
+        let mut timer_area = between_corners;
+        if let Some(term) = &self.texts.term {
+            if self.top_row.has_room_for_term {
+                self.write_term_after_name(input, term, between_corners.width, &mut top_pen);
+            } else {
+                let term_text = format!(" t{term}");
+                timer_area.width = between_corners.width.saturating_sub(width(&term_text));
+                Pen::new(buffer, between_corners, bottom_row)
+                    .skip(timer_area.width)
+                    .write(&term_text, term_style);
+            }
+        }
+
+        if let Some(permille_left) = self.texts.time_left {
+            let timer_style = if permille_left < TIMER_WARNING_PERMILLE {
+                self.theme.warn
+            } else {
+                term_style
+            };
+            Pen::new(buffer, timer_area, bottom_row).bar(permille_left, timer_area.width, timer_style);
+        }
+    }
+
+    /// Writes the term at the right end of the top edge, as `term 3` or `t3`.
+    fn write_term_after_name(&self, input: &PaneInput<'_>, term: &str, edge_width: u16, pen: &mut Pen<'_>) {
+        // Custom names differ in length. Measure from the end of the name column, which has the
+        // marker before it and a space after it, so that all cards use the same wording.
+        let has_custom_names = !input.story.names().is_empty();
+        let room = if has_custom_names {
+            edge_width.saturating_sub(self.top_row.name_column.width() + 2)
+        } else {
+            pen.left()
+        };
+
+        let wordings = [
             format!(" term {term} "),
             format!(" t{term} "),
             format!("t{term} "),
             format!("t{term}"),
         ];
-        // Cards with short names must not look different from the others.
-        let after_column = edges.width.saturating_sub(column.width() + 2);
-        let has_names = !input.story.names().is_empty();
-        let term = longest(&forms, if has_names { after_column } else { pen.left() });
-        pen.align_right(width(&term)).write(&term, term_style);
-    }
-    if let Some(left) = texts.time_left {
-        let style = if left < 200 { theme.warn } else { term_style };
-        Pen::new(buffer, timer, area.height - 1).bar(left, timer.width, style);
+        let term_text = longest(&wordings, room);
+        pen.align_right(width(&term_text))
+            .write(&term_text, self.term_style());
     }
 
-    draw_inside(node, &texts, fault, role, theme, pane::inner(area), buffer);
+    /// Draws the inside of the frame: the role, followed by the server's details or its fault.
+    fn draw_contents(&self, fault: Option<&FaultLabel>, inner: Rect, buffer: &mut Buffer) {
+        let texts = &self.texts;
+        let role_style = self.role_style();
+        let details_style = match texts.status {
+            ServerStatus::Leader => self.theme.term_tinted(self.node.term),
+            ServerStatus::Down => self.theme.faint,
+            _ => Style::new(),
+        };
+        if self.is_leader() {
+            buffer.set_style(inner, details_style);
+        }
+
+        let card_height = inner.height + 2;
+        let text_area = if card_height >= MIN_HEIGHT_WITH_MARGIN {
+            inner.inner(Margin::new(1, 1))
+        } else {
+            inner
+        };
+
+        // The role symbol has a space on each side. On the smallest card, a word such as `leaving`
+        // needs the first of those spaces.
+        let mut pen = Pen::new(buffer, text_area, 0);
+        let padded_symbol_width = 3;
+        let is_too_wide = |word: &&str| width(word) + padded_symbol_width > text_area.width;
+        let is_tight = texts.is_changing && texts.words.iter().all(is_too_wide);
+        if !is_tight {
+            pen.skip(1);
+        }
+        pen.put(label::status_symbol(texts.status), role_style).skip(1);
+
+        // With two rows, the role's word completes the first one, and the rest goes in the second.
+        if text_area.height > 1 {
+            pen.write(&longest(&texts.words, pen.left()), role_style);
+            pen = Pen::new(buffer, text_area, 1);
+            pen.skip(1);
+        }
+
+        let details = longest(&texts.details, pen.left());
+        if let Some(fault) = fault
+            && !self.is_down()
+        {
+            write_details_and_fault(&details, details_style, fault, self.theme, &mut pen);
+            return;
+        }
+
+        // A single row shows either the role's word or the details.
+        let prefers_role_word =
+            details.is_empty() || texts.is_changing || texts.status == ServerStatus::Frozen;
+        if text_area.height == 1
+            && prefers_role_word
+            && let Some(role_word) = texts.words.iter().find(|word| width(word) <= pen.left())
+        {
+            pen.write(role_word, role_style);
+        } else {
+            pen.write(&details, details_style);
+        }
+    }
 }
 
-/// Returns the vote of a server for a card of one line. It takes the place of the term while its candidate
-/// campaigns.
-fn vote_in_line(input: &PaneInput<'_>, node: &NodeView, room: u16) -> Option<String> {
-    let vote = input.shown_vote(node)?;
-    input
-        .snapshot
-        .node(vote)
-        .filter(|candidate| campaigns(candidate))?;
+/// Formats a server's vote for a single-row card, e.g. `→S2` or `→2`. Returns `None` if the
+/// candidate isn't campaigning, or if the vote doesn't fit.
+fn format_campaign_vote(input: &PaneInput<'_>, voter: &NodeView, max_width: u16) -> Option<String> {
+    let candidate_id = input.shown_vote(voter)?;
+    let candidate = input.snapshot.node(candidate_id)?;
+    if !campaigns(candidate) {
+        return None;
+    }
 
-    let forms = [
-        format!("→{}", input.story.names().of(vote)),
-        format!("→{}", vote.number()),
+    let wordings = [
+        format!("→{}", input.story.names().of(candidate_id)),
+        format!("→{}", candidate_id.number()),
     ];
-    forms.into_iter().find(|form| width(form) <= room)
+    wordings.into_iter().find(|wording| width(wording) <= max_width)
 }
 
-/// Draws the role, and the details or a fault. `role` is the style of the role.
-fn draw_inside(
-    node: &NodeView,
-    texts: &ServerCardTexts,
-    fault: Option<&FaultLabel>,
-    role: Style,
+/// Writes a server's details and then its fault, or only one of them if they don't both fit.
+fn write_details_and_fault(
+    details: &str,
+    details_style: Style,
+    fault: &FaultLabel,
     theme: &Theme,
-    inner: Rect,
-    buffer: &mut Buffer,
+    pen: &mut Pen<'_>,
 ) {
-    let plain = match texts.status {
-        ServerStatus::Leader => theme.term_tinted(node.term),
-        ServerStatus::Down => theme.faint,
-        _ => Style::new(),
-    };
-    if texts.status == ServerStatus::Leader {
-        buffer.set_style(inner, plain);
-    }
-    let margin = u16::from(inner.height + 2 >= MARGIN_FROM);
-    let inner = inner.inner(Margin::new(margin, margin));
-    let mut pen = Pen::new(buffer, inner, 0);
-    // On the smallest card, a word such as `leaving` needs the space before the symbol.
-    let is_tight = texts.is_changing && texts.words.iter().all(|word| width(word) + 3 > inner.width);
-    pen.skip((!is_tight).into())
-        .put(label::symbol(texts.status), role)
-        .skip(1);
-    if inner.height > 1 {
-        pen.write(&longest(&texts.words, pen.left()), role);
-        pen = Pen::new(buffer, inner, 1);
-        pen.skip(1);
-    }
-    let details = longest(&texts.details, pen.left());
-    if let Some(fault) = fault.filter(|_| texts.status != ServerStatus::Down) {
-        let shortest = fault.words.last().map_or(0, |word| width(word));
-        let fit_together = width(&details) + 1 + shortest <= pen.left();
+    let min_fault_width = fault.words.last().map_or(0, |wording| width(wording));
+    let both_fit = width(details) + 1 + min_fault_width <= pen.left();
 
-        // The values give way to a fault, unless all servers have it. The header says enough about that.
-        if !details.is_empty() && (fit_together || fault.site == FaultSite::AllDisks) {
-            pen.write(&details, plain).skip(1);
-        }
-        if shortest <= pen.left() {
-            let words = longest(&fault.words, pen.left());
-            pen.write(&words, theme.bad);
-        }
-        return;
+    // The fault has priority, unless all servers have it: the header already reports such a fault.
+    if !details.is_empty() && (both_fit || fault.site == FaultSite::AllDisks) {
+        pen.write(details, details_style).skip(1);
     }
 
-    let word = texts.words.iter().find(|word| width(word) <= pen.left());
-    let word_matters = details.is_empty() || texts.is_changing || texts.status == ServerStatus::Frozen;
-    match word.filter(|_| word_matters && inner.height == 1) {
-        Some(word) => pen.write(word, role),
-        None => pen.write(&details, plain),
-    };
+    if min_fault_width <= pen.left() {
+        let fault_text = longest(&fault.words, pen.left());
+        pen.write(&fault_text, theme.bad);
+    }
 }

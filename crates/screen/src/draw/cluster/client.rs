@@ -1,6 +1,7 @@
-//! The client as a card, with what it was told. While a request waits, a dotted line leads to its server.
+//! Draws the client as a card with its latest requests and their outcomes. While a request is
+//! pending, a dotted line leads to its server.
 //!
-//! In the simulator, a request takes no time to arrive, so nothing travels on that line.
+//! In the simulator, a request takes no time to arrive, so nothing travels along that line.
 
 use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
@@ -16,184 +17,238 @@ use crate::draw::theme::{Theme, glyph};
 use crate::draw::{pane, status};
 use crate::state::view::PaneInput;
 
-/// Width of an area from which the client is beside the servers.
-const BESIDE_FROM: u16 = 76;
-/// Width of the card beside the servers, and of the gap after it.
-const COLUMNS: u16 = 20;
-const GAP: u16 = 3;
+/// Minimum width of the pane for the client to be beside the servers instead of below them.
+const MIN_WIDTH_FOR_SIDE_CARD: u16 = 76;
+/// Width of the card beside the servers.
+const SIDE_CARD_WIDTH: u16 = 20;
+/// Gap between that card and the servers.
+const SIDE_CARD_GAP: u16 = 3;
 /// Width of the card below the servers.
-const COLUMNS_BELOW: u16 = 28;
-/// Height that a card below the servers leaves to them.
-const SERVER_ROWS: u16 = 11;
-/// Height above which the servers can spare a row for the remark.
-const SPACIOUS: u16 = 16;
+const BOTTOM_CARD_WIDTH: u16 = 28;
+/// Height of the card, with two requests in its frame.
+const CARD_HEIGHT: u16 = 4;
+/// Height of a card with one request. Only the card below the servers can be this low.
+const MIN_CARD_HEIGHT: u16 = 3;
+/// Height that a card below the servers must leave to them.
+const MIN_SERVER_HEIGHT: u16 = 11;
+/// In a higher pane than this, the servers can spare a row for the leader's progress.
+const MAX_HEIGHT_WITHOUT_PROGRESS_ROW: u16 = 16;
 
-/// The place of the client.
+/// The areas of the client's card and of the texts next to it.
 pub(super) struct ClientCardAreas {
     card: Rect,
-    /// For what the client does not know.
+    /// For the verdicts, which say what the client doesn't know about its requests.
     verdicts: Rect,
-    /// For the copies that the leader waits for. If this is the area of the verdicts, it gets their rest.
-    remark: Rect,
-    /// True if the verdicts are beside the card, so that each one can have the row of its request.
+    /// For the leader's progress, such as the replicas that it waits for. If this equals
+    /// `verdicts`, the progress gets the rows that the verdicts leave.
+    progress: Rect,
+    /// True if the verdicts are beside the card, so that each one can be in the row of its request.
     has_texts_beside: bool,
 }
 
 impl ClientCardAreas {
-    /// Takes the place from an area. Returns `None` if the servers need all of it.
-    pub(super) fn take(area: &mut Rect) -> Option<Self> {
-        if area.width >= BESIDE_FROM && area.height >= 4 {
-            let own_row = (area.height > SPACIOUS).then(|| take_bottom(area, 1));
-            let mut side = take_left(area, COLUMNS + GAP);
-            side.width = COLUMNS;
-            let card = Rect::new(side.x, side.y + (side.height - 4) / 2, COLUMNS, 4);
-            let below = Rect::new(side.x, card.bottom(), COLUMNS, side.bottom() - card.bottom());
-            let remark = own_row.unwrap_or(below);
-            return Some(Self {
-                card,
-                verdicts: below,
-                remark,
-                has_texts_beside: false,
-            });
+    /// Splits the client's areas off `area`. Returns `None` if the servers need all of it.
+    pub(super) fn split_from(area: &mut Rect) -> Option<Self> {
+        if area.width >= MIN_WIDTH_FOR_SIDE_CARD && area.height >= CARD_HEIGHT {
+            Some(Self::split_from_left(area))
+        } else {
+            Self::split_from_bottom(area)
+        }
+    }
+
+    /// Puts the card to the left of the servers, centred vertically, with the texts below it.
+    fn split_from_left(area: &mut Rect) -> Self {
+        let mut progress_row = None;
+        if area.height > MAX_HEIGHT_WITHOUT_PROGRESS_ROW {
+            progress_row = Some(take_bottom(area, 1));
         }
 
-        let spare = area.height.checked_sub(SERVER_ROWS).filter(|rows| *rows >= 3)?;
-        let mut remark = take_bottom(area, spare.min(4));
-        take_bottom(area, (spare - remark.height).min(1));
-        let card = take_left(&mut remark, COLUMNS_BELOW);
-        let remark = take_bottom(&mut remark, card.height - 1);
+        let column = take_left(area, SIDE_CARD_WIDTH + SIDE_CARD_GAP);
+        let card_y = column.y + (column.height - CARD_HEIGHT) / 2;
+        let card = Rect::new(column.x, card_y, SIDE_CARD_WIDTH, CARD_HEIGHT);
+        let height_below_card = column.bottom() - card.bottom();
+        let below_card = Rect::new(column.x, card.bottom(), SIDE_CARD_WIDTH, height_below_card);
+
+        Self {
+            card,
+            verdicts: below_card,
+            progress: progress_row.unwrap_or(below_card),
+            has_texts_beside: false,
+        }
+    }
+
+    /// Puts the card below the servers, with the texts to its right. Returns `None` if `area` is
+    /// too low.
+    fn split_from_bottom(area: &mut Rect) -> Option<Self> {
+        let spare_rows = area.height.checked_sub(MIN_SERVER_HEIGHT)?;
+        if spare_rows < MIN_CARD_HEIGHT {
+            return None;
+        }
+
+        let mut strip = take_bottom(area, spare_rows.min(CARD_HEIGHT));
+        // If a row is still spare, it separates the card from the servers.
+        if spare_rows > strip.height {
+            take_bottom(area, 1);
+        }
+
+        // The texts start in the row of the first request, below the card's top edge.
+        let card = take_left(&mut strip, BOTTOM_CARD_WIDTH);
+        let text_area = take_bottom(&mut strip, card.height - 1);
         Some(Self {
             card,
-            verdicts: remark,
-            remark,
+            verdicts: text_area,
+            progress: text_area,
             has_texts_beside: true,
         })
     }
 
-    /// Draws the verdicts on the requests, and then the remark.
-    pub(super) fn draw_texts(
+    /// Draws the verdicts on the requests, and then the leader's progress if `shows_progress`.
+    pub(super) fn draw_verdicts_and_progress(
         &self,
         input: &PaneInput<'_>,
-        has_remark: bool,
+        shows_progress: bool,
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
-        let mut rest = if self.has_texts_beside {
-            self.draw_verdicts_beside(input, theme, buffer)
+        let mut progress_area = if self.has_texts_beside {
+            self.draw_verdicts_beside_card(input, theme, buffer)
         } else {
-            self.draw_verdicts_below(input, theme, buffer)
+            self.draw_verdicts_below_card(input, theme, buffer)
         };
-        let remark = status::progress(input).filter(|_| has_remark).unwrap_or_default();
-        write_whole(&remark, theme.base, &mut rest, buffer);
+
+        if shows_progress && let Some(wordings) = status::progress(input) {
+            write_first_fitting(&wordings, theme.base, &mut progress_area, buffer);
+        }
     }
 
-    /// Returns the requests that have a row in the card.
-    fn shown_requests<'a>(&self, input: &PaneInput<'a>) -> &'a [ClientBar] {
+    /// Returns the latest requests, as many as the card has rows for.
+    fn visible_requests<'a>(&self, input: &PaneInput<'a>) -> &'a [ClientBar] {
         let requests = input.view.shown_requests();
-        let rows = usize::from(pane::inner(self.card).height);
-        &requests[requests.len().saturating_sub(rows)..]
+        let row_count = usize::from(pane::inner(self.card).height);
+        &requests[requests.len().saturating_sub(row_count)..]
     }
 
-    /// Returns the area for the remark.
-    fn draw_verdicts_below(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
-        let mut rest = self.verdicts;
-        for bar in self.shown_requests(input) {
-            if let Some(verdict) = input.verdict_on_request(bar) {
-                write_whole(verdict.forms(), theme.verdict(), &mut rest, buffer);
+    /// Writes the verdicts one below the other. Returns the area for the leader's progress.
+    fn draw_verdicts_below_card(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
+        let mut free_area = self.verdicts;
+        for request in self.visible_requests(input) {
+            if let Some(verdict) = input.verdict_on_request(request) {
+                write_first_fitting(verdict.forms(), theme.verdict(), &mut free_area, buffer);
             }
         }
-        if self.remark == self.verdicts {
-            rest
+
+        if self.progress == self.verdicts {
+            free_area
         } else {
-            self.remark
+            self.progress
         }
     }
 
-    /// Writes each verdict in the row of its request. Returns the area for the remark, which begins in the
-    /// row of the request that waits, or else below all requests.
-    fn draw_verdicts_beside(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
-        let mut rest = self.verdicts;
-        let mut from_waiting_request = None;
-        for bar in self.shown_requests(input) {
-            let from_this_row = rest;
-            let mut row = take_top(&mut rest, 1);
-            if let Some(verdict) = input.verdict_on_request(bar) {
-                write_whole(&[verdict.brief().to_owned()], theme.verdict(), &mut row, buffer);
-                from_waiting_request = None;
-            } else if bar.end == BarEnd::Waiting {
-                from_waiting_request.get_or_insert(from_this_row);
+    /// Writes each verdict in the row of its request. Returns the area for the leader's progress.
+    /// It starts at the first pending request after the last verdict, or else below all requests.
+    fn draw_verdicts_beside_card(&self, input: &PaneInput<'_>, theme: &Theme, buffer: &mut Buffer) -> Rect {
+        let mut free_area = self.verdicts;
+        let mut progress_area = None;
+        for request in self.visible_requests(input) {
+            let area_from_this_row = free_area;
+            let mut row = take_top(&mut free_area, 1);
+
+            if let Some(verdict) = input.verdict_on_request(request) {
+                write_first_fitting(&[verdict.brief().to_owned()], theme.verdict(), &mut row, buffer);
+                // The progress must not overwrite this verdict.
+                progress_area = None;
+            } else if request.end == BarEnd::Waiting && progress_area.is_none() {
+                progress_area = Some(area_from_this_row);
             }
         }
-        from_waiting_request.unwrap_or(rest)
+        progress_area.unwrap_or(free_area)
     }
 
-    /// Draws the client. Its link uses the cells that the servers and the texts leave, so they come first.
-    pub(super) fn draw(
+    /// Draws the client's card and, if its latest request is pending, the link to that server.
+    ///
+    /// The link uses only blank cells, so draw the servers and the texts first.
+    pub(super) fn draw_card_and_link(
         &self,
         input: &PaneInput<'_>,
-        layout: &ServerLayout,
-        area: Rect,
+        servers: &ServerLayout,
+        pane_area: Rect,
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
-        let requests = self.shown_requests(input);
-        if requests.is_empty() {
+        let requests = self.visible_requests(input);
+        let Some(latest_request) = requests.last() else {
             return;
-        }
+        };
 
-        pane::outline(
-            pane::ROUND,
-            theme.accent.remove_modifier(Modifier::BOLD),
-            self.card,
-            buffer,
-        );
+        let frame_style = theme.accent.remove_modifier(Modifier::BOLD);
+        pane::outline(pane::ROUND, frame_style, self.card, buffer);
         Pen::new(buffer, pane::edge(self.card, self.card.y), 0).write(" client ", theme.accent);
 
-        let inner = pane::inner(self.card);
-        for (row, bar) in (0..).zip(requests) {
-            let left = inner.width.saturating_sub(width(&request::sent(bar)) + 3);
-            let (outcome, style) = status::outcome(bar, theme, left.max(inner.width / 2 + 4));
-            let room = inner.width.saturating_sub(width(&outcome) + 3);
-            Pen::new(buffer, inner, row)
-                .skip(1)
-                .write(&fit(&request::sent(bar), room), theme.strong)
-                .align_right(width(&outcome) + 1)
-                .write(&outcome, style);
+        for (row, request) in (0..).zip(requests) {
+            draw_request_row(request, theme, pane::inner(self.card), row, buffer);
         }
 
-        if let Some(latest) = requests.last()
-            && latest.end == BarEnd::Waiting
-            && let Some(seat) = request::receiver(latest).and_then(|id| layout.seat(id))
+        if latest_request.end == BarEnd::Waiting
+            && let Some(receiver) = request::receiver(latest_request)
+            && let Some(server_card) = servers.find_card(receiver)
         {
-            let is_card = |cell| {
-                self.card.contains(cell) || self.remark.contains(cell) || layout.node_at(cell).is_some()
+            let is_covered = |cell| {
+                self.card.contains(cell) || self.progress.contains(cell) || servers.node_at(cell).is_some()
             };
-            let way = route::between([self.card, seat], area, is_card);
-            draw_link(&way, area, theme, buffer);
+            let route = route::find_route([self.card, server_card], pane_area, is_covered);
+            draw_dotted_link(&route, pane_area, theme, buffer);
         }
     }
 }
 
-/// Writes the first form that fits into the area, and takes its rows. Half a sentence could be false.
-fn write_whole(forms: &[String], style: Style, area: &mut Rect, buffer: &mut Buffer) {
-    let mut wrapped = forms.iter().map(|form| wrap(form, area.width.saturating_sub(2)));
-    let lines = wrapped.find(|lines| lines.len() <= usize::from(area.height));
-    for line in lines.unwrap_or_default() {
-        Pen::new(buffer, take_top(area, 1), 0).skip(1).write(&line, style);
+/// Draws one row of the client's card: the request on the left, and its outcome on the right.
+fn draw_request_row(request: &ClientBar, theme: &Theme, area: Rect, row: u16, buffer: &mut Buffer) {
+    // One space before, between and after the two texts.
+    let spacing = 3;
+    let request_text = request::sent(request);
+
+    // A long request is truncated, so that the outcome keeps more than half of the row.
+    let room_after_request = area.width.saturating_sub(width(&request_text) + spacing);
+    let outcome_room = room_after_request.max(area.width / 2 + 4);
+    let (outcome, outcome_style) = status::outcome(request, theme, outcome_room);
+    let request_room = area.width.saturating_sub(width(&outcome) + spacing);
+
+    Pen::new(buffer, area, row)
+        .skip(1)
+        .write(&fit(&request_text, request_room), theme.strong)
+        .align_right(width(&outcome) + 1)
+        .write(&outcome, outcome_style);
+}
+
+/// Writes the first wording that fits into `area` when wrapped, and removes its rows from `area`.
+/// Writes nothing if none fits, because a truncated sentence could be false.
+fn write_first_fitting(wordings: &[String], style: Style, area: &mut Rect, buffer: &mut Buffer) {
+    for wording in wordings {
+        let lines = wrap(wording, area.width.saturating_sub(2));
+        if lines.len() > usize::from(area.height) {
+            continue;
+        }
+
+        for line in lines {
+            let row = take_top(area, 1);
+            Pen::new(buffer, row, 0).skip(1).write(&line, style);
+        }
+        return;
     }
 }
 
-fn draw_link(way: &[LinkRouteCell], area: Rect, theme: &Theme, buffer: &mut Buffer) {
-    // The spaces in a title, a label or a verdict are not free.
-    let is_free = |buffer: &Buffer, cell: Position| {
-        let is_in_text = |modifier: Modifier| modifier.intersects(Modifier::BOLD | Modifier::ITALIC);
-        area.contains(cell) && buffer[cell].symbol() == " " && !is_in_text(buffer[cell].modifier)
+/// Draws a dot in each blank cell of `route` that is within `area`.
+fn draw_dotted_link(route: &[LinkRouteCell], area: Rect, theme: &Theme, buffer: &mut Buffer) {
+    // A bold or italic space belongs to a title, a label or a verdict, so it isn't blank.
+    let is_blank = |buffer: &Buffer, position: Position| {
+        let cell = &buffer[position];
+        cell.symbol() == " " && !cell.modifier.intersects(Modifier::BOLD | Modifier::ITALIC)
     };
 
     let style = theme.accent.remove_modifier(Modifier::BOLD);
-    for LinkRouteCell { cell, .. } in way {
-        if is_free(buffer, *cell) {
-            Pen::new(buffer, Rect::new(cell.x, cell.y, 1, 1), 0).put(glyph::DOT, style);
+    for &LinkRouteCell { position, .. } in route {
+        if area.contains(position) && is_blank(buffer, position) {
+            Pen::new(buffer, Rect::new(position.x, position.y, 1, 1), 0).put(glyph::DOT, style);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The links of an island that are drawn as lines, and the styles of those lines.
+//! Chooses which links of an island are drawn as lines, and in which style.
 
 use std::collections::BTreeMap;
 
@@ -12,91 +12,114 @@ use crate::describe::server::ServerStatus;
 use crate::draw::theme::Theme;
 use crate::state::view::{Host, PaneInput};
 
-/// So many cut links are still easy to tell apart.
-const FEW_CUTS: usize = 4;
+/// Up to this many cut links are easy to tell apart.
+const MAX_DISTINGUISHABLE_CUTS: usize = 4;
 
 /// A link, with the lower ID first. Both directions share its cells.
 pub(super) type UndirectedLink = (NodeId, NodeId);
 
+/// The links that are drawn as lines, each with its style.
+pub(super) type LinkLines = BTreeMap<UndirectedLink, Style>;
+
+pub(super) fn to_undirected_link(from: NodeId, to: NodeId) -> UndirectedLink {
+    (from.min(to), from.max(to))
+}
+
 impl PartitionGroupLayout {
-    pub(super) fn has_link(&self, (one, other): UndirectedLink) -> bool {
-        self.group.servers.contains(&one) && self.group.servers.contains(&other)
+    /// True if both ends of the link are in this group.
+    pub(super) fn contains_link(&self, (from, to): UndirectedLink) -> bool {
+        self.group.servers.contains(&from) && self.group.servers.contains(&to)
     }
 }
 
-/// Returns the links that work in at least one direction, if at least half of the links of an undivided
-/// cluster are cut.
-pub(super) fn few_working_links(input: &PaneInput<'_>) -> Option<Vec<UndirectedLink>> {
+/// Returns the links that work in at least one direction, if they are easier to show than the cut
+/// ones. That is the case if the cluster isn't partitioned, but many links, and at least half, are
+/// cut.
+pub(super) fn working_links_if_mostly_cut(input: &PaneInput<'_>) -> Option<Vec<UndirectedLink>> {
     let cluster = input.snapshot;
-    let ids = || cluster.nodes.iter().map(|node| node.id);
-    let links = ids().flat_map(|one| {
-        ids()
-            .filter(move |other| one < *other)
-            .map(move |other| (one, other))
-    });
-    let (cut, working): (Vec<UndirectedLink>, Vec<UndirectedLink>) = links.partition(|&(one, other)| {
-        cluster.cut.contains(&(one, other)) && cluster.cut.contains(&(other, one))
-    });
-    (cut.len() > FEW_CUTS && cut.len() >= working.len() && input.groups().len() < 2).then_some(working)
+    let mut working_links = Vec::new();
+    let mut cut_count = 0;
+    for from in &cluster.nodes {
+        for to in cluster.nodes.iter().filter(|to| from.id < to.id) {
+            let is_cut_both_ways =
+                cluster.cut.contains(&(from.id, to.id)) && cluster.cut.contains(&(to.id, from.id));
+            if is_cut_both_ways {
+                cut_count += 1;
+            } else {
+                working_links.push((from.id, to.id));
+            }
+        }
+    }
+
+    let is_mostly_cut = cut_count > MAX_DISTINGUISHABLE_CUTS && cut_count >= working_links.len();
+    if is_mostly_cut && input.groups().len() < 2 {
+        Some(working_links)
+    } else {
+        None
+    }
 }
 
-/// True if lines are single dots. The font of the page has no Braille patterns.
-pub(super) fn is_plain(input: &PaneInput<'_>, theme: &Theme) -> bool {
+/// True if lines are drawn with plain dots instead of Braille patterns, which the font of the web
+/// page lacks.
+pub(super) fn uses_plain_dots(input: &PaneInput<'_>, theme: &Theme) -> bool {
     theme.is_ascii || input.view.host == Host::Page
 }
 
-/// Returns the style of an ordinary line. Single dots are faint enough.
-pub(super) fn faint(term: Term, input: &PaneInput<'_>, theme: &Theme) -> Style {
-    if is_plain(input, theme) {
+/// Returns the style of an ordinary line. Plain dots are faint enough without dimming.
+pub(super) fn faint_line_style(term: Term, input: &PaneInput<'_>, theme: &Theme) -> Style {
+    if uses_plain_dots(input, theme) {
         theme.term(term)
     } else {
         theme.term(term).add_modifier(Modifier::DIM)
     }
 }
 
-/// Returns the lines from each leader to its members, and from each candidate to its voters.
-pub(super) fn lines_of_roles(
+/// Returns the lines from each leader to the members of its cluster, and from each candidate to its
+/// voters.
+pub(super) fn collect_leader_and_vote_lines(
     input: &PaneInput<'_>,
     island: &PartitionGroupLayout,
     theme: &Theme,
-) -> BTreeMap<UndirectedLink, Style> {
+) -> LinkLines {
     let cluster = input.snapshot;
-    let mut lines = BTreeMap::new();
-    let focus = input.focused_server(&island.group.servers);
-    let mut join = |one: NodeId, other: NodeId, style| {
-        if island.has_link((one, other)) && focus.is_none_or(|server| server == one || server == other) {
-            lines.insert((one.min(other), one.max(other)), style);
+    let focused_server = input.focused_server(&island.group.servers);
+
+    let mut lines = LinkLines::new();
+    let mut add_line = |from: NodeId, to: NodeId, style| {
+        let is_in_focus = focused_server.is_none_or(|server| server == from || server == to);
+        if island.contains_link((from, to)) && is_in_focus {
+            lines.insert(to_undirected_link(from, to), style);
         }
     };
-
     let vote_style = |candidate: NodeId| {
         let term = cluster.node(candidate).map(|node| node.term);
         theme.term(term.unwrap_or_default()).add_modifier(Modifier::BOLD)
     };
 
-    // These lines alone show which server has voted for two leaders.
+    // With rival leaders, draw only their votes, which show which server has voted for both.
     let rival_votes = input.votes_for_rivals();
     if !rival_votes.is_empty() {
         for vote in rival_votes {
-            join(vote.voter, vote.candidate, vote_style(vote.candidate));
+            add_line(vote.voter, vote.candidate, vote_style(vote.candidate));
         }
         return lines;
     }
 
-    // A beginner takes the lines for cables, so a candidate of the course has all of them.
-    let joins_all = |node: &&NodeView| {
-        ServerStatus::of(node, cluster).is_active() && (input.view.course.is_some() || !campaigns(node))
-    };
-    for node in cluster.nodes.iter().filter(joins_all) {
+    // Beginners take the lines for cables, so in the course a candidate has all its lines too.
+    let is_course = input.view.course.is_some();
+    let has_lines_to_all =
+        |node: &&NodeView| ServerStatus::of(node, cluster).is_active() && (is_course || !campaigns(node));
+    for node in cluster.nodes.iter().filter(has_lines_to_all) {
         let is_member = |id| cluster.place_in(id, node) != Place::Outsider;
-        let others = cluster.nodes.iter();
-        for other in others.filter(|other| other.id != node.id && other.is_up() && is_member(other.id)) {
-            join(node.id, other.id, faint(node.term, input, theme));
+        for peer in &cluster.nodes {
+            if peer.id != node.id && peer.is_up() && is_member(peer.id) {
+                add_line(node.id, peer.id, faint_line_style(node.term, input, theme));
+            }
         }
     }
 
     for vote in election::votes(cluster) {
-        join(vote.voter, vote.candidate, vote_style(vote.candidate));
+        add_line(vote.voter, vote.candidate, vote_style(vote.candidate));
     }
     lines
 }

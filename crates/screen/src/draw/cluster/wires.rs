@@ -1,5 +1,7 @@
-//! The links of an island, with their cuts and their messages. Nothing here covers a card or a sign:
-//! a sign that finds its place taken moves along its link, or gets shorter.
+//! Draws the links of an island, and the labels on them: cuts, faults and messages.
+//!
+//! Nothing here covers a card or an earlier label. If a label's spot is taken, the label moves
+//! along its link or gets shorter.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,8 +11,11 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
-use super::beside;
-use super::lines::{UndirectedLink, faint, few_working_links, is_plain, lines_of_roles};
+use super::beside::CardSurroundings;
+use super::lines::{
+    LinkLines, UndirectedLink, collect_leader_and_vote_lines, faint_line_style, to_undirected_link,
+    uses_plain_dots, working_links_if_mostly_cut,
+};
 use super::route::{self, LinkRouteCell};
 use super::seating::PartitionGroupLayout;
 use crate::describe::election::{
@@ -21,180 +26,311 @@ use crate::draw::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{Motion, PaneInput};
 
-/// Position of messages if motion is reduced, in thousandths of their way.
-const STANDS_AT: u64 = 700;
+/// Fixed position of all messages if motion is reduced, in thousandths of their route.
+const REDUCED_MOTION_PERMILLE: u64 = 700;
+/// The middle of a route, in thousandths.
+const MIDDLE_PERMILLE: u64 = 500;
 
-/// Length of the line behind a message that has no link drawn, in cells.
-const TRAIL: usize = 5;
+/// Length of the trail behind a message whose link isn't drawn, in cells.
+const TRAIL_LENGTH: usize = 5;
 
-/// The free cells of an island.
+/// Code point of the empty Braille pattern. Adding the bits of some dots gives their pattern.
+const BRAILLE_BASE: u32 = 0x2800;
+
+/// Draws on an island, and tracks which of its cells are taken.
 struct NetworkLinkCanvas<'a> {
     island: &'a PartitionGroupLayout,
-    routes: BTreeMap<UndirectedLink, Vec<LinkRouteCell>>,
-    /// The cells of the signs that are drawn.
-    signs: BTreeSet<Position>,
-    /// The cells behind the messages whose links are not drawn.
+    /// The route of each link, from its lower ID to its higher one.
+    route_cache: BTreeMap<UndirectedLink, Vec<LinkRouteCell>>,
+    /// The cells of the labels that are already drawn.
+    label_cells: BTreeSet<Position>,
+    /// The cells behind the messages whose links aren't drawn.
     trails: Vec<(LinkRouteCell, Style)>,
-    /// The rows by which a sign may stand above a link that is too short for it.
-    rise: u16,
+    /// How many rows a label may move above a link that is too short for it.
+    max_label_rise: u16,
     buffer: &'a mut Buffer,
 }
 
-/// Returns the servers that have got a remark on their role.
-pub(super) fn draw(
+/// Draws everything on an island but its frame and its cards. Returns the servers that got a remark
+/// on their role, such as `(stale)`.
+pub(super) fn draw_links_and_labels(
     input: &PaneInput<'_>,
     island: &PartitionGroupLayout,
     faults: &[FaultLabel],
     theme: &Theme,
     buffer: &mut Buffer,
 ) -> BTreeSet<NodeId> {
-    let cluster = input.snapshot;
-    let is_here = |from, to| island.has_link((from, to));
-    let is_course = input.view.course.is_some();
-    let mut wires = NetworkLinkCanvas {
+    let mut canvas = NetworkLinkCanvas {
         island,
-        routes: BTreeMap::new(),
-        signs: BTreeSet::new(),
+        route_cache: BTreeMap::new(),
+        label_cells: BTreeSet::new(),
         trails: Vec::new(),
-        // The texts of the course speak of what messages carry.
-        rise: if is_course { 2 } else { 0 },
+        // The course's texts refer to what messages carry, so their labels get extra room.
+        max_label_rise: if input.view.course.is_some() { 2 } else { 0 },
         buffer,
     };
-    let remarked = wires.put_beside_cards(input, theme);
-
-    let mut lines = lines_of_roles(input, island, theme);
-    let mut cuts = input.cut_links();
-    let working = few_working_links(input);
-    let shows_working = working.is_some();
-    if let Some(working) = working {
-        // Each line then means that a link works.
-        cuts.retain(|cut| !cut.is_both_ways);
-        lines = working.into_iter().map(|link| (link, theme.good)).collect();
-    }
-
     let mut messages = input.messages();
-    messages.retain(|message| island.has_link(link_of(message)));
-    // The requests of several candidates would join all servers, and hide the lines of the votes.
+    messages.retain(|message| island.contains_link(link_of(message)));
     let is_contested = input.contest(&island.group.servers) != ElectionContention::None;
-    if is_contested && !shows_working {
-        // A line that passes behind a card would look like a vote of that server.
-        lines.retain(|link, _| route::is_unbroken(&wires.way(link.0, link.1)));
-    }
-    let has_line = |message: &MessageView| {
-        let (from, to) = link_of(message);
-        let is_open = |ends| !cluster.cut.contains(&ends);
-        let is_left_out = is_contested && is_about_votes(message) && !input.is_chosen(message);
-        !is_left_out && (!shows_working || is_open((from, to)) || is_open((to, from)))
+
+    // Choose the lines. If most links are cut, a line means that its link works.
+    let working_links = working_links_if_mostly_cut(input);
+    let shows_working_links = working_links.is_some();
+    let mut lines = match working_links {
+        Some(links) => links.into_iter().map(|link| (link, theme.good)).collect(),
+        None => collect_leader_and_vote_lines(input, island, theme),
     };
-    for message in messages.iter().rev().filter(|message| has_line(message)) {
-        let style = faint(message.envelope.term, input, theme);
-        if input.is_chosen(message) {
-            lines.insert(link_of(message), theme.accent);
-        } else if is_about_votes(message) {
-            lines.entry(link_of(message)).or_insert(style);
-        } else {
-            lines.insert(link_of(message), style);
+    if is_contested && !shows_working_links {
+        // A line that passes behind a card would look like a vote of that server.
+        lines.retain(|&(from, to), _| route::is_unbroken(&canvas.find_route(from, to)));
+    }
+    for message in messages.iter().rev() {
+        if has_line(input, message, is_contested, shows_working_links) {
+            add_message_line(input, message, &mut lines, theme);
         }
     }
 
-    for cut in cuts.into_iter().filter(|cut| is_here(cut.from, cut.to)) {
-        lines.insert((cut.from.min(cut.to), cut.from.max(cut.to)), theme.wall);
-        let way = wires.way(cut.from, cut.to);
-        let sign = match wires.arrow(cut.from, cut.to, ['→', '←', '↓', '↑']) {
-            _ if cut.is_both_ways => glyph::DOWN.to_string(),
-            '←' => format!("{}←", glyph::DOWN),
-            arrow => format!("{arrow}{}", glyph::DOWN),
-        };
-        wires.put(&way, 500, &[sign], theme.wall.add_modifier(Modifier::BOLD));
-    }
-    // In an election, the one label of a link is that of its message. The header still names the fault.
-    let of_election = messages.iter().filter(|message| is_about_votes(message));
-    let busy: BTreeSet<UndirectedLink> = of_election.map(|message| link_of(message)).collect();
-    wires.put_faults(faults, &mut lines, &busy, theme);
-
-    wires.put_messages(input, &messages, &lines, is_contested, theme);
-    wires.draw_lines(&lines, is_plain(input, theme));
-    remarked
+    // Earlier labels get the better spots. The lines come last, and use the cells that are left.
+    let servers_with_remark = canvas.draw_card_labels(input, theme);
+    canvas.draw_cuts(input, shows_working_links, &mut lines, theme);
+    canvas.draw_faults(faults, &messages, &mut lines, theme);
+    canvas.draw_messages(input, &messages, &lines, is_contested, theme);
+    canvas.draw_lines(&lines, uses_plain_dots(input, theme));
+    servers_with_remark
 }
 
-/// How much a message says.
+/// True if a line is drawn for the link that `message` travels on.
+fn has_line(
+    input: &PaneInput<'_>,
+    message: &MessageView,
+    is_contested: bool,
+    shows_working_links: bool,
+) -> bool {
+    // The requests of several candidates would connect all servers, and hide the votes' lines.
+    if is_contested && is_about_votes(message) && !input.is_chosen(message) {
+        return false;
+    }
+    if !shows_working_links {
+        return true;
+    }
+
+    let (from, to) = link_of(message);
+    let cuts = &input.snapshot.cut;
+    let is_cut_both_ways = cuts.contains(&(from, to)) && cuts.contains(&(to, from));
+    !is_cut_both_ways
+}
+
+/// Adds the line that a message travels on. An election message doesn't restyle an existing line,
+/// unless it is selected.
+fn add_message_line(input: &PaneInput<'_>, message: &MessageView, lines: &mut LinkLines, theme: &Theme) {
+    let link = link_of(message);
+    let style = faint_line_style(message.envelope.term, input, theme);
+
+    if input.is_chosen(message) {
+        lines.insert(link, theme.accent);
+    } else if is_about_votes(message) {
+        lines.entry(link).or_insert(style);
+    } else {
+        lines.insert(link, style);
+    }
+}
+
+/// The main direction from one card to another.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    Right,
+    Left,
+    Down,
+    Up,
+}
+
+impl Direction {
+    /// Returns the arrow for a link that is cut in this direction.
+    const fn cut_arrow(self) -> char {
+        match self {
+            Self::Right => '→',
+            Self::Left => '←',
+            Self::Down => '↓',
+            Self::Up => '↑',
+        }
+    }
+
+    /// Returns the arrow for a message that travels in this direction.
+    const fn message_arrow(self) -> char {
+        match self {
+            Self::Right => '▸',
+            Self::Left => '◂',
+            Self::Down => '▾',
+            Self::Up => '▴',
+        }
+    }
+}
+
+/// How much the label of a message shows.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum MessageDetailLevel {
     /// Its content and its direction.
-    Label,
-    /// The same after the name of its sender, for a request of one of several candidates.
-    Signed,
-    /// One sign.
-    Brief,
-    /// Only its direction, because another message has the label of its link.
-    Arrow,
+    Content,
+    /// The same after the name of its sender, for a request from one of several candidates.
+    SenderAndContent,
+    /// One character: its content if that is short enough, or else its direction.
+    OneCharacter,
+    /// Only its direction, because another message has the label on its link.
+    ArrowOnly,
 }
 
-/// Returns the share of its way at which a message is drawn, in thousandths.
-fn share_of(message: &MessageView, input: &PaneInput<'_>, theme: &Theme) -> u64 {
+/// Chooses the detail for a message that may have a label. `is_first_copy` is false if an earlier
+/// message has the same sender and content.
+fn choose_detail_level(
+    input: &PaneInput<'_>,
+    message: &MessageView,
+    is_first_copy: bool,
+    is_contested: bool,
+) -> MessageDetailLevel {
+    // Only one copy of a broadcast gets a full label. Beginners can't know that, so the course
+    // labels all copies.
+    let has_full_label = is_first_copy || input.is_chosen(message) || input.view.course.is_some();
+
+    if !has_full_label {
+        MessageDetailLevel::OneCharacter
+    } else if is_contested && ElectionMessageRole::of(message) == ElectionMessageRole::Request {
+        MessageDetailLevel::SenderAndContent
+    } else {
+        MessageDetailLevel::Content
+    }
+}
+
+/// Returns the wordings of a message's label, longest first, e.g. ` x=1 ▸`, `x=1▸` and `▸`.
+fn format_message_labels(
+    input: &PaneInput<'_>,
+    message: &MessageView,
+    detail: MessageDetailLevel,
+    direction: Direction,
+) -> Vec<String> {
+    let content = input.carried(message);
+    let arrow = direction.message_arrow();
+    // Returns a padded and a compact wording.
+    let with_arrow = |text: &str| {
+        if direction == Direction::Left {
+            [format!("{arrow} {text} "), format!("{arrow}{text}")]
+        } else {
+            [format!(" {text} {arrow}"), format!("{text}{arrow}")]
+        }
+    };
+
+    let mut wordings = Vec::new();
+    if detail == MessageDetailLevel::SenderAndContent {
+        let sender = input.story.names().of(message.envelope.from);
+        wordings.extend(with_arrow(&format!("{sender}: {content}")));
+    }
+
+    if detail != MessageDetailLevel::OneCharacter {
+        let [padded, compact] = with_arrow(&content);
+        let is_response = message.envelope.message.result().is_some();
+        if !is_response {
+            wordings.push(padded);
+        }
+        wordings.push(compact);
+    }
+
+    let one_character = if width(&content) == 1 {
+        content
+    } else {
+        arrow.to_string()
+    };
+    wordings.push(one_character);
+    wordings
+}
+
+fn message_label_style(input: &PaneInput<'_>, message: &MessageView, theme: &Theme) -> Style {
+    let envelope = &message.envelope;
+    let style = if input.is_chosen(message) {
+        theme.chosen
+    } else if ElectionMessageRole::of(message) == ElectionMessageRole::Refusal {
+        // Only granted votes decide an election, so a refusal must not stand out like one.
+        theme.term(envelope.term)
+    } else if matches!(envelope.message, Message::AppendEntries(_)) {
+        // A filled `x=1` would look committed.
+        theme.term_tinted(envelope.term)
+    } else {
+        theme.term_block(envelope.term)
+    };
+    style.add_modifier(Modifier::BOLD)
+}
+
+/// Returns how far along its route a message is drawn, in thousandths.
+fn message_progress_permille(message: &MessageView, input: &PaneInput<'_>, theme: &Theme) -> u64 {
     match theme.motion {
         Motion::Smooth => {
-            let mut drawn = message.clone();
-            drawn.sent = input.departure(message);
-            drawn.travelled_permille(input.snapshot.now)
+            // The animation can start later than the message was sent, if the message was stuck.
+            let mut animated_message = message.clone();
+            animated_message.sent = input.departure(message);
+            animated_message.travelled_permille(input.snapshot.now)
         }
-        Motion::Reduced => STANDS_AT,
+        Motion::Reduced => REDUCED_MOTION_PERMILLE,
     }
 }
 
 impl NetworkLinkCanvas<'_> {
-    fn is_card(&self, cell: Position) -> bool {
-        self.island.seats.iter().any(|(_, card)| card.contains(cell))
+    fn is_on_card(&self, position: Position) -> bool {
+        self.island.cards.iter().any(|(_, card)| card.contains(position))
     }
 
-    fn card(&self, id: NodeId) -> Rect {
-        let seat = self.island.seats.iter().find(|(own, _)| *own == id);
-        seat.map_or(Rect::ZERO, |(_, card)| *card)
+    /// Returns the area of a server's card, which is empty if the server isn't on this island.
+    fn card_area(&self, server: NodeId) -> Rect {
+        let card = self.island.cards.iter().find(|(id, _)| *id == server);
+        card.map_or(Rect::ZERO, |(_, area)| *area)
     }
 
-    /// Returns the arrow that points from one server to another.
-    fn arrow(&self, from: NodeId, to: NodeId, [right, left, down, up]: [char; 4]) -> char {
-        let (from, to) = (self.card(from), self.card(to));
+    fn direction_between(&self, from: NodeId, to: NodeId) -> Direction {
+        let from = self.card_area(from);
+        let to = self.card_area(to);
+
         // A cell is twice as high as it is wide.
-        match (
-            from.x.abs_diff(to.x) >= 2 * from.y.abs_diff(to.y),
-            from.x < to.x,
-            from.y < to.y,
-        ) {
-            (true, true, _) => right,
-            (true, false, _) => left,
-            (false, _, true) => down,
-            (false, _, false) => up,
+        let is_horizontal = from.x.abs_diff(to.x) >= 2 * from.y.abs_diff(to.y);
+        if is_horizontal {
+            if from.x < to.x {
+                Direction::Right
+            } else {
+                Direction::Left
+            }
+        } else if from.y < to.y {
+            Direction::Down
+        } else {
+            Direction::Up
         }
     }
 
-    /// Returns the cells from one server to another.
-    fn way(&mut self, from: NodeId, to: NodeId) -> Vec<LinkRouteCell> {
-        let link = (from.min(to), from.max(to));
-        if !self.routes.contains_key(&link) {
-            let ends = [self.card(link.0), self.card(link.1)];
-            let route = route::between(ends, self.island.inner, |cell| self.is_card(cell));
-            self.routes.insert(link, route);
+    /// Returns the cells from one server to another. Both directions share one cached route.
+    fn find_route(&mut self, from: NodeId, to: NodeId) -> Vec<LinkRouteCell> {
+        let link = to_undirected_link(from, to);
+        if !self.route_cache.contains_key(&link) {
+            let end_cards = [self.card_area(link.0), self.card_area(link.1)];
+            let route = route::find_route(end_cards, self.island.inner, |position| self.is_on_card(position));
+            self.route_cache.insert(link, route);
         }
-        let mut way = self.routes[&link].clone();
+
+        let mut route = self.route_cache[&link].clone();
         if from > to {
-            way.reverse();
+            route.reverse();
         }
-        way
+        route
     }
 
-    /// Writes the verdicts, and the votes of each candidate whose card is too small for them. Returns the
-    /// servers whose verdict on their role has found a place.
-    fn put_beside_cards(&mut self, input: &PaneInput<'_>, theme: &Theme) -> BTreeSet<NodeId> {
-        let mut remarked = BTreeSet::new();
-        for &(id, card) in &self.island.seats {
+    /// Draws the labels next to the cards: verdicts such as `(stale)`, and the voters of each
+    /// candidate whose card is too small for them. Returns the servers whose verdict on their role
+    /// was drawn.
+    fn draw_card_labels(&mut self, input: &PaneInput<'_>, theme: &Theme) -> BTreeSet<NodeId> {
+        let mut servers_with_remark = BTreeSet::new();
+        for &(id, card) in &self.island.cards {
             let Some(node) = input.snapshot.node(id) else {
                 continue;
             };
+
             for verdict in input.verdicts(node) {
-                let is_placed = self.put_beside(id, verdict.forms(), true, theme.verdict());
-                if is_placed && input.verdict_on_role(node) == Some(verdict) {
-                    remarked.insert(id);
+                let is_drawn = self.try_draw_card_label(id, verdict.forms(), true, theme.verdict());
+                if is_drawn && input.verdict_on_role(node) == Some(verdict) {
+                    servers_with_remark.insert(id);
                 }
             }
 
@@ -202,64 +338,149 @@ impl NetworkLinkCanvas<'_> {
                 && campaigns(node)
                 && let Some(tally) = VoteTally::of(node, input.snapshot)
             {
-                let forms = tally.lists(input.story.names());
+                let voter_lists = tally.lists(input.story.names());
                 let style = theme.term(node.term).add_modifier(Modifier::BOLD);
-                self.put_beside(id, &forms, false, style);
+                self.try_draw_card_label(id, &voter_lists, false, style);
             }
         }
-        remarked
+        servers_with_remark
     }
 
-    /// `has_name` is true if all forms but the last one name their server. Returns false if no form fits.
-    fn put_beside(&mut self, id: NodeId, forms: &[String], has_name: bool, style: Style) -> bool {
-        let others = self.island.seats.iter().filter(|(other, _)| *other != id);
-        let ways = others.flat_map(|(other, _)| self.way(id, *other));
-        let links: BTreeSet<Position> = ways.map(|stop| stop.cell).collect();
+    /// Draws one of `wordings` next to a server's card. Returns false if none of them fits.
+    ///
+    /// `has_server_name` is true if all wordings but the last one name their server.
+    fn try_draw_card_label(
+        &mut self,
+        server: NodeId,
+        wordings: &[String],
+        has_server_name: bool,
+        style: Style,
+    ) -> bool {
+        let mut link_cells = BTreeSet::new();
+        for &(peer, _) in &self.island.cards {
+            if peer != server {
+                let route = self.find_route(server, peer);
+                link_cells.extend(route.iter().map(|cell| cell.position));
+            }
+        }
 
-        let surroundings = beside::CardSurroundings {
+        let surroundings = CardSurroundings {
             island: self.island,
-            card: self.card(id),
-            links: &links,
-            signs: &self.signs,
+            card: self.card_area(server),
+            link_cells: &link_cells,
+            label_cells: &self.label_cells,
         };
-        let Some((area, form)) = surroundings.place(forms, has_name) else {
+        let Some((area, wording)) = surroundings.place_label(wordings, has_server_name) else {
             return false;
         };
-        self.signs.extend(area.positions());
-        Pen::new(self.buffer, area, 0).write(form, style);
+
+        self.write_label(wording, style, area);
         true
     }
 
-    fn put_messages(
+    /// Marks each cut link with a cross, and adds its line to `lines`. A one-way cut also gets an
+    /// arrow.
+    fn draw_cuts(
+        &mut self,
+        input: &PaneInput<'_>,
+        shows_working_links: bool,
+        lines: &mut LinkLines,
+        theme: &Theme,
+    ) {
+        for cut in input.cut_links() {
+            // If only working links are shown, a missing line already means a cut in both
+            // directions.
+            let is_implied = shows_working_links && cut.is_both_ways;
+            if is_implied || !self.island.contains_link((cut.from, cut.to)) {
+                continue;
+            }
+            lines.insert(to_undirected_link(cut.from, cut.to), theme.wall);
+
+            let direction = self.direction_between(cut.from, cut.to);
+            let arrow = direction.cut_arrow();
+            let label = if cut.is_both_ways {
+                glyph::DOWN.to_string()
+            } else if direction == Direction::Left {
+                format!("{}{arrow}", glyph::DOWN)
+            } else {
+                format!("{arrow}{}", glyph::DOWN)
+            };
+
+            let route = self.find_route(cut.from, cut.to);
+            let style = theme.wall.add_modifier(Modifier::BOLD);
+            self.draw_label_on_route(&route, MIDDLE_PERMILLE, &[label], style);
+        }
+    }
+
+    /// Labels each faulty link with its fault, and adds its line to `lines`. A fault of all links
+    /// is written on the longest line.
+    fn draw_faults(
+        &mut self,
+        faults: &[FaultLabel],
+        messages: &[&MessageView],
+        lines: &mut LinkLines,
+        theme: &Theme,
+    ) {
+        // In an election, a link has only one label: its message. The header still names the fault.
+        let election_links: BTreeSet<UndirectedLink> = messages
+            .iter()
+            .filter(|message| is_about_votes(message))
+            .map(|message| link_of(message))
+            .collect();
+
+        for fault in faults {
+            let faulty_link = match fault.site {
+                FaultSite::Link(from, to) if self.island.contains_link((from, to)) => {
+                    Some(to_undirected_link(from, to))
+                }
+                FaultSite::AllLinks => lines
+                    .keys()
+                    .copied()
+                    .max_by_key(|&(from, to)| self.find_route(from, to).len()),
+                FaultSite::Link(..) | FaultSite::AllDisks | FaultSite::Server(_) => None,
+            };
+
+            if let Some(link) = faulty_link
+                && !election_links.contains(&link)
+            {
+                lines.entry(link).or_insert(theme.faint);
+                let route = self.find_route(link.0, link.1);
+                self.draw_label_on_route(&route, MIDDLE_PERMILLE, &fault.words, theme.bad);
+            }
+        }
+    }
+
+    /// Draws the messages in flight. `is_contested` is true during an election with rival
+    /// candidates.
+    fn draw_messages(
         &mut self,
         input: &PaneInput<'_>,
         messages: &[&MessageView],
-        lines: &BTreeMap<UndirectedLink, Style>,
+        lines: &LinkLines,
         is_contested: bool,
         theme: &Theme,
     ) {
-        let yielding = input.yielding(&self.island.group.servers);
-        let mut labelled = BTreeSet::new();
+        let unlabelled_ids = input.yielding(&self.island.group.servers);
+        let mut labelled_broadcasts = BTreeSet::new();
         for message in messages {
-            let yields = yielding.contains(&message.id);
-            if yields && is_contested && is_about_votes(message) {
+            // In a contested election, an election message without a label isn't drawn at all.
+            let is_unlabelled = unlabelled_ids.contains(&message.id);
+            if is_unlabelled && is_contested && is_about_votes(message) {
                 continue;
             }
 
-            // A broadcast has one label, and the other copies are only arrows. A beginner can't know that.
-            let is_first = !yields && labelled.insert((message.envelope.from, input.carried(message)));
-            let detail = match ElectionMessageRole::of(message) {
-                _ if yields => MessageDetailLevel::Arrow,
-                _ if !(is_first || input.is_chosen(message) || input.view.course.is_some()) => {
-                    MessageDetailLevel::Brief
-                }
-                ElectionMessageRole::Request if is_contested => MessageDetailLevel::Signed,
-                ElectionMessageRole::Request
-                | ElectionMessageRole::Vote
-                | ElectionMessageRole::Refusal
-                | ElectionMessageRole::Other => MessageDetailLevel::Label,
+            let detail = if is_unlabelled {
+                MessageDetailLevel::ArrowOnly
+            } else {
+                let broadcast = (message.envelope.from, input.carried(message));
+                let is_first_copy = labelled_broadcasts.insert(broadcast);
+                choose_detail_level(input, message, is_first_copy, is_contested)
             };
-            self.put_message(input, message, detail, theme);
+            if input.is_dot(message) {
+                self.draw_heartbeat_dot(input, message, theme);
+            } else {
+                self.draw_message_label(input, message, detail, theme);
+            }
 
             if is_contested && !lines.contains_key(&link_of(message)) {
                 self.add_trail(input, message, theme);
@@ -267,44 +488,50 @@ impl NetworkLinkCanvas<'_> {
         }
     }
 
+    /// Records a short line behind a message, which `draw_lines` draws later.
     fn add_trail(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
-        let way = self.way(message.envelope.from, message.envelope.to);
-        let at = place(&way, share_of(message, input, theme));
-        let style = faint(message.envelope.term, input, theme);
-        let behind = way.into_iter().take(at).skip(at.saturating_sub(TRAIL));
-        self.trails.extend(behind.map(|stop| (stop, style)));
-    }
+        let route = self.find_route(message.envelope.from, message.envelope.to);
+        let message_index = route_index_at(&route, message_progress_permille(message, input, theme));
+        let trail_start = message_index.saturating_sub(TRAIL_LENGTH);
 
-    /// Names the faults of links that are not `busy`. A fault of all links is written on the longest one.
-    fn put_faults(
-        &mut self,
-        faults: &[FaultLabel],
-        lines: &mut BTreeMap<UndirectedLink, Style>,
-        busy: &BTreeSet<UndirectedLink>,
-        theme: &Theme,
-    ) {
-        let servers = &self.island.group.servers;
-        for fault in faults {
-            let link = match fault.site {
-                FaultSite::Link(from, to) if servers.contains(&from) && servers.contains(&to) => {
-                    Some((from.min(to), from.max(to)))
-                }
-                FaultSite::AllLinks => lines
-                    .keys()
-                    .copied()
-                    .max_by_key(|link| self.way(link.0, link.1).len()),
-                FaultSite::Link(..) | FaultSite::AllDisks | FaultSite::Server(_) => None,
-            };
-
-            if let Some(link) = link.filter(|link| !busy.contains(link)) {
-                lines.entry(link).or_insert(theme.faint);
-                let way = self.way(link.0, link.1);
-                self.put(&way, 500, &fault.words, theme.bad);
-            }
+        let style = faint_line_style(message.envelope.term, input, theme);
+        for &cell in &route[trail_start..message_index] {
+            self.trails.push((cell, style));
         }
     }
 
-    fn put_message(
+    /// Draws a heartbeat, or the response to one, as a dot on its link.
+    fn draw_heartbeat_dot(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
+        let envelope = &message.envelope;
+        let route = self.find_route(envelope.from, envelope.to);
+        let permille = message_progress_permille(message, input, theme);
+
+        let is_response = envelope.message.result().is_some();
+        let dot = if is_response {
+            glyph::HEARTBEAT_ANSWER
+        } else {
+            glyph::HEARTBEAT
+        };
+
+        if input.is_chosen(message) {
+            self.draw_label_on_route(&route, permille, &[dot.to_string()], theme.chosen);
+            return;
+        }
+
+        // If its exact cell is taken, leave the heartbeat out rather than draw it in a wrong place.
+        let index = route_index_at(&route, permille);
+        if let Some(&exact_cell) = route.get(index) {
+            self.draw_label_on_route(
+                &[exact_cell],
+                permille,
+                &[dot.to_string()],
+                theme.term(envelope.term),
+            );
+        }
+    }
+
+    /// Draws a message at its current position on its link, with up to the given detail.
+    fn draw_message_label(
         &mut self,
         input: &PaneInput<'_>,
         message: &MessageView,
@@ -312,118 +539,106 @@ impl NetworkLinkCanvas<'_> {
         theme: &Theme,
     ) {
         let envelope = &message.envelope;
-        let way = self.way(envelope.from, envelope.to);
-        let share = share_of(message, input, theme);
-        let is_chosen = input.is_chosen(message);
-        if input.is_dot(message) {
-            let is_answer = envelope.message.result().is_some();
-            let dot = if is_answer {
-                glyph::HEARTBEAT_ANSWER
-            } else {
-                glyph::HEARTBEAT
-            };
-            let style = if is_chosen {
-                theme.chosen
-            } else {
-                theme.term(envelope.term)
-            };
-            // A heartbeat is not worth a wrong place.
-            let at = place(&way, share);
-            let only = if is_chosen {
-                &way[..]
-            } else {
-                way.get(at..=at).unwrap_or_default()
-            };
-            return self.put(only, share, &[dot.to_string()], style);
-        }
-        let text = input.carried(message);
-        let arrow = self.arrow(envelope.from, envelope.to, ['▸', '◂', '▾', '▴']);
-        if detail == MessageDetailLevel::Arrow {
-            return self.put(&way, share, &[arrow.to_string()], theme.term(envelope.term));
-        }
+        let route = self.find_route(envelope.from, envelope.to);
+        let permille = message_progress_permille(message, input, theme);
+        let direction = self.direction_between(envelope.from, envelope.to);
 
-        let pointed = |text: &str| match arrow {
-            '◂' => [format!("{arrow} {text} "), format!("{arrow}{text}")],
-            _ => [format!(" {text} {arrow}"), format!("{text}{arrow}")],
-        };
-        let mut forms = Vec::new();
-        if detail == MessageDetailLevel::Signed {
-            forms.extend(pointed(&format!(
-                "{}: {text}",
-                input.story.names().of(envelope.from)
-            )));
-        }
-        if detail != MessageDetailLevel::Brief {
-            let is_response = envelope.message.result().is_some();
-            forms.extend(pointed(&text).into_iter().skip(usize::from(is_response)));
-        }
-        forms.push(if width(&text) == 1 {
-            text
+        if detail == MessageDetailLevel::ArrowOnly {
+            let arrow = direction.message_arrow().to_string();
+            self.draw_label_on_route(&route, permille, &[arrow], theme.term(envelope.term));
         } else {
-            arrow.to_string()
-        });
-
-        let style = if is_chosen {
-            theme.chosen
-        } else if ElectionMessageRole::of(message) == ElectionMessageRole::Refusal {
-            // Only the votes decide, so a refusal must not stand out like one.
-            theme.term(envelope.term)
-        } else if matches!(envelope.message, Message::AppendEntries(_)) {
-            // A filled `x=1` would look committed.
-            theme.term_tinted(envelope.term)
-        } else {
-            theme.term_block(envelope.term)
-        };
-        self.put(&way, share, &forms, style.add_modifier(Modifier::BOLD));
+            let wordings = format_message_labels(input, message, detail, direction);
+            let style = message_label_style(input, message, theme);
+            self.draw_label_on_route(&route, permille, &wordings, style);
+        }
     }
 
-    /// Draws the first form of a sign that fits, as near as possible to its share of the way.
-    fn put(&mut self, way: &[LinkRouteCell], share: u64, forms: &[String], style: Style) {
-        let at = place(way, share);
-        let mut stops: Vec<(usize, &LinkRouteCell)> = way.iter().enumerate().collect();
-        stops.sort_by_key(|(place, _)| place.abs_diff(at));
-        for form in forms {
-            let columns = width(form);
-            let rise = if columns > 1 { self.rise } else { 0 };
-            let cells = (0..=rise).flat_map(|rows| {
-                stops
-                    .iter()
-                    .map(move |(_, stop)| (stop.cell.x, stop.cell.y.saturating_sub(rows)))
-            });
-            let areas = cells.flat_map(|(x, y)| {
-                [columns / 2, 0, columns.saturating_sub(1)]
-                    .map(|left| Rect::new(x.saturating_sub(left), y, columns, 1))
-            });
-            let is_free =
-                |cell| self.island.inner.contains(cell) && !self.signs.contains(&cell) && !self.is_card(cell);
-            if let Some(area) = areas.into_iter().find(|area| area.positions().all(is_free)) {
-                self.signs.extend(area.positions());
-                Pen::new(self.buffer, area, 0).write(form, style);
-                return;
+    /// Draws the first of `wordings` that fits on the route, as near as possible to the point that
+    /// is `permille` thousandths along it. Draws nothing if none fits.
+    fn draw_label_on_route(
+        &mut self,
+        route: &[LinkRouteCell],
+        permille: u64,
+        wordings: &[String],
+        style: Style,
+    ) {
+        let ideal_index = route_index_at(route, permille);
+        let mut indices_nearest_first: Vec<usize> = (0..route.len()).collect();
+        indices_nearest_first.sort_by_key(|index| index.abs_diff(ideal_index));
+
+        for wording in wordings {
+            let label_width = width(wording);
+            let max_rise = if label_width > 1 { self.max_label_rise } else { 0 };
+
+            // Try the whole route before moving the label a row above it.
+            for rise in 0..=max_rise {
+                for &index in &indices_nearest_first {
+                    let mut anchor = route[index].position;
+                    anchor.y = anchor.y.saturating_sub(rise);
+
+                    if let Some(area) = self.find_free_area_at(anchor, label_width) {
+                        self.write_label(wording, style, area);
+                        return;
+                    }
+                }
             }
         }
     }
 
-    fn draw_lines(&mut self, lines: &BTreeMap<UndirectedLink, Style>, is_plain: bool) {
+    /// Returns a free area for a label that has its centre, its start or its end at `anchor`.
+    fn find_free_area_at(&self, anchor: Position, label_width: u16) -> Option<Rect> {
+        let is_free = |position| {
+            self.island.inner.contains(position)
+                && !self.label_cells.contains(&position)
+                && !self.is_on_card(position)
+        };
+
+        let shifts_to_left = [label_width / 2, 0, label_width.saturating_sub(1)];
+        shifts_to_left
+            .into_iter()
+            .map(|shift| Rect::new(anchor.x.saturating_sub(shift), anchor.y, label_width, 1))
+            .find(|area| area.positions().all(is_free))
+    }
+
+    /// Writes a label, and reserves its cells so that later labels and lines avoid them.
+    fn write_label(&mut self, text: &str, style: Style, area: Rect) {
+        self.label_cells.extend(area.positions());
+        Pen::new(self.buffer, area, 0).write(text, style);
+    }
+
+    /// Draws the lines and the trails in all cells that have no label.
+    fn draw_lines(&mut self, lines: &LinkLines, uses_plain_dots: bool) {
+        // Lines that share a cell merge their dots, in the style of the first line.
         let mut cells: BTreeMap<Position, (u8, Style)> = BTreeMap::new();
         for (&(from, to), &style) in lines {
-            for LinkRouteCell { cell, dots } in self.way(from, to) {
-                cells.entry(cell).or_insert((0, style)).0 |= dots;
+            for LinkRouteCell { position, dots } in self.find_route(from, to) {
+                let (merged_dots, _) = cells.entry(position).or_insert((0, style));
+                *merged_dots |= dots;
             }
         }
-        for &(LinkRouteCell { cell, dots }, style) in &self.trails {
-            cells.entry(cell).or_insert((dots, style));
+
+        // A trail only uses cells that are still empty.
+        for &(LinkRouteCell { position, dots }, style) in &self.trails {
+            cells.entry(position).or_insert((dots, style));
         }
-        for (cell, (dots, style)) in cells.into_iter().filter(|(cell, _)| !self.signs.contains(cell)) {
-            let pattern = char::from_u32(0x2800 + u32::from(dots)).filter(|_| !is_plain);
-            Pen::new(self.buffer, Rect::new(cell.x, cell.y, 1, 1), 0)
-                .put(pattern.unwrap_or(glyph::DOT), style);
+
+        for (position, (dots, style)) in cells {
+            if self.label_cells.contains(&position) {
+                continue;
+            }
+            let symbol = if uses_plain_dots {
+                glyph::DOT
+            } else {
+                char::from_u32(BRAILLE_BASE + u32::from(dots)).unwrap_or(glyph::DOT)
+            };
+            Pen::new(self.buffer, Rect::new(position.x, position.y, 1, 1), 0).put(symbol, style);
         }
     }
 }
 
-/// Returns the stop at a share of a way, in thousandths.
-fn place(way: &[LinkRouteCell], share: u64) -> usize {
-    let share = usize::try_from(share.min(1000)).unwrap_or(1000);
-    (way.len().saturating_sub(1) * share + 500) / 1000
+/// Returns the index of the cell that is nearest to `permille` thousandths along the route.
+fn route_index_at(route: &[LinkRouteCell], permille: u64) -> usize {
+    let permille = usize::try_from(permille.min(1000)).unwrap_or(1000);
+    let last_index = route.len().saturating_sub(1);
+    (last_index * permille + 500) / 1000
 }

@@ -1,6 +1,6 @@
-//! The content and the drawing of a cell in the logs.
+//! Builds and draws one cell of the logs table.
 
-use raft_consensus::types::{LogIndex, Payload, Term};
+use raft_consensus::types::{Entry, LogIndex, Payload, Term};
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Position, Rect};
@@ -8,7 +8,7 @@ use ratatui::style::{Modifier, Style};
 
 use super::columns::LogCellWidths;
 use super::fold::IndexSpan;
-use super::table::reach;
+use super::table::cell_overhang;
 use crate::describe::content;
 use crate::draw::pane;
 use crate::draw::text::{Pen, fit, width};
@@ -17,113 +17,114 @@ use crate::state::view::PaneInput;
 
 /// The entries of one server in one column.
 pub(super) struct LogCell {
-    /// The term of its entries. `None` if they have several, or are compacted.
+    /// The term of the entries. `None` if they have several terms, or are compacted.
     term: Option<Term>,
-    /// The term as it is written. Empty if it is not shown.
-    pub(super) number: String,
+    /// The term as text, e.g. `2` or `t2`. Empty if the term isn't shown.
+    pub(super) term_text: String,
+    /// The command, or a placeholder such as `×3` or `snapshot`.
     pub(super) value: String,
-    /// A sign or a word that replaces the value if it does not fit.
-    short: Option<String>,
-    pub(super) sign: Option<char>,
+    /// A symbol or a word that replaces the value if the value doesn't fit.
+    short_value: Option<String>,
+    /// A symbol after the value: committed, in conflict with the leader, or not on disk yet.
+    pub(super) marker: Option<char>,
     pub(super) is_committed: bool,
 }
 
 impl LogCell {
-    /// Returns `None` if the log ends before the column.
-    pub(super) fn of(input: &PaneInput<'_>, node: &NodeView, span: IndexSpan) -> Option<Self> {
-        let (first, last) = (
-            LogIndex::new(span.first),
-            LogIndex::new(span.last).min(node.log.last_index()),
-        );
-        if last < first || node.unknown.log {
+    /// Builds the cell for the entries of `node` in `span`. Returns `None` if the log ends before
+    /// the span, or is unknown.
+    pub(super) fn new(input: &PaneInput<'_>, node: &NodeView, span: IndexSpan) -> Option<Self> {
+        let first_index = LogIndex::new(span.first);
+        let last_index = LogIndex::new(span.last).min(node.log.last_index());
+        if last_index < first_index || node.unknown.log {
             return None;
         }
-        let knows = input.view.vocabulary();
-        let is_committed = input.commit(node).is_some_and(|commit| last <= commit);
-        let Some(entry) = node.log.entry(last) else {
-            // A real server can have reported only the end of its log.
-            let is_compacted = node.snapshot.is_some_and(|snapshot| snapshot.last.index >= last);
-            let short = if is_compacted {
-                glyph::SNAPSHOT
-            } else {
-                glyph::ELLIPSIS
-            };
-            let is_named = is_compacted && (last == node.log.base().index || span.is_folded());
-            return Some(Self {
-                term: None,
-                number: String::new(),
-                value: if is_named {
-                    "snapshot".to_owned()
-                } else {
-                    short.to_string()
-                },
-                short: Some(short.to_string()),
-                sign: None,
-                is_committed: false,
-            });
+
+        let Some(last_entry) = node.log.entry(last_index) else {
+            return Some(Self::for_missing_entries(node, span, last_index));
         };
-        let term = Some(entry.term).filter(|term| node.log.term_at(first) == Some(*term));
-        let model = input
-            .snapshot
-            .current_leader()
-            .and_then(|leader| leader.log.term_at(last));
-        let (value, short) = match knows {
-            // A beginner reads `×2` as a write.
-            _ if span.is_folded() && input.is_level() => (glyph::ELLIPSIS.to_string(), None),
-            _ if span.is_folded() => (
-                format!("×{}", last.number() - first.number() + 1),
-                Some(glyph::ELLIPSIS.to_string()),
-            ),
-            Some(knows) => (knows.entry(&entry.payload), None),
-            None if input.is_board() && entry.payload == Payload::Noop => (String::new(), None),
-            None => (content::in_log(&node.log, last, entry, input.story), None),
+
+        let has_single_term = node.log.term_at(first_index) == Some(last_entry.term);
+        let term = if has_single_term {
+            Some(last_entry.term)
+        } else {
+            None
         };
-        let short = short.or_else(|| match &entry.payload {
-            Payload::Noop => Some(glyph::DOT.to_string()),
-            Payload::Configuration(own) if own.is_joint() => Some("old+new".to_owned()),
-            Payload::Configuration(_) => Some("members".to_owned()),
-            Payload::OpenSession { .. } => Some("session".to_owned()),
-            _ => None,
-        });
+        let is_committed = input.commit(node).is_some_and(|commit| last_index <= commit);
+
+        let mut short_value = abbreviate_payload(&last_entry.payload);
+        let value = if !span.is_folded() {
+            format_entry(input, node, last_index, last_entry)
+        } else if input.is_level() {
+            // A beginner would read `×2` as a write.
+            glyph::ELLIPSIS.to_string()
+        } else {
+            short_value = Some(glyph::ELLIPSIS.to_string());
+            format!("×{}", last_index.number() - first_index.number() + 1)
+        };
 
         Some(Self {
             term,
-            number: match (term, knows) {
-                (Some(term), None) => term.to_string(),
-                (Some(term), Some(knows)) if knows.has("term") => format!("t{term}"),
-                _ => String::new(),
-            },
+            term_text: term.map(|term| format_term(input, term)).unwrap_or_default(),
             value,
-            short,
-            sign: match knows {
-                Some(_) => is_committed.then_some(glyph::CHECK),
-                None if model.is_some_and(|model| model != entry.term) && !input.view.notes.ask() => {
-                    Some(glyph::CONFLICT)
-                }
-                None if last > node.durable => Some(glyph::PENDING),
-                None => None,
-            },
+            short_value,
+            marker: choose_marker(input, node, last_index, last_entry.term, is_committed),
             is_committed,
         })
     }
 
-    pub(super) fn style(&self, node: &NodeView, theme: &Theme) -> Style {
-        let term = self.term.unwrap_or_default();
-        match self.term {
-            _ if node.condition == Condition::Down => theme.term(term),
+    /// Builds the cell for entries up to `last_index` that are before the start of the log. They
+    /// are compacted, or a real server has reported only the end of its log.
+    fn for_missing_entries(node: &NodeView, span: IndexSpan, last_index: LogIndex) -> Self {
+        let is_compacted = node
+            .snapshot
+            .is_some_and(|snapshot| snapshot.last.index >= last_index);
+        let symbol = if is_compacted {
+            glyph::SNAPSHOT
+        } else {
+            glyph::ELLIPSIS
+        };
 
-            Some(term) if self.is_committed => theme.committed(term),
-            None if self.is_committed => theme.committed_terms(),
-            Some(_) | None => theme.term_tinted(term),
+        // Only the snapshot's last column and folded columns spell out the word.
+        let shows_word = is_compacted && (last_index == node.log.base().index || span.is_folded());
+        let value = if shows_word {
+            "snapshot".to_owned()
+        } else {
+            symbol.to_string()
+        };
+
+        Self {
+            term: None,
+            term_text: String::new(),
+            value,
+            short_value: Some(symbol.to_string()),
+            marker: None,
+            is_committed: false,
         }
     }
 
-    /// Returns the term, if the cell has entries of one term that are not known to be committed.
-    pub(super) fn open_term(&self) -> Option<Term> {
+    /// Returns the style in the colour of the cell's term: filled if committed, tinted if not, and
+    /// plain if the server is down.
+    pub(super) fn fill_style(&self, node: &NodeView, theme: &Theme) -> Style {
+        if node.condition == Condition::Down {
+            return theme.term(self.term.unwrap_or_default());
+        }
+        if !self.is_committed {
+            return theme.term_tinted(self.term.unwrap_or_default());
+        }
+
+        match self.term {
+            Some(term) => theme.committed(term),
+            None => theme.committed_terms(),
+        }
+    }
+
+    /// Returns the term, if the cell has entries of one term that aren't known to be committed.
+    pub(super) fn uncommitted_term(&self) -> Option<Term> {
         if self.is_committed { None } else { self.term }
     }
 
-    /// Fills an area with the cell: the term, a divider, the command, and the sign.
+    /// Fills an area with the cell: the term, a divider, the value, and the marker.
     pub(super) fn draw(
         &self,
         widths: LogCellWidths,
@@ -142,38 +143,124 @@ impl LogCell {
             width: area.width.saturating_sub(widths.margin),
             ..area
         };
-        let number = if widths.number > 0 { &self.number[..] } else { "" };
-        let bold = style.add_modifier(Modifier::BOLD);
-        // Without colours, bold means committed.
-        Pen::new(buffer, inner, 0).write(number, if theme.has_colours() { bold } else { style });
 
+        // The term is bold only with colours, because without them bold means committed.
+        let term_text = if widths.term > 0 {
+            self.term_text.as_str()
+        } else {
+            ""
+        };
+        let term_style = if theme.has_colours() {
+            style.add_modifier(Modifier::BOLD)
+        } else {
+            style
+        };
+        Pen::new(buffer, inner, 0).write(term_text, term_style);
+
+        let value = fit(self.choose_value(widths.value), widths.value);
         let mut pen = Pen::new(buffer, inner, 0);
-        let short = self.short.as_ref().filter(|_| width(&self.value) > widths.value);
-        let value = fit(short.unwrap_or(&self.value), widths.value);
-        if number.is_empty() {
+        if term_text.is_empty() {
             pen.write(&value, style);
         } else if !value.is_empty() {
-            pen.skip(widths.number).put(divider, style).write(&value, style);
+            pen.skip(widths.term).put(divider, style).write(&value, style);
         }
 
-        let Some(sign) = self.sign.filter(|_| widths.width > 1) else {
-            return;
-        };
-        // In a wide column, a check at the edge would seem to belong to the next entry.
-        if sign == glyph::CHECK && pen.left() > 0 && widths.value > 0 {
-            pen.put(sign, style);
+        let Some(marker) = self.marker else { return };
+        if widths.total <= 1 {
             return;
         }
 
-        // The sign stands after a gap, or else at the edge. Its colour sets it apart, except on a fill.
-        let ink = match sign {
-            _ if self.is_committed || style == theme.chosen || !theme.has_colours() => style,
-            glyph::CONFLICT => style.patch(theme.bad),
-            _ => style.patch(theme.strong),
-        };
+        // A check directly follows the value. At the edge of a wide column, it would seem to belong
+        // to the next entry.
+        if marker == glyph::CHECK && pen.left() > 0 && widths.value > 0 {
+            pen.put(marker, style);
+            return;
+        }
+
+        // Otherwise the marker follows after a gap, or is at the edge if there is no room for one.
+        let marker_offset = (widths.content_width() + 1).min(inner.width.saturating_sub(1));
         Pen::new(buffer, inner, 0)
-            .skip((widths.content() + 1).min(inner.width.saturating_sub(1)))
-            .put(sign, ink);
+            .skip(marker_offset)
+            .put(marker, self.marker_style(marker, style, theme));
+    }
+
+    /// Returns the short value if there is one and the full value is too wide.
+    fn choose_value(&self, max_width: u16) -> &str {
+        match &self.short_value {
+            Some(short_value) if width(&self.value) > max_width => short_value,
+            Some(_) | None => &self.value,
+        }
+    }
+
+    /// Returns a style that sets the marker apart by its colour, except on a filled cell.
+    fn marker_style(&self, marker: char, cell_style: Style, theme: &Theme) -> Style {
+        let is_filled = self.is_committed || cell_style == theme.chosen;
+        if is_filled || !theme.has_colours() {
+            cell_style
+        } else if marker == glyph::CONFLICT {
+            cell_style.patch(theme.bad)
+        } else {
+            cell_style.patch(theme.strong)
+        }
+    }
+}
+
+/// Formats the payload of an entry, e.g. `x=1` or `add S6`.
+fn format_entry(input: &PaneInput<'_>, node: &NodeView, index: LogIndex, entry: &Entry) -> String {
+    if let Some(course_vocabulary) = input.view.vocabulary() {
+        course_vocabulary.entry(&entry.payload)
+    } else if input.is_board() && entry.payload == Payload::Noop {
+        // On a board, an entry without a command shows only its term.
+        String::new()
+    } else {
+        content::in_log(&node.log, index, entry, input.story)
+    }
+}
+
+/// Returns a short replacement for a payload that isn't a command, e.g. `members`.
+fn abbreviate_payload(payload: &Payload) -> Option<String> {
+    match payload {
+        Payload::Noop => Some(glyph::DOT.to_string()),
+        Payload::Configuration(configuration) if configuration.is_joint() => Some("old+new".to_owned()),
+        Payload::Configuration(_) => Some("members".to_owned()),
+        Payload::OpenSession { .. } => Some("session".to_owned()),
+        _ => None,
+    }
+}
+
+/// Returns e.g. `2`. The course writes `t2`, or nothing until it has introduced terms.
+fn format_term(input: &PaneInput<'_>, term: Term) -> String {
+    match input.view.vocabulary() {
+        None => term.to_string(),
+        Some(course_vocabulary) if course_vocabulary.has("term") => format!("t{term}"),
+        Some(_) => String::new(),
+    }
+}
+
+/// Chooses the symbol after the entry that `node` has at `index`.
+fn choose_marker(
+    input: &PaneInput<'_>,
+    node: &NodeView,
+    index: LogIndex,
+    entry_term: Term,
+    is_committed: bool,
+) -> Option<char> {
+    // The course marks only committed entries.
+    if input.view.vocabulary().is_some() {
+        return is_committed.then_some(glyph::CHECK);
+    }
+
+    let leader = input.snapshot.current_leader();
+    let term_in_leader_log = leader.and_then(|leader| leader.log.term_at(index));
+    let conflicts_with_leader = term_in_leader_log.is_some_and(|term| term != entry_term);
+    let is_question_open = input.view.notes.ask();
+
+    if conflicts_with_leader && !is_question_open {
+        Some(glyph::CONFLICT)
+    } else if index > node.durable {
+        Some(glyph::PENDING)
+    } else {
+        None
     }
 }
 
@@ -187,7 +274,7 @@ pub(super) struct LogCellStyle<'t> {
 }
 
 /// Returns the character between the term and the command.
-pub(super) fn divider(input: &PaneInput<'_>, theme: &Theme) -> char {
+pub(super) fn choose_divider(input: &PaneInput<'_>, theme: &Theme) -> char {
     if input.view.course.is_some() {
         // The course writes `t2`, which needs no divider.
         ' '
@@ -199,72 +286,79 @@ pub(super) fn divider(input: &PaneInput<'_>, theme: &Theme) -> char {
     }
 }
 
-/// Draws a frame around a cell that is drawn already. The frame is as high as a filled cell.
-pub(super) fn outline(style: Style, pitch: u16, widths: LogCellWidths, area: Rect, buffer: &mut Buffer) {
-    let reach = reach(pitch);
-    let has_free_sides = widths.margin > 0 && area.width == widths.width;
-    // Beside a single row with a command, the sides would look like its divider.
-    if !has_free_sides || (reach == 0 && widths.value > 0) {
+/// Draws a frame around a cell that is already drawn, or underlines the cell if a frame doesn't
+/// fit. The frame is as high as a filled cell.
+pub(super) fn draw_outline(style: Style, pitch: u16, widths: LogCellWidths, area: Rect, buffer: &mut Buffer) {
+    let overhang = cell_overhang(pitch);
+    let has_room_for_sides = widths.margin > 0 && area.width == widths.total;
+    // In a single row with a command, the frame's sides would look like the divider.
+    let sides_look_like_divider = overhang == 0 && widths.value > 0;
+    if !has_room_for_sides || sides_look_like_divider {
         buffer.set_style(area, style.add_modifier(Modifier::UNDERLINED));
         return;
     }
 
-    // In a narrow cell, the sign stands at the edge. It matters more than the frame.
-    let edge = Position::new(area.right() - 1, area.y);
-    let sign = buffer[edge].clone();
-    buffer[edge].set_char(' ');
+    // In a narrow cell, the marker is at the right edge. It matters more than the frame, so save it
+    // here and restore it afterwards.
+    let right_edge = Position::new(area.right() - 1, area.y);
+    let saved_marker = buffer[right_edge].clone();
+    buffer[right_edge].set_char(' ');
 
-    if reach == 0 {
-        outline_single_row(style, pitch, area, buffer);
+    if overhang == 0 {
+        draw_single_row_outline(style, pitch, area, buffer);
     } else {
         let frame = Rect {
-            y: area.y - reach,
-            height: 2 * reach + 1,
+            y: area.y - overhang,
+            height: 2 * overhang + 1,
             ..area
         };
         pane::outline(pane::ROUND, style, frame.intersection(buffer.area), buffer);
     }
-    if sign.symbol() != " " {
-        buffer[edge] = sign;
+
+    if saved_marker.symbol() != " " {
+        buffer[right_edge] = saved_marker;
     }
 }
 
-/// A single row has no room for corners. Its edges are underlines: its own, and that of the gap above it.
-fn outline_single_row(style: Style, pitch: u16, area: Rect, buffer: &mut Buffer) {
+/// Outlines a cell that is one row high, and so has no room for corners.
+fn draw_single_row_outline(style: Style, pitch: u16, area: Rect, buffer: &mut Buffer) {
     Pen::new(buffer, area, 0)
         .put('│', style)
         .align_right(1)
         .put('│', style);
 
-    let inner = area.inner(Margin::new(1, 0));
-    let underlined = style.add_modifier(Modifier::UNDERLINED);
-    buffer.set_style(inner, Style::new().add_modifier(Modifier::UNDERLINED));
+    // Underlining the cell makes the bottom edge.
+    let between_sides = area.inner(Margin::new(1, 0));
+    buffer.set_style(between_sides, Style::new().add_modifier(Modifier::UNDERLINED));
+
+    // Underlining the gap above the cell, if there is one, makes the top edge.
     if pitch > 1 {
-        buffer.set_style(
-            Rect {
-                y: inner.y - 1,
-                ..inner
-            },
-            underlined,
-        );
+        let gap_above = Rect {
+            y: between_sides.y - 1,
+            ..between_sides
+        };
+        buffer.set_style(gap_above, style.add_modifier(Modifier::UNDERLINED));
     }
 }
 
-/// Extends the background of a cell above and below its row, so that one row of the pitch stays free.
-pub(super) fn heighten(style: Style, pitch: u16, area: Rect, buffer: &mut Buffer) {
-    let Some(ground) = style.bg else { return };
-    let reach = reach(pitch);
-    for distance in 1..=reach {
-        let is_half = distance == reach && !pitch.is_multiple_of(2);
-        for (y, half) in [
-            (area.y - distance, glyph::LOWER_HALF),
-            (area.y + distance, glyph::UPPER_HALF),
-        ] {
-            for place in (Rect { y, ..area }).intersection(buffer.area).positions() {
-                if is_half {
-                    buffer[place].set_char(half).set_fg(ground);
+/// Extends a cell's background above and below its row, leaving a gap of one row between two lanes.
+pub(super) fn extend_background_vertically(style: Style, pitch: u16, area: Rect, buffer: &mut Buffer) {
+    let Some(background) = style.bg else { return };
+
+    let overhang = cell_overhang(pitch);
+    for distance in 1..=overhang {
+        // With an odd pitch, the gap is two half rows, so the outermost rows use half blocks.
+        let is_half_row = distance == overhang && !pitch.is_multiple_of(2);
+        let above = (area.y - distance, glyph::LOWER_HALF);
+        let below = (area.y + distance, glyph::UPPER_HALF);
+
+        for (y, half_block) in [above, below] {
+            let row = Rect { y, ..area }.intersection(buffer.area);
+            for position in row.positions() {
+                if is_half_row {
+                    buffer[position].set_char(half_block).set_fg(background);
                 } else {
-                    buffer[place].set_bg(ground);
+                    buffer[position].set_bg(background);
                 }
             }
         }

@@ -1,5 +1,6 @@
-//! The columns of the logs, and how much their cells say. Long logs are not slower, because only
-//! candidates for a column are measured.
+//! Chooses the columns of the logs table, and how much detail their cells show.
+//!
+//! Long logs aren't slower, because only the candidates for a column are measured.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -7,362 +8,459 @@ use std::collections::BTreeMap;
 use raft_consensus::types::LogIndex;
 
 use super::cell::LogCell;
+use super::find_explained_index;
 use super::fold::{ImportantIndices, IndexSpan};
 use super::heading::LogHeadingLayout;
 use crate::draw::text::width;
 use crate::draw::theme::glyph;
 use crate::state::view::PaneInput;
 
-/// The most columns that are added to the margins of a cell.
-const PADDING_MAX: u16 = 6;
-/// The width that a snapshot needs for its last index and term in words.
-const SNAPSHOT: u16 = 30;
-/// The number of latest entries that are searched for a command.
-const SEARCHED_MAX: usize = 600;
+/// Maximum width that padding adds to a cell.
+const MAX_PADDING: u16 = 6;
+/// The width that a snapshot needs to spell out its last index and term.
+const SNAPSHOT_TEXT_WIDTH: u16 = 30;
+/// The search for the last command looks at this many of the newest entries.
+const MAX_SEARCHED_ENTRIES: usize = 600;
+/// Spare room widens a truncated value up to this width.
+const WIDENED_VALUE_WIDTH: u16 = 15;
+/// The gap after each column.
+const COLUMN_GAP: u16 = 1;
 
 /// The widths of the parts of a column's cells.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LogCellWidths {
+    /// The left margin.
     pub(super) margin: u16,
-    pub(super) number: u16,
+    pub(super) term: u16,
     pub(super) value: u16,
     /// The whole cell, without the gap after it.
-    pub(super) width: u16,
+    pub(super) total: u16,
 }
 
 impl LogCellWidths {
-    /// Returns the width of the term and the command, with the divider between them.
-    pub(super) fn content(self) -> u16 {
-        self.number + u16::from(self.number > 0 && self.value > 0) + self.value
+    /// Returns the width of the term and the value, with the divider between them.
+    pub(super) fn content_width(self) -> u16 {
+        let has_divider = self.term > 0 && self.value > 0;
+        if has_divider {
+            self.term + 1 + self.value
+        } else {
+            self.term + self.value
+        }
+    }
+
+    fn width_with_gap(self) -> u16 {
+        self.total + COLUMN_GAP
     }
 }
 
+/// A column of the logs table, with one log index or several folded ones.
 pub(super) struct LogColumn {
     pub(super) span: IndexSpan,
     pub(super) label: String,
-    /// Its distance from the left edge of a lane.
+    /// Distance from the left edge of a lane.
     pub(super) offset: u16,
     pub(super) widths: LogCellWidths,
 }
 
-/// Chooses the columns.
+/// Chooses the columns for one width of the table.
 struct LogColumnPlanner<'s, 'a> {
-    pane_input: &'s PaneInput<'a>,
+    input: &'s PaneInput<'a>,
     heading: &'s LogHeadingLayout,
-    room: u16,
+    /// The width that all columns together may use.
+    available_width: u16,
     /// The number of rows from one lane to the next. Higher cells are wider, too.
     pitch: u16,
-    /// The content of each span that was measured.
-    widest: RefCell<BTreeMap<(u64, u64), MaxLogCellWidths>>,
+    /// The measurements of each span, by its first and last index.
+    content_cache: RefCell<BTreeMap<(u64, u64), MaxLogCellWidths>>,
 }
 
-/// The widest parts of the cells of a column.
+/// The widest term and the widest value among the cells of a column.
 #[derive(Clone, Copy, Default)]
 struct MaxLogCellWidths {
-    number: u16,
+    term: u16,
     value: u16,
     has_conflict: bool,
 }
 
-/// How much a cell says.
+/// How much a cell shows.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LogCellDetailLevel {
     /// The term, and a value of up to this width.
     Value(u16),
     /// Only the value. In the course, it matters more than the term.
-    Bare,
-    Term,
-    /// The term, without a margin. A fold is only a sign.
-    Tight,
+    ValueOnly,
+    TermOnly,
+    /// Only the term, without a margin. A folded column is a single character.
+    Minimal,
 }
 
-/// Returns the columns for lanes of this width.
-pub(super) fn choose(
+/// Chooses the columns that fit beside `heading`, in lanes that are `pitch` rows apart.
+pub(super) fn choose_columns(
     input: &PaneInput<'_>,
     heading: &LogHeadingLayout,
-    lane: u16,
+    lane_width: u16,
     pitch: u16,
 ) -> Vec<LogColumn> {
     let planner = LogColumnPlanner {
-        pane_input: input,
+        input,
         heading,
-        room: lane.saturating_sub(heading.width() + heading.trailing()),
+        available_width: lane_width.saturating_sub(heading.width() + heading.trailing_width()),
         pitch,
-        widest: RefCell::default(),
+        content_cache: RefCell::default(),
     };
-    planner.choose()
+    planner.plan_columns()
 }
 
-/// Returns the index of the last command. The entries with the time would soon push it into a fold.
-fn last_command(input: &PaneInput<'_>) -> Option<LogIndex> {
+/// Returns the indices that should stay visible when the logs are folded.
+fn collect_important_indices(input: &PaneInput<'_>) -> ImportantIndices {
+    let mut highlighted_indices = Vec::new();
+    if let Some(index) = find_explained_index(input) {
+        highlighted_indices.push(index);
+    }
+    if let Some(annotations) = input.decision_annotations() {
+        highlighted_indices.extend(annotations.indices());
+    }
+
+    // Entries that only carry the time would soon push the last command into a fold.
+    let is_custom_machine = input.story.machine_vtable().is_custom_machine();
+    let keeps_last_command = is_custom_machine || (input.view.course.is_none() && has_sessions(input));
+    if keeps_last_command && let Some(index) = find_last_command_index(input) {
+        highlighted_indices.push(index);
+    }
+
+    let nodes = &input.snapshot.nodes;
+    ImportantIndices::of(nodes, |node| input.commit(node), highlighted_indices.into_iter())
+        .omit_up_to(input.unwritten())
+}
+
+/// Returns the index of the last command among the newest entries of the reference log.
+fn find_last_command_index(input: &PaneInput<'_>) -> Option<LogIndex> {
     let log = &input.snapshot.reference()?.log;
-    let mut indices = (1..=log.last_index().number())
-        .rev()
-        .take(SEARCHED_MAX)
-        .map(LogIndex::new);
-    indices.find(|index| {
+    let has_command = |index: &LogIndex| {
         log.entry(*index)
             .is_some_and(|entry| entry.payload.command().is_some())
-    })
+    };
+
+    let newest_first = (1..=log.last_index().number()).rev().map(LogIndex::new);
+    newest_first.take(MAX_SEARCHED_ENTRIES).find(has_command)
 }
 
-/// True if a log has changes of the members or sessions. A few letters of their names would say nothing.
-pub(super) fn has_words(input: &PaneInput<'_>) -> bool {
+/// True if any server has membership changes or sessions. Their entries need wider cells, because a
+/// few letters of their names would say nothing.
+pub(super) fn has_membership_changes_or_sessions(input: &PaneInput<'_>) -> bool {
     let mut nodes = input.snapshot.nodes.iter();
     nodes.any(|node| node.log.configurations().len() > 1) || has_sessions(input)
 }
 
 fn has_sessions(input: &PaneInput<'_>) -> bool {
-    input
-        .snapshot
-        .nodes
-        .iter()
-        .any(|node| node.sessions.iter().next().is_some())
+    let mut nodes = input.snapshot.nodes.iter();
+    nodes.any(|node| node.sessions.iter().next().is_some())
 }
 
 impl LogColumnPlanner<'_, '_> {
-    /// Shows all entries if they fit. Otherwise it folds, and makes cells narrower before it hides a
-    /// landmark.
-    fn choose(&self) -> Vec<LogColumn> {
-        use LogCellDetailLevel::{Bare, Term, Tight, Value};
-        let (input, is_course) = (self.pane_input, self.pane_input.view.course.is_some());
-        let asked = input
-            .view
-            .explained()
-            .and_then(|line| input.story.get(line)?.why.index);
-        let decision_annotations = input.decision_annotations().unwrap_or_default();
-        let is_own = input.story.machine_vtable().is_custom_machine();
-        let last_command = (is_own || (!is_course && has_sessions(input)))
-            .then(|| last_command(input))
-            .flatten();
-        let pointed = asked
-            .into_iter()
-            .chain(decision_annotations.indices())
-            .chain(last_command);
-        let important = ImportantIndices::of(&input.snapshot.nodes, |node| input.commit(node), pointed)
-            .after(input.unwritten());
-        let fits = |detail| move |spans: &[IndexSpan]| self.width(spans, detail) <= u32::from(self.room);
-        if let Some(first) = input.view.log_scroll {
-            let first = first.max(important.compacted).clamp(1, important.last.max(1));
-            let mut spans: Vec<IndexSpan> = (first..=important.last)
-                .take(usize::from(self.room / 3))
-                .map(IndexSpan::one)
-                .collect();
-            while spans.len() > 1 && !fits(Value(8))(&spans) {
-                spans.pop();
-            }
-            return self.place(&spans, Value(8));
+    /// Shows all entries if they fit, and otherwise folds the less important ones.
+    fn plan_columns(&self) -> Vec<LogColumn> {
+        let important = collect_important_indices(self.input);
+
+        if let Some(first_index) = self.input.view.log_scroll {
+            return self.plan_scrolled_columns(&important, first_index);
         }
-        if let Some(columns) = self.choose_with_typed(&important) {
+        if let Some(columns) = self.plan_columns_for_typed_logs(&important) {
             return columns;
         }
-        if let Some(spans) = important.unfolded(self.room / 3) {
-            let details: &[LogCellDetailLevel] = match spans.len() {
-                _ if is_course => &[Value(16), Bare],
-                // The first letters of a user's commands are often equal, so a fold is better.
-                _ if is_own => &[Value(16), Value(12)],
-                _ if has_words(input) => &[Value(16), Value(10)],
-                // An audience can't unfold anything, and a fold can hide a whole term.
-                _ if input.view.presents => &[Value(16), Value(8), Value(5), Value(3), Term],
-                ..=6 => &[Value(16), Value(8), Value(5), Value(3)],
-                _ => &[Value(16), Value(8), Value(5)],
-            };
-            if let Some(detail) = details.iter().find(|detail| fits(**detail)(&spans)) {
-                return self.place(&spans, *detail);
-            }
+        if let Some(columns) = self.plan_unfolded_columns(&important) {
+            return columns;
         }
-        let narrow = if is_course {
-            Bare
-        } else {
-            Value(if has_words(input) { 7 } else { 5 })
-        };
-        let detail = [Value(12), Value(8), narrow, Term]
-            .into_iter()
-            .find(|detail| important.fit(fits(*detail)))
-            .unwrap_or(Tight);
-        self.place(&important.folded(fits(detail)), detail)
+        self.plan_folded_columns(&important)
     }
 
-    /// Gives each entry that an author has typed its own column, and folds only later ones. Returns `None` if
-    /// no entry is typed, or if not even the narrowest cells fit.
-    fn choose_with_typed(&self, important: &ImportantIndices) -> Option<Vec<LogColumn>> {
-        use LogCellDetailLevel::{Term, Tight, Value};
-        if !self.pane_input.is_about_logs() {
+    /// Returns how many columns are worth trying, at three characters per column.
+    const fn max_column_count(&self) -> u16 {
+        self.available_width / 3
+    }
+
+    /// Shows as many consecutive entries as fit, starting at the index that the user scrolled to.
+    fn plan_scrolled_columns(&self, important: &ImportantIndices, first_index: u64) -> Vec<LogColumn> {
+        let detail = LogCellDetailLevel::Value(8);
+        let first_index = first_index
+            .max(important.last_compacted)
+            .clamp(1, important.last_index.max(1));
+
+        let mut spans: Vec<IndexSpan> = (first_index..=important.last_index)
+            .take(usize::from(self.max_column_count()))
+            .map(IndexSpan::from_index)
+            .collect();
+        while spans.len() > 1 && !self.has_room_for(&spans, detail) {
+            spans.pop();
+        }
+        self.build_columns(&spans, detail)
+    }
+
+    /// Gives a column to each entry that a scenario's author has typed, and folds only later
+    /// entries. Returns `None` if no entry is typed, or if even the narrowest cells don't fit.
+    fn plan_columns_for_typed_logs(&self, important: &ImportantIndices) -> Option<Vec<LogColumn>> {
+        use LogCellDetailLevel::{Minimal, TermOnly, Value};
+        if !self.input.is_about_logs() {
             return None;
         }
 
-        let important = important.with_typed(self.pane_input.typed(), self.room / 2)?;
+        // The narrowest column takes two characters with its gap.
+        let last_typed_index = self.input.typed();
+        let important = important.with_typed_entries(last_typed_index, self.available_width / 2)?;
 
         // Deleted entries keep their room, so that the cells don't grow during a repair.
-        let deleted = self.pane_input.typed().saturating_sub(important.last);
-        let fits = |detail| {
-            let reserved =
-                deleted * u64::from(self.measures(IndexSpan::one(important.last), detail).width + 1);
-            move |spans: &[IndexSpan]| u64::from(self.width(spans, detail)) + reserved <= u64::from(self.room)
+        let deleted_count = last_typed_index.saturating_sub(important.last_index);
+        let fits = |spans: &[IndexSpan], detail| {
+            let last_cell = self.measure_cell(IndexSpan::from_index(important.last_index), detail);
+            let reserved_width = deleted_count * u64::from(last_cell.width_with_gap());
+            u64::from(self.total_width(spans, detail)) + reserved_width <= u64::from(self.available_width)
         };
-        let detail = [Value(16), Value(8), Value(5), Value(3), Term, Tight]
+
+        let required_spans = important.required_spans();
+        let detail = [Value(16), Value(8), Value(5), Value(3), TermOnly, Minimal]
             .into_iter()
-            .find(|detail| important.fit(fits(*detail)))?;
-        Some(self.place(&important.folded(fits(detail)), detail))
+            .find(|detail| fits(&required_spans, *detail))?;
+        let spans = important.folded(|spans| fits(spans, detail));
+        Some(self.build_columns(&spans, detail))
     }
 
-    fn label(span: IndexSpan, detail: LogCellDetailLevel) -> String {
+    /// Gives each entry a column. Returns `None` if the cells would be too narrow to be useful.
+    fn plan_unfolded_columns(&self, important: &ImportantIndices) -> Option<Vec<LogColumn>> {
+        use LogCellDetailLevel::{TermOnly, Value, ValueOnly};
+        let input = self.input;
+        let spans = important.unfolded_spans(self.max_column_count())?;
+
+        let acceptable_details: &[LogCellDetailLevel] = if input.view.course.is_some() {
+            &[Value(16), ValueOnly]
+        } else if input.story.machine_vtable().is_custom_machine() {
+            // A user's commands often start with the same letters, so folding beats truncating.
+            &[Value(16), Value(12)]
+        } else if has_membership_changes_or_sessions(input) {
+            &[Value(16), Value(10)]
+        } else if input.view.presents {
+            // An audience can't unfold anything, and a fold can hide a whole term.
+            &[Value(16), Value(8), Value(5), Value(3), TermOnly]
+        } else if spans.len() <= 6 {
+            &[Value(16), Value(8), Value(5), Value(3)]
+        } else {
+            &[Value(16), Value(8), Value(5)]
+        };
+
+        let detail = acceptable_details
+            .iter()
+            .find(|detail| self.has_room_for(&spans, **detail))?;
+        Some(self.build_columns(&spans, *detail))
+    }
+
+    /// Folds the less important entries. Makes the cells narrower before it hides an important one.
+    fn plan_folded_columns(&self, important: &ImportantIndices) -> Vec<LogColumn> {
+        use LogCellDetailLevel::{Minimal, TermOnly, Value, ValueOnly};
+        let narrowest_with_value = if self.input.view.course.is_some() {
+            ValueOnly
+        } else if has_membership_changes_or_sessions(self.input) {
+            Value(7)
+        } else {
+            Value(5)
+        };
+
+        let required_spans = important.required_spans();
+        let detail = [Value(12), Value(8), narrowest_with_value, TermOnly]
+            .into_iter()
+            .find(|detail| self.has_room_for(&required_spans, *detail))
+            .unwrap_or(Minimal);
+
+        let spans = important.folded(|spans| self.has_room_for(spans, detail));
+        self.build_columns(&spans, detail)
+    }
+
+    /// Returns a column's title, e.g. `7`. For a folded column, returns e.g. `3…6`, or just `…`.
+    fn format_column_label(span: IndexSpan, detail: LogCellDetailLevel) -> String {
+        if !span.is_folded() {
+            return span.first.to_string();
+        }
+
         match detail {
-            _ if !span.is_folded() => span.first.to_string(),
-            LogCellDetailLevel::Value(_) | LogCellDetailLevel::Bare => {
+            LogCellDetailLevel::Value(_) | LogCellDetailLevel::ValueOnly => {
                 format!("{}…{}", span.first, span.last)
             }
-            LogCellDetailLevel::Term | LogCellDetailLevel::Tight => "…".to_owned(),
+            LogCellDetailLevel::TermOnly | LogCellDetailLevel::Minimal => "…".to_owned(),
         }
     }
 
-    fn measures(&self, span: IndexSpan, detail: LogCellDetailLevel) -> LogCellWidths {
-        if detail == LogCellDetailLevel::Tight && span.is_folded() {
+    /// Returns the widest term and value that any server has in `span`. The result is cached.
+    fn measure_content(&self, span: IndexSpan) -> MaxLogCellWidths {
+        let mut cache = self.content_cache.borrow_mut();
+        *cache.entry((span.first, span.last)).or_insert_with(|| {
+            let mut widest = MaxLogCellWidths::default();
+            for node in &self.input.snapshot.nodes {
+                if let Some(cell) = LogCell::new(self.input, node, span) {
+                    widest.term = widest.term.max(width(&cell.term_text));
+                    widest.value = widest.value.max(width(&cell.value));
+                    widest.has_conflict |= cell.marker == Some(glyph::CONFLICT);
+                }
+            }
+            widest
+        })
+    }
+
+    /// Returns the widths that the cells of a column need at this level of detail, without padding.
+    fn measure_cell(&self, span: IndexSpan, detail: LogCellDetailLevel) -> LogCellWidths {
+        use LogCellDetailLevel::{Minimal, TermOnly, Value, ValueOnly};
+        if detail == Minimal && span.is_folded() {
             return LogCellWidths {
                 margin: 0,
-                number: 0,
+                term: 0,
                 value: 1,
-                width: 1,
+                total: 1,
             };
         }
-        let measure = || {
-            let cells = self
-                .pane_input
-                .snapshot
-                .nodes
-                .iter()
-                .filter_map(|node| LogCell::of(self.pane_input, node, span));
-            cells.fold(MaxLogCellWidths::default(), |all, cell| MaxLogCellWidths {
-                number: all.number.max(width(&cell.number)),
-                value: all.value.max(width(&cell.value)),
-                has_conflict: all.has_conflict || cell.sign == Some(glyph::CONFLICT),
-            })
-        };
-        let MaxLogCellWidths {
-            number,
-            value,
-            has_conflict,
-        } = *self
-            .widest
-            .borrow_mut()
-            .entry((span.first, span.last))
-            .or_insert_with(measure);
-        let number = if detail == LogCellDetailLevel::Bare {
-            0
-        } else {
-            number
-        };
+
+        let content = self.measure_content(span);
+        let term = if detail == ValueOnly { 0 } else { content.term };
         let value = match detail {
-            LogCellDetailLevel::Bare => value,
-            LogCellDetailLevel::Value(most) => value.min(most),
-            // Without a term, the value is all that a cell can say.
-            LogCellDetailLevel::Term | LogCellDetailLevel::Tight if number == 0 => {
-                value.min(if span.is_folded() { 1 } else { 3 })
-            }
-            LogCellDetailLevel::Term | LogCellDetailLevel::Tight => 0,
+            ValueOnly => content.value,
+            Value(max_width) => content.value.min(max_width),
+            // Without a term, a bit of the value is all that a cell can show.
+            TermOnly | Minimal if term == 0 => content.value.min(if span.is_folded() { 1 } else { 3 }),
+            TermOnly | Minimal => 0,
         };
-        let margin = u16::from(!matches!(
-            detail,
-            LogCellDetailLevel::Tight | LogCellDetailLevel::Bare
-        ));
-        // After a command, `≠` would seem to be a part of it.
-        let sign = 1 + u16::from(has_conflict && value > 0);
-        let cell = margin + number + u16::from(number > 0 && value > 0) + value + sign;
-        LogCellWidths {
+        let margin = match detail {
+            Value(_) | TermOnly => 1,
+            ValueOnly | Minimal => 0,
+        };
+
+        // Directly after a command, `≠` would seem to be a part of it, so it gets a space.
+        let marker_width = if content.has_conflict && value > 0 { 2 } else { 1 };
+        let label_width = width(&Self::format_column_label(span, detail));
+
+        let mut widths = LogCellWidths {
             margin,
-            number,
+            term,
             value,
-            width: cell.max(width(&Self::label(span, detail))),
-        }
+            total: 0,
+        };
+        widths.total = (margin + widths.content_width() + marker_width).max(label_width);
+        widths
     }
 
-    fn width(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> u32 {
+    /// Returns the width of the columns for `spans`, with their gaps.
+    fn total_width(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> u32 {
         spans
             .iter()
-            .map(|span| u32::from(self.measures(*span, detail).width) + 1)
+            .map(|span| u32::from(self.measure_cell(*span, detail).total) + u32::from(COLUMN_GAP))
             .sum()
     }
 
-    /// Gives the room that is left to the values that are cut short, newest first.
-    fn widened(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> Vec<LogCellWidths> {
-        let mut all: Vec<LogCellWidths> = spans.iter().map(|span| self.measures(*span, detail)).collect();
-        if matches!(detail, LogCellDetailLevel::Value(..15))
-            || (detail == LogCellDetailLevel::Term
-                && (self.pane_input.view.presents || has_words(self.pane_input)))
-        {
-            let mut left = u32::from(self.room).saturating_sub(self.width(spans, detail));
-            for (span, widths) in spans.iter().zip(&mut all).rev() {
-                let wide = self.measures(*span, LogCellDetailLevel::Value(15));
-                if let Some(rest) = left.checked_sub(u32::from(wide.width - widths.width)) {
-                    (*widths, left) = (wide, rest);
-                }
-            }
-        }
-        all
+    fn has_room_for(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> bool {
+        self.total_width(spans, detail) <= u32::from(self.available_width)
     }
 
-    /// Gives the room that is still left to the margins of all cells. The right one grows first, because it
-    /// sets the sign apart. `last` is the index of the last column.
-    fn pad(&self, all: &mut [LogCellWidths], last: u64) {
-        // The texts of the course refer to its picture, which has one size.
-        if self.pane_input.view.course.is_some() {
+    /// Gives the spare room to the columns whose values are truncated, newest first.
+    fn widen_truncated_values(
+        &self,
+        spans: &[IndexSpan],
+        detail: LogCellDetailLevel,
+        all_widths: &mut [LogCellWidths],
+    ) {
+        let should_widen = match detail {
+            LogCellDetailLevel::Value(max_width) => max_width < WIDENED_VALUE_WIDTH,
+            LogCellDetailLevel::TermOnly => {
+                self.input.view.presents || has_membership_changes_or_sessions(self.input)
+            }
+            LogCellDetailLevel::ValueOnly | LogCellDetailLevel::Minimal => false,
+        };
+        if !should_widen {
             return;
         }
 
-        // Typed logs keep room for their first length and one more entry, so that no cell moves while a new
-        // leader repairs them.
-        let planned = self.pane_input.typed() + u64::from(self.pane_input.is_about_logs());
-        let missing = u16::try_from(planned.saturating_sub(last)).unwrap_or(u16::MAX);
-        let widths = all.iter().map(|own| own.width + 1);
-        let narrowest = widths.clone().min().unwrap_or(0);
-        let used = widths
-            .sum::<u16>()
-            .saturating_add(missing.saturating_mul(narrowest));
-        let count = u16::try_from(all.len()).map_or(u16::MAX, |count| count.saturating_add(missing));
+        let mut spare_width = u32::from(self.available_width).saturating_sub(self.total_width(spans, detail));
+        for (span, widths) in spans.iter().zip(all_widths).rev() {
+            let widened = self.measure_cell(*span, LogCellDetailLevel::Value(WIDENED_VALUE_WIDTH));
+            let extra_width = u32::from(widened.total - widths.total);
+            if extra_width <= spare_width {
+                *widths = widened;
+                spare_width -= extra_width;
+            }
+        }
+    }
 
-        let most = (2 * self.pitch - 1).min(PADDING_MAX);
-        let padding = (self.room.saturating_sub(used) / count.max(1)).min(most);
-        for cell_widths in all {
-            // A lone term stays in the middle of its cell.
-            let padding = if cell_widths.value == 0 {
+    /// Shares the remaining room among the margins of all cells. The right margin grows first,
+    /// because it sets the marker apart. `last_index` is the log index of the last column.
+    fn pad_cells(&self, all_widths: &mut [LogCellWidths], last_index: u64) {
+        // The course's texts refer to its picture, so the picture has a fixed size.
+        if self.input.view.course.is_some() {
+            return;
+        }
+
+        // Typed logs reserve room for their initial length and one more entry, so that no cell
+        // moves while a new leader repairs them.
+        let mut planned_last_index = self.input.typed();
+        if self.input.is_about_logs() {
+            planned_last_index += 1;
+        }
+        let reserved_count = u16::try_from(planned_last_index.saturating_sub(last_index)).unwrap_or(u16::MAX);
+
+        // Assume that each reserved column is as wide as the narrowest existing one.
+        let column_widths = || all_widths.iter().map(|widths| widths.width_with_gap());
+        let reserved_width = reserved_count.saturating_mul(column_widths().min().unwrap_or(0));
+        let used_width = column_widths().sum::<u16>().saturating_add(reserved_width);
+        let spare_width = self.available_width.saturating_sub(used_width);
+
+        let existing_count = u16::try_from(all_widths.len()).unwrap_or(u16::MAX);
+        let column_count = existing_count.saturating_add(reserved_count);
+        let max_padding = (2 * self.pitch - 1).min(MAX_PADDING);
+        let padding = (spare_width / column_count.max(1)).min(max_padding);
+
+        for widths in all_widths {
+            // A cell with only a term gets an even padding, so that the term stays centred.
+            let cell_padding = if widths.value == 0 {
                 padding - padding % 2
             } else {
                 padding
             };
-            cell_widths.margin += padding / 2;
-            cell_widths.width += padding;
+            widths.margin += cell_padding / 2;
+            widths.total += cell_padding;
         }
     }
 
-    /// Gives room to the words of a snapshot, if all servers have one in the first column.
-    fn widen_snapshot(&self, spans: &[IndexSpan], all: &mut [LogCellWidths]) {
-        let Some(first) = spans.first() else { return };
-        let mut nodes = self.pane_input.snapshot.nodes.iter();
-        let is_snapshot =
-            nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first.last);
-        if is_snapshot && self.pane_input.view.course.is_none() {
-            let left = self
-                .room
-                .saturating_sub(all.iter().map(|own| own.width + 1).sum());
-            all[0].width += left.min(SNAPSHOT.saturating_sub(all[0].width));
+    /// Widens the first column for the text of a snapshot, if all servers have compacted that
+    /// column.
+    fn widen_snapshot_column(&self, spans: &[IndexSpan], all_widths: &mut [LogCellWidths]) {
+        let Some(first_span) = spans.first() else { return };
+        let mut nodes = self.input.snapshot.nodes.iter();
+        let is_compacted_everywhere =
+            nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first_span.last);
+        if !is_compacted_everywhere || self.input.view.course.is_some() {
+            return;
         }
+
+        let used_width = all_widths.iter().map(|widths| widths.width_with_gap()).sum();
+        let spare_width = self.available_width.saturating_sub(used_width);
+        let missing_width = SNAPSHOT_TEXT_WIDTH.saturating_sub(all_widths[0].total);
+        all_widths[0].total += spare_width.min(missing_width);
     }
 
-    fn place(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> Vec<LogColumn> {
-        let mut next = self.heading.width();
-        let column = |(&span, widths): (&IndexSpan, LogCellWidths)| {
-            let offset = next;
-            next += widths.width + 1;
-            LogColumn {
+    /// Measures a column for each span, distributes the spare room, and positions the columns.
+    fn build_columns(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> Vec<LogColumn> {
+        let mut all_widths: Vec<LogCellWidths> = spans
+            .iter()
+            .map(|span| self.measure_cell(*span, detail))
+            .collect();
+        self.widen_truncated_values(spans, detail, &mut all_widths);
+        self.widen_snapshot_column(spans, &mut all_widths);
+        self.pad_cells(&mut all_widths, spans.last().map_or(0, |span| span.last));
+
+        let mut columns = Vec::with_capacity(spans.len());
+        let mut offset = self.heading.width();
+        for (&span, widths) in spans.iter().zip(all_widths) {
+            columns.push(LogColumn {
                 span,
-                label: Self::label(span, detail),
+                label: Self::format_column_label(span, detail),
                 offset,
                 widths,
-            }
-        };
-        let mut measures = self.widened(spans, detail);
-        self.widen_snapshot(spans, &mut measures);
-        self.pad(&mut measures, spans.last().map_or(0, |span| span.last));
-        spans.iter().zip(measures).map(column).collect()
+            });
+            offset += widths.width_with_gap();
+        }
+        columns
     }
 }

@@ -1,5 +1,5 @@
-//! The rows that count the copies of the selected server's entries. Joint consensus has two, because it needs
-//! two majorities (§6).
+//! Draws the footer of the logs, which counts the replicas of the selected server's entries. During
+//! joint consensus it has two rows, because an entry needs two majorities (§6).
 
 use std::collections::BTreeSet;
 
@@ -8,128 +8,234 @@ use raft_simulator::__private::explain::list_of;
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 
+use super::columns::LogColumn;
 use super::table::LogTableLayout;
-use super::{area_of, centre};
+use super::{cell_area, write_centred};
 use crate::describe::prediction::{Count, QuorumCount, copies};
 use crate::draw::text::{Pen, longest};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Returns the server whose entries are counted.
-fn owner<'a>(input: &PaneInput<'a>) -> Option<&'a NodeView> {
-    let selected = input.snapshot.node(input.view.selected(input.snapshot)?)?;
-    (selected.condition != Condition::Down).then_some(selected)
+/// The replica count of the last entry in a column.
+struct ColumnCount<'t> {
+    column: &'t LogColumn,
+    index: LogIndex,
+    count: Count,
 }
 
-/// Returns the old and the new voters, if both count the last entry of the selected server.
-pub(super) fn both_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
-    let node = owner(input)?;
+/// The replica counts of one server's visible entries.
+struct ReplicaCounts<'t> {
+    node: &'t NodeView,
+    columns: Vec<ColumnCount<'t>>,
+    /// The count of the newest visible entry. The label shows the majority that this entry needs.
+    newest_count: Count,
+    /// The room for the label, below the headings of the lanes.
+    label_width: u16,
+}
+
+/// One of the two sets of voters in a joint configuration.
+#[derive(Clone, Copy)]
+enum VoterSet {
+    Old,
+    New,
+}
+
+impl VoterSet {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Old => "old",
+            Self::New => "new",
+        }
+    }
+
+    /// Returns this set's part of a count. A count that isn't joint applies to both sets.
+    fn select_count(self, count: Count) -> QuorumCount {
+        match self {
+            Self::Old => count.outgoing.unwrap_or(count.voters),
+            Self::New => count.voters,
+        }
+    }
+}
+
+/// Returns the selected server, unless it is down. The footer counts this server's entries.
+fn find_counted_server<'a>(input: &PaneInput<'a>) -> Option<&'a NodeView> {
+    let selected_id = input.view.selected(input.snapshot)?;
+    let node = input.snapshot.node(selected_id)?;
+    if node.condition == Condition::Down {
+        None
+    } else {
+        Some(node)
+    }
+}
+
+/// Returns the old and the new voters, if the selected server's last entry needs a majority of
+/// both.
+pub(super) fn find_joint_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeSet<NodeId>; 2]> {
+    let node = find_counted_server(input)?;
     if input.view.course.is_some() || !node.log.configuration().is_joint() {
         return None;
     }
 
-    let (_, counter) = input.outlook().copies(node, node.log.last_index());
-    let members = counter.log.configuration();
-    Some([members.outgoing.as_ref()?, &members.voters])
+    // The server that counts the replicas decides by its configuration which voters matter.
+    let (_, counting_server) = input.outlook().copies(node, node.log.last_index());
+    let configuration = counting_server.log.configuration();
+    let old_voters = configuration.outgoing.as_ref()?;
+    Some([old_voters, &configuration.voters])
 }
 
-pub(super) fn draw(
+/// Draws below each column how many servers have the selected server's entry on disk.
+pub(super) fn draw_replica_counts(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let Some(node) = owner(input) else { return };
-    let is_asked = input.view.notes.ask();
-    // During a question, the row must not give away whether an entry is open.
-    if !(node.log.last_index() > node.commit || is_asked || input.inspected().is_some()) {
+    let Some(node) = find_counted_server(input) else {
+        return;
+    };
+
+    // During a question the row is always shown, so that it doesn't give away whether an entry is
+    // uncommitted.
+    let is_question_open = input.view.notes.ask();
+    let has_uncommitted_entries = node.log.last_index() > node.commit;
+    let is_shown = has_uncommitted_entries || is_question_open || input.inspected().is_some();
+    if !is_shown {
         return;
     }
 
-    let indices = table
-        .columns
-        .iter()
-        .map(|column| (column, LogIndex::new(column.span.last)));
-    let counts: Vec<_> = indices
-        .filter(|(_, index)| node.log.entry(*index).is_some())
-        .map(|(column, index)| (column, index, copies(node, index, input.snapshot)))
-        .collect();
-    let Some(&(_, _, last)) = counts.last() else {
+    let Some(counts) = ReplicaCounts::new(input, table, node) else {
         return;
     };
 
-    let style = |is_enough| match is_enough {
-        _ if is_asked => theme.base,
-        true => theme.good,
-        false => theme.warn,
-    };
-    let room = table.heading.width().saturating_sub(2);
-
-    let Some(both) = both_voters(input).filter(|_| area.height > 1 && !is_asked) else {
-        // The count is about the selected server's entries, which can differ from the leader's.
-        let name = format!("{}'s copies", table.heading.name_of(node.id, input));
-        let names = [format!("{name} ({})", last.goal()), name];
-        Pen::new(buffer, area, 0)
-            .skip(1)
-            .write(&longest(&names[is_asked.into()..], room), theme.faint);
-
-        for (column, index, count) in counts {
-            let all = || input.outlook().copies(node, index).0.len();
-            let number = if count.is_joint() { all() } else { count.has() };
-            centre(
-                &number.to_string(),
-                style(count.is_enough()),
-                area_of(column, area),
-                buffer,
-            );
+    if let Some([old_voters, new_voters]) = find_joint_voters(input)
+        && area.height > 1
+        && !is_question_open
+    {
+        let voter_sets = [(VoterSet::Old, old_voters), (VoterSet::New, new_voters)];
+        for ((voter_set, voters), row) in voter_sets.into_iter().zip(area.rows()) {
+            counts.draw_voter_set_row(input, voter_set, voters, theme, row, buffer);
         }
-        return;
-    };
+    } else {
+        counts.draw_single_row(input, table, theme, area, buffer);
+    }
+}
 
-    let quorum_counts = |count: Count| [count.outgoing.unwrap_or(count.voters), count.voters];
-    for (side, (which, row)) in ["old", "new"].into_iter().zip(area.rows()).enumerate() {
-        let QuorumCount { needs, of, .. } = quorum_counts(last)[side];
+impl<'t> ReplicaCounts<'t> {
+    /// Counts the replicas of each visible entry of `node`. Returns `None` if it has no such entry.
+    fn new(input: &PaneInput<'_>, table: &'t LogTableLayout<'_>, node: &'t NodeView) -> Option<Self> {
+        let mut columns = Vec::new();
+        for column in &table.columns {
+            let index = LogIndex::new(column.span.last);
+            if node.log.entry(index).is_some() {
+                let count = copies(node, index, input.snapshot);
+                columns.push(ColumnCount { column, index, count });
+            }
+        }
+
+        let newest_count = columns.last()?.count;
+        Some(Self {
+            node,
+            columns,
+            newest_count,
+            label_width: table.heading.width().saturating_sub(2),
+        })
+    }
+
+    /// Draws a label such as `S1's copies (needs 3)`, and one number for each entry.
+    fn draw_single_row(
+        &self,
+        input: &PaneInput<'_>,
+        table: &LogTableLayout<'_>,
+        theme: &Theme,
+        row: Rect,
+        buffer: &mut Buffer,
+    ) {
+        // During a question, neither the label nor the colours may reveal what a majority is.
+        let is_question_open = input.view.notes.ask();
+
+        // The label names the server, because its entries can differ from the leader's.
+        let short_label = format!("{}'s copies", table.heading.format_name(self.node.id, input));
+        let label = if is_question_open {
+            longest(&[short_label], self.label_width)
+        } else {
+            let long_label = format!("{short_label} ({})", self.newest_count.goal());
+            longest(&[long_label, short_label], self.label_width)
+        };
+        Pen::new(buffer, row, 0).skip(1).write(&label, theme.faint);
+
+        for &ColumnCount { column, index, count } in &self.columns {
+            // A joint count has two numbers, so show the total of all servers with the entry.
+            let replica_count = if count.is_joint() {
+                let (holders, _) = input.outlook().copies(self.node, index);
+                holders.len()
+            } else {
+                count.has()
+            };
+            let style = if is_question_open {
+                theme.base
+            } else {
+                majority_style(count.is_enough(), theme)
+            };
+            write_centred(&replica_count.to_string(), style, cell_area(column, row), buffer);
+        }
+    }
+
+    /// Draws the counts among the old or the new voters: a label such as `old: needs 2`, and e.g.
+    /// `has 1` for each uncommitted entry.
+    fn draw_voter_set_row(
+        &self,
+        input: &PaneInput<'_>,
+        voter_set: VoterSet,
+        voters: &BTreeSet<NodeId>,
+        theme: &Theme,
+        row: Rect,
+        buffer: &mut Buffer,
+    ) {
+        let set_name = voter_set.name();
+        let QuorumCount {
+            needs: majority,
+            of: voter_count,
+            ..
+        } = voter_set.select_count(self.newest_count);
         let labels = [
             format!(
-                "{which}: {}, needs {needs}",
-                list_of(input.story.names(), both[side])
+                "{set_name}: {}, needs {majority}",
+                list_of(input.story.names(), voters)
             ),
-            format!("{which} voters: needs {needs} of {of}"),
-            format!("{which}: needs {needs}"),
+            format!("{set_name} voters: needs {majority} of {voter_count}"),
+            format!("{set_name}: needs {majority}"),
         ];
 
-        // A committed entry may have had other voters, so its column is free for the label.
-        let mut open = counts
-            .iter()
-            .filter(|(_, index, _)| *index > node.commit)
-            .peekable();
-        let room = open
-            .peek()
-            .map_or(room, |(column, ..)| column.offset.saturating_sub(2));
+        // A committed entry may have had other voters, so it gets no count, and the label may use
+        // its column.
+        let uncommitted_columns = || self.columns.iter().filter(|entry| entry.index > self.node.commit);
+        let label_width = match uncommitted_columns().next() {
+            Some(first_uncommitted) => first_uncommitted.column.offset.saturating_sub(2),
+            None => self.label_width,
+        };
         Pen::new(buffer, row, 0)
             .skip(1)
-            .write(&longest(&labels, room), theme.base);
+            .write(&longest(&labels, label_width), theme.base);
 
-        for (column, _, count) in open {
-            let quorum_count = quorum_counts(*count)[side];
-            let check = if quorum_count.is_enough() {
-                glyph::CHECK
-            } else {
-                ' '
-            };
-            let forms = [
+        for &ColumnCount { column, count, .. } in uncommitted_columns() {
+            let quorum_count = voter_set.select_count(count);
+            let is_majority = quorum_count.is_enough();
+            let check = if is_majority { glyph::CHECK } else { ' ' };
+            let wordings = [
                 format!("has {} {check}", quorum_count.has),
                 format!("{}{check}", quorum_count.has),
             ];
-            let cell = area_of(column, row);
-            centre(
-                &longest(&forms, cell.width),
-                style(quorum_count.is_enough()),
-                cell,
-                buffer,
-            );
+
+            let area = cell_area(column, row);
+            let text = longest(&wordings, area.width);
+            write_centred(&text, majority_style(is_majority, theme), area, buffer);
         }
     }
+}
+
+const fn majority_style(is_majority: bool, theme: &Theme) -> Style {
+    if is_majority { theme.good } else { theme.warn }
 }

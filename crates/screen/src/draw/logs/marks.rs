@@ -1,11 +1,12 @@
-//! The marks of a decision. Brackets and words carry them, so they work without colours.
+//! Annotates the logs with the reasons for a server's decision, such as refusing a vote. The marks
+//! are brackets and text, so they work without colours.
 
 use raft_consensus::types::LogIndex;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::area_of;
+use super::cell_area;
 use super::columns::LogColumn;
 use super::fold::IndexSpan;
 use super::table::{LogTableLayout, ServerLogLane};
@@ -14,128 +15,165 @@ use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Marks a lane that is drawn already. If it has no part in the decision, its heading is dimmed. Its entries
-/// keep their fill, which says that they are committed.
-pub(super) fn draw_on(
+/// A comparison such as `term 4 ≠ 5`, and where it fits into a lane.
+struct PlacedComparison {
+    /// Distance from the left edge of the lane.
+    offset: u16,
+    text: String,
+}
+
+/// Adds a decision's brackets and comparison to a lane that is already drawn.
+///
+/// If the server has no part in the decision, only dims its heading. Its entries keep their fill,
+/// which shows that they are committed.
+pub(super) fn annotate_lane(
     lane: &ServerLogLane<'_>,
-    decision_annotations: &DecisionAnnotations,
+    annotations: &DecisionAnnotations,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    let id = lane.node.id;
-    if !decision_annotations.servers.contains(&id) {
-        let heading = Rect {
+    let server = lane.node.id;
+    if !annotations.servers.contains(&server) {
+        let heading_area = Rect {
             width: table.heading.width().min(lane.area.width),
             ..lane.area
         };
-        for cell in heading.positions() {
-            buffer[cell].set_style(Style::reset().patch(theme.base).patch(theme.faint));
+        for position in heading_area.positions() {
+            buffer[position].set_style(Style::reset().patch(theme.base).patch(theme.faint));
         }
         return;
     }
 
-    for column in marked(lane, decision_annotations).filter_map(|index| column_of(table, index)) {
-        draw_brackets(column, lane.area, theme, buffer);
+    for index in marked_indices(lane, annotations) {
+        if let Some(column) = find_unfolded_column(table, index) {
+            draw_brackets(column, lane.area, theme, buffer);
+        }
     }
 
-    let Some(comparison) = decision_annotations
-        .comparison
-        .as_ref()
-        .filter(|own| own.server == id)
-    else {
-        return;
-    };
-    if let Some((start, text)) = beside(lane, decision_annotations, table, theme) {
+    if let Some(comparison) = &annotations.comparison
+        && comparison.server == server
+        && let Some(placed) = place_comparison_in_lane(lane, annotations, table, theme)
+    {
         Pen::new(buffer, lane.area, 0)
-            .skip(start)
-            .write(&text, style_of(comparison, theme));
+            .skip(placed.offset)
+            .write(&placed.text, comparison_style(comparison, theme));
     }
 }
 
-/// Writes the comparison on the lower edge of the pane, if it has no room beside its log.
-pub(super) fn draw_on_edge(
+/// Writes a decision's comparison on the pane's bottom edge, e.g. `S2: term 4 ≠ 5`, if it doesn't
+/// fit into its server's lane.
+pub(super) fn draw_comparison_on_edge(
     input: &PaneInput<'_>,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     edge: Rect,
     buffer: &mut Buffer,
 ) {
-    let Some(decision_annotations) = &table.decision_annotations else {
+    let Some(annotations) = &table.decision_annotations else {
         return;
     };
-    let Some(comparison) = &decision_annotations.comparison else {
+    let Some(comparison) = &annotations.comparison else {
         return;
     };
-    let mut lanes = table
-        .lanes
-        .iter()
-        .filter(|lane| lane.node.id == comparison.server);
-    if lanes.any(|lane| beside(lane, decision_annotations, table, theme).is_some()) {
+
+    let fits_into_lane = table.lanes.iter().any(|lane| {
+        lane.node.id == comparison.server
+            && place_comparison_in_lane(lane, annotations, table, theme).is_some()
+    });
+    if fits_into_lane {
         return;
     }
 
-    let name = table.heading.name_of(comparison.server, input);
-    let forms: Vec<String> = spelled(comparison, theme)
+    let name = table.heading.format_name(comparison.server, input);
+    let wordings: Vec<String> = comparison_wordings(comparison, theme)
         .map(|text| format!(" {name}: {text} "))
         .collect();
-    Pen::new(buffer, edge, 0).skip(1).write(
-        &longest(&forms, edge.width.saturating_sub(2)),
-        style_of(comparison, theme),
-    );
+    let text = longest(&wordings, edge.width.saturating_sub(2));
+    Pen::new(buffer, edge, 0)
+        .skip(1)
+        .write(&text, comparison_style(comparison, theme));
 }
 
-/// Returns the marked places of a lane that are not compacted.
-fn marked(
+/// Returns the log indices that a decision marks in this lane, except compacted ones.
+fn marked_indices(
     lane: &ServerLogLane<'_>,
-    decision_annotations: &DecisionAnnotations,
+    annotations: &DecisionAnnotations,
 ) -> impl Iterator<Item = LogIndex> {
-    let marks = decision_annotations
+    annotations
         .marks
         .iter()
-        .filter(|mark| mark.server == lane.node.id);
-    marks
+        .filter(|mark| mark.server == lane.node.id && mark.index >= lane.node.log.first_index())
         .map(|mark| mark.index)
-        .filter(|index| *index >= lane.node.log.first_index())
 }
 
-/// Returns the longest form of the comparison that fits into a lane, and its distance from the left edge. It
-/// stands after all logs if there is room, or else after its own.
-fn beside(
+/// Returns the longest wording of the comparison that fits into a lane. It goes after the table's
+/// last column if there is room, or else directly after this lane's log.
+fn place_comparison_in_lane(
     lane: &ServerLogLane<'_>,
-    decision_annotations: &DecisionAnnotations,
+    annotations: &DecisionAnnotations,
     table: &LogTableLayout<'_>,
     theme: &Theme,
-) -> Option<(u16, String)> {
-    let shown = marked(lane, decision_annotations).filter(|index| column_of(table, *index).is_some());
-    let last = shown.fold(lane.node.log.last_index(), LogIndex::max);
-    let own_last = table
+) -> Option<PlacedComparison> {
+    let comparison = annotations.comparison.as_ref()?;
+    let offset_after_table = column_end_offset(table, table.columns.last()) + 3;
+    let offset_after_log = first_free_offset(lane, annotations, table);
+    let max_end = lane.area.width.saturating_sub(table.heading.trailing_width());
+
+    // The course allows only the longest wording, because it has no headline that would say what a
+    // bare `2 > 1` compares.
+    let wording_count = if table.is_course { 1 } else { usize::MAX };
+    for text in comparison_wordings(comparison, theme).take(wording_count) {
+        for offset in [offset_after_table, offset_after_log] {
+            if offset + width(&text) <= max_end {
+                return Some(PlacedComparison { offset, text });
+            }
+        }
+    }
+    None
+}
+
+/// Returns the offset at which text can start in a lane, after its entries and its brackets.
+fn first_free_offset(
+    lane: &ServerLogLane<'_>,
+    annotations: &DecisionAnnotations,
+    table: &LogTableLayout<'_>,
+) -> u16 {
+    // Brackets can mark an index past the end of the log.
+    let mut last_used_index = lane.node.log.last_index();
+    for index in marked_indices(lane, annotations) {
+        if find_unfolded_column(table, index).is_some() {
+            last_used_index = last_used_index.max(index);
+        }
+    }
+    let last_used_column = table
         .columns
         .iter()
-        .rfind(|column| column.span.first <= last.number());
-    let end_of = |column: Option<&LogColumn>| {
-        column.map_or(table.heading.width(), |own| own.offset + own.widths.width)
-    };
-    // The bracket after a check takes the gap.
-    let is_checked = table.is_course && last <= lane.node.commit;
-    let after_own = end_of(own_last) + 1 + u16::from(is_checked);
-    let starts = [end_of(table.columns.last()) + 3, after_own];
-    let room = lane.area.width.saturating_sub(table.heading.trailing());
+        .rfind(|column| column.span.first <= last_used_index.number());
 
-    // The course has no headline that would say what a bare `2 > 1` compares.
-    let forms = if table.is_course { 1 } else { usize::MAX };
-    let texts = spelled(decision_annotations.comparison.as_ref()?, theme).take(forms);
-    let mut choices = texts.flat_map(|text| starts.map(|start| (start, text.clone())));
-    choices.find(|(start, text)| start + width(text) <= room)
+    // In the course, a committed entry has a check, which pushes its closing bracket into the gap.
+    let ends_with_check = table.is_course && last_used_index <= lane.node.commit;
+    let gap = if ends_with_check { 2 } else { 1 };
+    column_end_offset(table, last_used_column) + gap
 }
 
-fn spelled(comparison: &LogComparisonLabel, theme: &Theme) -> impl Iterator<Item = String> {
-    let unequal = if theme.is_ascii { "!=" } else { "≠" };
+/// Returns the offset in a lane at which `column` ends, or at which the heading ends if it is
+/// `None`.
+fn column_end_offset(table: &LogTableLayout<'_>, column: Option<&LogColumn>) -> u16 {
+    match column {
+        Some(column) => column.offset + column.widths.total,
+        None => table.heading.width(),
+    }
+}
+
+/// Returns the wordings of a comparison, longest first. In ASCII mode, `4 ≠ 5` becomes `4 != 5`.
+fn comparison_wordings(comparison: &LogComparisonLabel, theme: &Theme) -> impl Iterator<Item = String> {
+    let not_equal = if theme.is_ascii { "!=" } else { "≠" };
     let texts = comparison.texts.iter();
-    texts.map(move |text| theme.spelled(&text.replace('≠', unequal)).to_string())
+    texts.map(move |text| theme.spelled(&text.replace('≠', not_equal)).to_string())
 }
 
-fn style_of(comparison: &LogComparisonLabel, theme: &Theme) -> Style {
+fn comparison_style(comparison: &LogComparisonLabel, theme: &Theme) -> Style {
     if comparison.is_refusal {
         theme.bad
     } else {
@@ -143,59 +181,70 @@ fn style_of(comparison: &LogComparisonLabel, theme: &Theme) -> Style {
     }
 }
 
-fn column_of<'t>(table: &'t LogTableLayout<'_>, index: LogIndex) -> Option<&'t LogColumn> {
-    table
-        .columns
-        .iter()
-        .find(|column| column.span == IndexSpan::one(index.number()))
+/// Returns the column that shows exactly this index, or `None` if the index is folded or not shown.
+fn find_unfolded_column<'t>(table: &'t LogTableLayout<'_>, index: LogIndex) -> Option<&'t LogColumn> {
+    let span = IndexSpan::from_index(index.number());
+    table.columns.iter().find(|column| column.span == span)
 }
 
-/// The brackets enclose the content of a cell. In a narrow one, they take the place of its sign.
+/// Encloses the content of a cell in `[` and `]`. In a narrow cell, the `]` replaces the marker.
 fn draw_brackets(column: &LogColumn, row: Rect, theme: &Theme, buffer: &mut Buffer) {
-    let area = area_of(column, row);
-    let start = area.x + column.widths.margin;
-    let left = start.saturating_sub(1);
-    let mut right = (start + column.widths.content().max(1)).min(area.right().saturating_sub(1));
-
-    // Without colours, only the check shows what is committed. A margin leaves the gap free for the bracket.
-    let covered = buffer.cell((right, row.y));
-    let covers_check = covered.is_some_and(|cell| cell.symbol().starts_with(glyph::CHECK));
-    if covers_check && column.widths.margin > 0 && right + 1 < row.right() {
-        right += 1;
+    let area = cell_area(column, row);
+    if area.is_empty() {
+        return;
     }
 
-    for (x, bracket) in [(left, '['), (right, ']')] {
-        if let Some(cell) = buffer.cell_mut((x, row.y)).filter(|_| !area.is_empty()) {
-            cell.set_char(bracket)
-                .set_style(Style::reset().patch(theme.base).patch(theme.strong));
+    let content_start = area.x + column.widths.margin;
+    let content_end = content_start + column.widths.content_width().max(1);
+    let left_x = content_start.saturating_sub(1);
+    let mut right_x = content_end.min(area.right().saturating_sub(1));
+
+    // Without colours, only the check shows what is committed, so move the `]` past it. If cells
+    // have a margin, the gap after this cell is free for the bracket.
+    let covered_cell = buffer.cell((right_x, row.y));
+    let covers_check = covered_cell.is_some_and(|cell| cell.symbol().starts_with(glyph::CHECK));
+    if covers_check && column.widths.margin > 0 && right_x + 1 < row.right() {
+        right_x += 1;
+    }
+
+    let style = Style::reset().patch(theme.base).patch(theme.strong);
+    for (x, bracket) in [(left_x, '['), (right_x, ']')] {
+        if let Some(cell) = buffer.cell_mut((x, row.y)) {
+            cell.set_char(bracket).set_style(style);
         }
     }
 }
 
-/// Draws an arrow below a column, with its text on the side that has room.
-pub(super) fn draw_pointer(
+/// Draws an arrow below a column, with its caption on the side that has room.
+pub(super) fn draw_column_pointer(
     pointer: &LogColumnCaption,
     table: &LogTableLayout<'_>,
     theme: &Theme,
     row: Rect,
     buffer: &mut Buffer,
 ) {
-    let after_last = table
-        .columns
-        .last()
-        .filter(|last| last.span.last < pointer.index.number());
-    let x = match (column_of(table, pointer.index), after_last) {
-        (Some(column), _) => column.offset + column.widths.margin,
-        (None, Some(last)) => last.offset + last.widths.width + 1 + last.widths.margin,
-        (None, None) => return,
-    };
-    let x = x.min(row.width.saturating_sub(1));
-
-    let needed = width(&pointer.text) + 1;
-    let (start, text) = if x + needed < row.width || x < needed {
-        (x, format!("{} {}", glyph::POINTER, pointer.text))
+    let column_offset = if let Some(column) = find_unfolded_column(table, pointer.index) {
+        column.offset + column.widths.margin
+    } else if let Some(last_column) = table.columns.last()
+        && last_column.span.last < pointer.index.number()
+    {
+        // The index is past the end of the table. Point at where the next column would be.
+        last_column.offset + last_column.widths.total + 1 + last_column.widths.margin
     } else {
-        (x - needed, format!("{} {}", pointer.text, glyph::POINTER))
+        return;
     };
-    Pen::new(buffer, row, 0).skip(start).write(&text, theme.accent);
+    let arrow_offset = column_offset.min(row.width.saturating_sub(1));
+
+    let caption_width = width(&pointer.text) + 1;
+    let fits_on_right = arrow_offset + caption_width < row.width;
+    let fits_on_left = caption_width <= arrow_offset;
+
+    let mut pen = Pen::new(buffer, row, 0);
+    if fits_on_right || !fits_on_left {
+        pen.skip(arrow_offset)
+            .write(&format!("{} {}", glyph::POINTER, pointer.text), theme.accent);
+    } else {
+        pen.skip(arrow_offset - caption_width)
+            .write(&format!("{} {}", pointer.text, glyph::POINTER), theme.accent);
+    }
 }

@@ -1,24 +1,26 @@
-//! Lays out the values of a state. A value stays in one row while it fits, and else opens into its parts.
+//! Renders the values of a state as rows of styled text. A value stays in one row if it fits.
+//! Otherwise it is *expanded*: its parts are spread over several indented rows.
 
 use raft_server::machine::plain;
 
 use crate::describe::values::{NestedValueDiff, ValueDiff};
 use crate::draw::text::{fit, pieces_of, width};
 
-/// The columns by which the parts of an opened value are indented.
+/// Indentation of the parts of an expanded value.
 const INDENT: u16 = 2;
-/// A value is not opened into less room than this.
-const ROOM_MIN: u16 = 12;
+/// A value is only expanded if its parts get at least this width.
+const MIN_EXPANDED_WIDTH: u16 = 12;
 
 /// Which of two states the rows show.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ShownDiffSides {
-    /// The new one, with what it has replaced.
+    /// The new state, together with the old values that it has replaced, e.g. `2 → 3`.
     Change,
     Old,
     New,
 }
 
+/// What a piece of text means in a diff. This determines its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DiffTextRole {
     Plain,
@@ -26,146 +28,188 @@ pub(super) enum DiffTextRole {
     Faint,
     Added,
     Removed,
-    /// A value that is another one in the other state.
+    /// A value that is different in the other state.
     Changed,
-    /// The value that a change has replaced.
+    /// The old value that a change has replaced.
     Replaced,
 }
 
-/// The pieces of text in one row.
+/// One row of styled text.
 #[derive(Clone, Debug, Default)]
-pub(super) struct StateDiffSpans(pub(super) Vec<(String, DiffTextRole)>);
+pub(super) struct StateDiffSpans {
+    pub(super) spans: Vec<(String, DiffTextRole)>,
+}
 
 impl StateDiffSpans {
-    fn of(text: &str, tone: DiffTextRole) -> Self {
-        Self(vec![(plain(text), tone)])
+    fn from_text(text: &str, role: DiffTextRole) -> Self {
+        Self {
+            spans: vec![(plain(text), role)],
+        }
     }
 
-    fn add(&mut self, text: &str, tone: DiffTextRole) {
-        self.0.push((plain(text), tone));
+    /// Appends a text, with its control characters escaped.
+    fn push_text(&mut self, text: &str, role: DiffTextRole) {
+        self.spans.push((plain(text), role));
+    }
+
+    fn append_row(&mut self, row: Self) {
+        self.spans.extend(row.spans);
     }
 
     pub(super) fn width(&self) -> u16 {
-        self.0
+        self.spans
             .iter()
             .map(|(text, _)| width(text))
             .fold(0, u16::saturating_add)
     }
 
-    /// Shortens the row to this width. It ends with `…` if something is missing.
-    fn cut(self, room: u16) -> Self {
-        if self.width() <= room {
+    /// Truncates the row to `max_width`. It ends with `…` if something is missing.
+    fn truncate(self, max_width: u16) -> Self {
+        if self.width() <= max_width {
             return self;
         }
 
-        let mut kept = Self::default();
-        for (text, tone) in self.0 {
-            let left = room - kept.width();
-            if width(&text) >= left {
-                kept.0.push((fit(&format!("{text}……"), left).into_owned(), tone));
+        let mut truncated = Self::default();
+        for (text, role) in self.spans {
+            let remaining_width = max_width - truncated.width();
+            if width(&text) >= remaining_width {
+                // The suffix makes `fit` end with `…` even if this span would fit exactly.
+                let last_text = fit(&format!("{text}……"), remaining_width).into_owned();
+                truncated.spans.push((last_text, role));
                 break;
             }
-            kept.0.push((text, tone));
+            truncated.spans.push((text, role));
         }
-        kept
+        truncated
     }
 
-    fn indented(mut self) -> Self {
-        self.0.insert(0, (" ".repeat(INDENT.into()), DiffTextRole::Plain));
+    fn with_indent(mut self) -> Self {
+        self.spans
+            .insert(0, (" ".repeat(INDENT.into()), DiffTextRole::Plain));
         self
     }
 
-    /// Breaks a row that has no parts, between words if possible.
-    fn wrapped(self, room: u16) -> Vec<Self> {
-        let mut rows = vec![Self::default()];
-        for (text, tone) in &self.0 {
-            for piece in text.split_inclusive(' ').flat_map(|word| pieces_of(word, room)) {
-                if rows.last().is_some_and(|row| row.width() + width(piece) > room) {
-                    rows.push(Self::default());
+    /// Wraps the row to `max_width`, between words if possible. Returns at least one row.
+    fn wrap(self, max_width: u16) -> Vec<Self> {
+        let mut rows = Vec::new();
+        let mut current_row = Self::default();
+        for (text, role) in &self.spans {
+            // A word that is wider than a row is broken into several pieces.
+            for piece in text
+                .split_inclusive(' ')
+                .flat_map(|word| pieces_of(word, max_width))
+            {
+                if current_row.width() + width(piece) > max_width {
+                    rows.push(current_row);
+                    current_row = Self::default();
                 }
-                let last = rows.len() - 1;
-                rows[last].0.push((piece.to_owned(), *tone));
+                current_row.spans.push((piece.to_owned(), *role));
             }
         }
+
+        rows.push(current_row);
         rows
     }
 }
 
 impl ShownDiffSides {
-    /// Returns the rows of a value, without its name.
-    pub(super) fn rows(self, pair: &ValueDiff<'_>, room: u16) -> Vec<StateDiffSpans> {
-        self.opened(StateDiffSpans::default(), pair, room.max(1))
+    /// Renders a whole value, without its name, in as many rows as it needs.
+    pub(super) fn render_all_rows(self, diff: &ValueDiff<'_>, max_width: u16) -> Vec<StateDiffSpans> {
+        self.render_expanded(StateDiffSpans::default(), diff, max_width.max(1))
     }
 
-    /// Returns as much of a value as fits into one row.
-    pub(super) fn one_row(self, pair: &ValueDiff<'_>, room: u16) -> StateDiffSpans {
-        self.after(StateDiffSpans::default(), pair).cut(room)
+    /// Renders as much of a value as fits into one row.
+    pub(super) fn render_truncated_row(self, diff: &ValueDiff<'_>, max_width: u16) -> StateDiffSpans {
+        self.render_inline(StateDiffSpans::default(), diff)
+            .truncate(max_width)
     }
 
-    /// Returns one row for a part that differs, with the path to it.
-    pub(super) fn difference(self, path: &str, part: &ValueDiff<'_>, room: u16) -> StateDiffSpans {
-        let mut start = self.sign(part);
-        start.add(&format!("{path}: "), DiffTextRole::Faint);
-        let whole = self.after(start.clone(), part);
-        if self != Self::Change || part.old.is_none() || part.new.is_none() || whole.width() <= room {
-            return whole.cut(room);
+    /// Renders one row for a part that differs, with the path to it, e.g. `.last.1: 2 → 3`.
+    pub(super) fn render_difference_row(
+        self,
+        path: &str,
+        part: &ValueDiff<'_>,
+        max_width: u16,
+    ) -> StateDiffSpans {
+        let mut prefix = self.render_sign(part);
+        prefix.push_text(&format!("{path}: "), DiffTextRole::Faint);
+        let full_row = self.render_inline(prefix.clone(), part);
+
+        let shows_old_and_new = self == Self::Change && is_in_both_states(part);
+        if !shows_old_and_new || full_row.width() <= max_width {
+            return full_row.truncate(max_width);
         }
 
-        // The old value must not hide the new one.
-        start.add("→ ", DiffTextRole::Changed);
-        Self::New.after(start, part).cut(room)
+        // Truncating `old → new` would hide the new value, so leave out the old one.
+        prefix.push_text("→ ", DiffTextRole::Changed);
+        Self::New.render_inline(prefix, part).truncate(max_width)
     }
 
-    fn after(self, mut start: StateDiffSpans, pair: &ValueDiff<'_>) -> StateDiffSpans {
-        if self.has(pair) {
-            self.write_value(pair, &mut start);
+    /// Renders `prefix` and a value in one row of any width. A value that the shown state lacks is
+    /// rendered as `not there`.
+    fn render_inline(self, prefix: StateDiffSpans, diff: &ValueDiff<'_>) -> StateDiffSpans {
+        let mut row = prefix;
+        if self.has_value(diff) {
+            self.write_value(diff, &mut row);
         } else {
-            start.add("not there", DiffTextRole::Replaced);
+            row.push_text("not there", DiffTextRole::Replaced);
         }
-        start
+        row
     }
 
-    fn has(self, pair: &ValueDiff<'_>) -> bool {
+    /// True if the value exists in the state that is shown.
+    fn has_value(self, diff: &ValueDiff<'_>) -> bool {
         match self {
             Self::Change => true,
-            Self::Old => pair.old.is_some(),
-            Self::New => pair.new.is_some(),
+            Self::Old => diff.old.is_some(),
+            Self::New => diff.new.is_some(),
         }
     }
 
-    /// Lays out a value after `start`.
-    fn opened(self, start: StateDiffSpans, pair: &ValueDiff<'_>, room: u16) -> Vec<StateDiffSpans> {
-        let whole = self.after(start.clone(), pair);
-        if whole.width() <= room {
-            return vec![whole];
+    /// Renders `prefix` and a value. If they don't fit into one row, expands the value into its
+    /// parts, or wraps it if that isn't possible.
+    fn render_expanded(
+        self,
+        prefix: StateDiffSpans,
+        diff: &ValueDiff<'_>,
+        max_width: u16,
+    ) -> Vec<StateDiffSpans> {
+        let single_row = self.render_inline(prefix.clone(), diff);
+        if single_row.width() <= max_width {
+            return vec![single_row];
         }
-        let has_parts = |nested: &NestedValueDiff<'_>| nested.pairs.iter().any(|part| self.has(part));
-        let Some(nested) = pair
-            .nested()
-            .filter(|nested| room >= ROOM_MIN + INDENT && has_parts(nested))
-        else {
-            return whole.wrapped(room);
+
+        let Some(nested) = diff.nested() else {
+            return single_row.wrap(max_width);
         };
+        let has_parts = nested.pairs.iter().any(|part| self.has_value(part));
+        if !has_parts || max_width < MIN_EXPANDED_WIDTH + INDENT {
+            return single_row.wrap(max_width);
+        }
 
         // One column stays free for a comma.
-        let mut parts = self.packed(pair, &nested, room - INDENT - 1);
-        let mut first = start;
-        // The items of a list begin below each other. A struct needs no row for its name alone.
-        let is_list = nested.opening.ends_with('[');
-        if !is_list && first.width() + width(nested.opening) + parts[0].width() < room {
-            first.add(nested.opening, DiffTextRole::Faint);
-            first.0.append(&mut parts.remove(0).0);
-        } else {
-            first.add(nested.opening.trim_end(), DiffTextRole::Faint);
-        }
-        let mut rows = first.wrapped(room);
-        rows.extend(parts.into_iter().map(StateDiffSpans::indented));
+        let mut part_rows = self.pack_parts_into_rows(diff, &nested, max_width - INDENT - 1);
 
-        let last = rows.len() - 1;
-        if rows[last].width() + width(nested.closing) <= room {
-            rows[last].add(nested.closing, DiffTextRole::Faint);
+        // A struct's first part shares the row with the opening bracket if it fits. A list's items
+        // all start on later rows, so that they line up.
+        let mut first_row = prefix;
+        let is_list = nested.opening.ends_with('[');
+        if !is_list && first_row.width() + width(nested.opening) + part_rows[0].width() < max_width {
+            first_row.push_text(nested.opening, DiffTextRole::Faint);
+            first_row.append_row(part_rows.remove(0));
         } else {
-            rows.push(StateDiffSpans::of(
+            first_row.push_text(nested.opening.trim_end(), DiffTextRole::Faint);
+        }
+        let mut rows = first_row.wrap(max_width);
+        rows.extend(part_rows.into_iter().map(StateDiffSpans::with_indent));
+
+        // The closing bracket follows the last part if it fits.
+        if let Some(last_row) = rows.last_mut()
+            && last_row.width() + width(nested.closing) <= max_width
+        {
+            last_row.push_text(nested.closing, DiffTextRole::Faint);
+        } else {
+            rows.push(StateDiffSpans::from_text(
                 nested.closing.trim_start(),
                 DiffTextRole::Faint,
             ));
@@ -173,78 +217,103 @@ impl ShownDiffSides {
         rows
     }
 
-    /// Puts as many parts into each row as fit.
-    fn packed(self, whole: &ValueDiff<'_>, nested: &NestedValueDiff<'_>, room: u16) -> Vec<StateDiffSpans> {
+    /// Renders the parts of `parent`, separated by commas, with as many parts in each row as fit.
+    fn pack_parts_into_rows(
+        self,
+        parent: &ValueDiff<'_>,
+        nested: &NestedValueDiff<'_>,
+        max_width: u16,
+    ) -> Vec<StateDiffSpans> {
         let mut rows: Vec<StateDiffSpans> = Vec::new();
-        let mut can_join = false;
-        for part in nested.pairs.iter().filter(|part| self.has(part)) {
-            let mut own = self.opened(self.label(whole, part), part, room);
-            let is_short = own.len() == 1;
-            if let Some(last) = rows.last_mut() {
-                last.add(",", DiffTextRole::Faint);
-                if can_join && is_short && last.width() + 1 + own[0].width() <= room {
-                    last.add(" ", DiffTextRole::Faint);
-                    last.0.append(&mut own.remove(0).0);
+        let mut can_extend_last_row = false;
+        for part in nested.pairs.iter().filter(|part| self.has_value(part)) {
+            let mut part_rows = self.render_expanded(self.render_part_label(parent, part), part, max_width);
+            let is_single_row = part_rows.len() == 1;
+
+            if let Some(last_row) = rows.last_mut() {
+                last_row.push_text(",", DiffTextRole::Faint);
+                if can_extend_last_row
+                    && is_single_row
+                    && last_row.width() + 1 + part_rows[0].width() <= max_width
+                {
+                    last_row.push_text(" ", DiffTextRole::Faint);
+                    last_row.append_row(part_rows.remove(0));
                 }
             }
-            rows.append(&mut own);
-            // A sign must not seem to apply to the next part.
-            can_join = is_short && !self.is_signed(whole, part);
+            rows.append(&mut part_rows);
+
+            // A part with `+` or `−` ends its row, so that the sign doesn't seem to apply to the
+            // next.
+            can_extend_last_row = is_single_row && !self.needs_sign(parent, part);
         }
         rows
     }
 
-    /// True if a part is new or gone, although the whole value is not.
-    fn is_signed(self, whole: &ValueDiff<'_>, part: &ValueDiff<'_>) -> bool {
-        let is_in_both = |pair: &ValueDiff<'_>| pair.old.is_some() && pair.new.is_some();
-        self == Self::Change && is_in_both(whole) && !is_in_both(part)
+    /// True if `part` gets a `+` or `−`, because it was added or removed while its parent was not.
+    fn needs_sign(self, parent: &ValueDiff<'_>, part: &ValueDiff<'_>) -> bool {
+        self == Self::Change && is_in_both_states(parent) && !is_in_both_states(part)
     }
 
-    fn sign(self, part: &ValueDiff<'_>) -> StateDiffSpans {
+    /// Renders `+ ` for an added part, `− ` for a removed one, and otherwise nothing.
+    fn render_sign(self, part: &ValueDiff<'_>) -> StateDiffSpans {
         match (self, part.old, part.new) {
-            (Self::Change, None, _) => StateDiffSpans::of("+ ", DiffTextRole::Added),
-            (Self::Change, _, None) => StateDiffSpans::of("− ", DiffTextRole::Removed),
+            (Self::Change, None, _) => StateDiffSpans::from_text("+ ", DiffTextRole::Added),
+            (Self::Change, _, None) => StateDiffSpans::from_text("− ", DiffTextRole::Removed),
             _ => StateDiffSpans::default(),
         }
     }
 
-    fn label(self, whole: &ValueDiff<'_>, part: &ValueDiff<'_>) -> StateDiffSpans {
-        let mut row = if self.is_signed(whole, part) {
-            self.sign(part)
+    /// Renders the text before a part's value: its sign if needed, and its name, e.g. `+ 3: `.
+    fn render_part_label(self, parent: &ValueDiff<'_>, part: &ValueDiff<'_>) -> StateDiffSpans {
+        let mut label = if self.needs_sign(parent, part) {
+            self.render_sign(part)
         } else {
             StateDiffSpans::default()
         };
-        row.add(part.label, DiffTextRole::Faint);
-        row
+        label.push_text(part.label, DiffTextRole::Faint);
+        label
     }
 
-    /// Writes a value into one row, however wide that gets.
-    fn write_value(self, pair: &ValueDiff<'_>, row: &mut StateDiffSpans) {
-        if let Some(nested) = pair.nested() {
-            row.add(nested.opening, DiffTextRole::Faint);
-            for (place, part) in nested.pairs.iter().filter(|part| self.has(part)).enumerate() {
-                if place > 0 {
-                    row.add(", ", DiffTextRole::Faint);
-                }
-                row.0.append(&mut self.label(pair, part).0);
-                self.write_value(part, row);
-            }
-            return row.add(nested.closing, DiffTextRole::Faint);
-        }
+    /// Appends a value to `row`, however wide that gets, e.g. `L { a: 1, b: Some(2 → 3) }`.
+    fn write_value(self, diff: &ValueDiff<'_>, row: &mut StateDiffSpans) {
+        let Some(nested) = diff.nested() else {
+            self.write_leaf_value(diff, row);
+            return;
+        };
 
-        match (self, pair.old, pair.new) {
-            (_, Some(old), Some(new)) if old == new => row.add(new, DiffTextRole::Plain),
-            (Self::Change, Some(old), Some(new)) => {
-                row.add(old, DiffTextRole::Replaced);
-                row.add(" → ", DiffTextRole::Changed);
-                row.add(new, DiffTextRole::Changed);
+        row.push_text(nested.opening, DiffTextRole::Faint);
+        let shown_parts = nested.pairs.iter().filter(|part| self.has_value(part));
+        for (index, part) in shown_parts.enumerate() {
+            if index > 0 {
+                row.push_text(", ", DiffTextRole::Faint);
             }
-            (Self::Change, None, Some(new)) => row.add(new, DiffTextRole::Added),
-            (Self::Change, Some(old), None) => row.add(old, DiffTextRole::Removed),
-            (Self::Old, Some(own), _) | (Self::New, _, Some(own)) => row.add(own, DiffTextRole::Changed),
+            row.append_row(self.render_part_label(diff, part));
+            self.write_value(part, row);
+        }
+        row.push_text(nested.closing, DiffTextRole::Faint);
+    }
+
+    /// Appends a value that isn't split into parts to `row`, e.g. `7` or `2 → 3`.
+    fn write_leaf_value(self, diff: &ValueDiff<'_>, row: &mut StateDiffSpans) {
+        match (self, diff.old, diff.new) {
+            (_, Some(old), Some(new)) if old == new => row.push_text(new, DiffTextRole::Plain),
+            (Self::Change, Some(old), Some(new)) => {
+                row.push_text(old, DiffTextRole::Replaced);
+                row.push_text(" → ", DiffTextRole::Changed);
+                row.push_text(new, DiffTextRole::Changed);
+            }
+            (Self::Change, None, Some(new)) => row.push_text(new, DiffTextRole::Added),
+            (Self::Change, Some(old), None) => row.push_text(old, DiffTextRole::Removed),
+            (Self::Old, Some(value), _) | (Self::New, _, Some(value)) => {
+                row.push_text(value, DiffTextRole::Changed);
+            }
             (Self::Change, None, None) | (Self::Old, None, _) | (Self::New, _, None) => {}
         }
     }
+}
+
+const fn is_in_both_states(diff: &ValueDiff<'_>) -> bool {
+    diff.old.is_some() && diff.new.is_some()
 }
 
 #[cfg(test)]
@@ -254,22 +323,25 @@ mod tests {
     use super::*;
     use crate::describe::values::pairs_of;
 
-    fn state(value: &str) -> [(String, String); 1] {
+    fn state_with_value(value: &str) -> [(String, String); 1] {
         [("v".to_owned(), value.to_owned())]
     }
 
-    fn rows(shown: ShownDiffSides, old: &str, new: &str, room: u16) -> Vec<StateDiffSpans> {
-        shown.rows(&pairs_of(&state(old), &state(new))[0], room)
+    fn render_diff(side: ShownDiffSides, old: &str, new: &str, max_width: u16) -> Vec<StateDiffSpans> {
+        side.render_all_rows(
+            &pairs_of(&state_with_value(old), &state_with_value(new))[0],
+            max_width,
+        )
     }
 
-    fn text(rows: &[StateDiffSpans]) -> String {
-        let line = |row: &StateDiffSpans| row.0.iter().map(|(text, _)| &text[..]).collect::<String>();
-        rows.iter().map(line).collect::<Vec<_>>().join("\n")
+    fn join_rows(rows: &[StateDiffSpans]) -> String {
+        let row_text = |row: &StateDiffSpans| row.spans.iter().map(|(text, _)| &text[..]).collect::<String>();
+        rows.iter().map(row_text).collect::<Vec<_>>().join("\n")
     }
 
     #[test]
-    fn only_the_part_that_has_changed_is_marked() {
-        for (old, new, shown) in [
+    fn marks_only_the_changed_part() {
+        for (old, new, expected) in [
             (
                 "L { a: 1, b: Some(2) }",
                 "L { a: 1, b: Some(3) }",
@@ -291,12 +363,15 @@ mod tests {
             ),
             ("None", "Some(\u{1b})", "None → Some(\\u{1b})"),
         ] {
-            assert_eq!(text(&rows(ShownDiffSides::Change, old, new, 80)), shown);
+            assert_eq!(
+                join_rows(&render_diff(ShownDiffSides::Change, old, new, 80)),
+                expected
+            );
         }
     }
 
     #[test]
-    fn a_wide_value_opens_into_its_parts() {
+    fn expands_wide_value_into_its_parts() {
         let value = "Queue { ready: [Job { id: 1, tries: 0 }, Job { id: 2, tries: 3 }], done: 7, lost: 0 }";
         let expected = [
             "Queue { ready: [",
@@ -305,12 +380,12 @@ mod tests {
             "  done: 7, lost: 0 }",
         ];
         assert_eq!(
-            text(&rows(ShownDiffSides::New, value, value, 40)),
+            join_rows(&render_diff(ShownDiffSides::New, value, value, 40)),
             expected.join("\n")
         );
     }
 
-    fn value() -> impl Strategy<Value = String> {
+    fn arbitrary_value() -> impl Strategy<Value = String> {
         "[0-2]|\"ä, \\(\"".prop_recursive(4, 24, 4, |inner| {
             (0..3, prop::collection::vec(inner, 0..4)).prop_map(|(kind, parts)| {
                 let fields: Vec<_> = parts
@@ -329,16 +404,27 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_side_is_whole_and_fits_its_room(old in value(), new in value(), room in 5_u16..60) {
-            let short = ShownDiffSides::Change.one_row(&pairs_of(&state(&old), &state(&new))[0], room);
-            prop_assert!(short.width() <= room);
-            for (shows, own) in [(ShownDiffSides::Old, &old), (ShownDiffSides::New, &new)] {
-                let rows = rows(shows, &old, &new, room);
-                prop_assert_eq!(text(&rows).replace([' ', '\n'], ""), own.replace(' ', ""));
-                prop_assert!(rows.iter().all(|row| row.width() <= room), "{}", text(&rows));
+        fn renders_each_side_completely_within_max_width(
+            old in arbitrary_value(),
+            new in arbitrary_value(),
+            max_width in 5_u16..60,
+        ) {
+            let truncated_row = ShownDiffSides::Change
+                .render_truncated_row(&pairs_of(&state_with_value(&old), &state_with_value(&new))[0], max_width);
+            prop_assert!(truncated_row.width() <= max_width);
+
+            for (side, expected) in [(ShownDiffSides::Old, &old), (ShownDiffSides::New, &new)] {
+                let rows = render_diff(side, &old, &new, max_width);
+                prop_assert_eq!(join_rows(&rows).replace([' ', '\n'], ""), expected.replace(' ', ""));
+                prop_assert!(rows.iter().all(|row| row.width() <= max_width), "{}", join_rows(&rows));
             }
-            let mut pieces = rows(ShownDiffSides::Change, &old, &new, room).into_iter().flat_map(|row| row.0);
-            prop_assert_eq!(pieces.any(|(_, tone)| !matches!(tone, DiffTextRole::Plain | DiffTextRole::Faint)), old != new);
+
+            let mut spans = render_diff(ShownDiffSides::Change, &old, &new, max_width)
+                .into_iter()
+                .flat_map(|row| row.spans);
+            let has_marked_text =
+                spans.any(|(_, role)| !matches!(role, DiffTextRole::Plain | DiffTextRole::Faint));
+            prop_assert_eq!(has_marked_text, old != new);
         }
     }
 }

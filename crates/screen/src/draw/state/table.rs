@@ -1,4 +1,4 @@
-//! The names and values of a state, as a table. If room is short, the differences keep theirs.
+//! A table with the names and values of a state. If room is short, differences have priority.
 
 use raft_server::machine::plain;
 use ratatui::buffer::Buffer;
@@ -10,13 +10,14 @@ use crate::describe::values::ValueDiff;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
 
-/// The columns for the sign before a name.
+/// Width of the sign before a name, with a space on each side.
 const GUTTER: u16 = 3;
-/// The columns between a name and its value, and after a value.
+/// The gap between a name and its value, and after a value.
 const GAP: u16 = 2;
-/// One long name must not take the room of all values.
-const NAME_MAX: u16 = 28;
+/// Maximum width of a name. One long name must not take the room of all values.
+const MAX_NAME_WIDTH: u16 = 28;
 
+/// The rendered lines of one state, or of two states side by side.
 pub(super) struct StateDiffTable {
     name_width: u16,
     /// The width of each column of values.
@@ -26,81 +27,64 @@ pub(super) struct StateDiffTable {
 
 /// One row of a value, in one state or in both.
 struct StateDiffLine {
-    /// The name, in the first line of a value.
+    /// The value's name. Only the first line of a value has it.
     name: Option<String>,
+    /// The symbol that marks a difference, in the first line of a value.
     sign: Option<(char, DiffTextRole)>,
+    /// One cell for each state that is shown.
     cells: Vec<StateDiffSpans>,
     priority: StateDiffLinePriority,
 }
 
-/// The lines get their rows in this order.
+/// If not all lines fit, they are kept in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum StateDiffLinePriority {
-    /// It belongs to a value with a difference.
+    /// A line of a value that differs between the states.
     Difference,
-    /// It belongs to a field. There are few, and a growing map must not push them out.
+    /// A line of a field. There are few fields, and a growing map must not push them out.
     Field,
-    /// It belongs to an entry of a map.
+    /// A line of a map entry.
     Entry,
 }
 
 impl StateDiffTable {
-    pub(super) fn of(pairs: &[ValueDiff<'_>], columns: &[ShownDiffSides], room: Size) -> Self {
-        let longest = pairs.iter().map(|pair| width(pair.label)).max();
-        let name_width = longest.unwrap_or(0).min(NAME_MAX).min(room.width / 3);
-        let count = u16::try_from(columns.len()).unwrap_or(1);
-        let value_width = (room.width.saturating_sub(GUTTER + name_width + GAP) / count).saturating_sub(GAP);
+    /// Renders the values with one column for each of `sides`, and expands them as far as
+    /// `max_size` allows.
+    pub(super) fn new(diffs: &[ValueDiff<'_>], sides: &[ShownDiffSides], max_size: Size) -> Self {
+        let widest_name = diffs.iter().map(|diff| width(diff.label)).max().unwrap_or(0);
+        let name_width = widest_name.min(MAX_NAME_WIDTH).min(max_size.width / 3);
 
-        // A value opens only if all of its rows fit. Otherwise a part could seem to belong to the row above
-        // it.
-        let mut values: Vec<Vec<StateDiffLine>> = pairs
-            .iter()
-            .map(|pair| summary(pair, columns, value_width))
-            .collect();
-        let mut spare = usize::from(room.height).checked_sub(values.iter().map(Vec::len).sum());
+        let side_count = u16::try_from(sides.len()).unwrap_or(1);
+        let width_after_names = max_size.width.saturating_sub(GUTTER + name_width + GAP);
+        let value_width = (width_after_names / side_count).saturating_sub(GAP);
 
-        let mut places: Vec<usize> = (0..pairs.len()).collect();
-        places.sort_by_key(|place| !pairs[*place].differs());
-        for place in places {
-            let pair = &pairs[place];
-            if spare.is_none() && !pair.differs() {
-                break;
-            }
-
-            let opened = lines_of(pair, columns, |shown| shown.rows(pair, value_width));
-            let available = spare.unwrap_or(0) + values[place].len();
-            if opened.len() <= available {
-                spare = spare.map(|_| available - opened.len());
-                values[place] = opened;
-            }
-        }
-
-        let lines = values.into_iter().flatten().collect();
         Self {
             name_width,
             value_width,
-            lines,
+            lines: render_lines(diffs, sides, value_width, max_size.height),
         }
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub(super) fn line_count(&self) -> usize {
         self.lines.len()
     }
 
-    /// Divides an area into as many columns as the widest line allows.
-    pub(super) fn columns(&self, area: Rect) -> Vec<Rect> {
+    /// Splits an area into as many columns as fit, each wide enough for the widest line.
+    pub(super) fn split_into_columns(&self, area: Rect) -> Vec<Rect> {
         let cells = self.lines.iter().flat_map(|line| &line.cells);
-        let widest = cells.map(StateDiffSpans::width).max().unwrap_or(0);
-        let pitch = GUTTER + self.name_width + GAP + widest + GAP;
+        let widest_value = cells.map(StateDiffSpans::width).max().unwrap_or(0);
+        let column_width = GUTTER + self.name_width + GAP + widest_value + GAP;
+        let column_count = (area.width / column_width).max(1);
 
-        let column = |place: u16| Rect {
-            x: area.x + place * pitch,
-            width: pitch.min(area.width),
+        let column_area = |index: u16| Rect {
+            x: area.x + index * column_width,
+            width: column_width.min(area.width),
             ..area
         };
-        (0..(area.width / pitch).max(1)).map(column).collect()
+        (0..column_count).map(column_area).collect()
     }
 
+    /// Writes a title above each column of values.
     pub(super) fn draw_titles<'a>(
         &self,
         titles: impl Iterator<Item = &'a str>,
@@ -115,118 +99,194 @@ impl StateDiffTable {
         }
     }
 
-    /// Draws the lines into one column after the other. Returns the number of those that are left out.
-    pub(super) fn draw(&self, columns: &[Rect], theme: &Theme, buffer: &mut Buffer) -> usize {
-        let rows = columns
+    /// Draws the lines, filling one column after the other. Returns the number of lines that didn't
+    /// fit.
+    pub(super) fn draw_lines(&self, columns: &[Rect], theme: &Theme, buffer: &mut Buffer) -> usize {
+        let screen_rows = columns
             .iter()
             .flat_map(|area| (0..area.height).map(|row| (*area, row)));
-        let mut visible: Vec<usize> = (0..self.len()).collect();
-        visible.sort_by_key(|place| self.lines[*place].priority);
-        visible.truncate(rows.clone().count());
-        visible.sort_unstable();
+        let visible_indices = self.choose_visible_lines(screen_rows.clone().count());
 
-        for (&place, (area, row)) in visible.iter().zip(rows) {
-            let continues = self.lines.get(place + 1).is_some_and(|next| next.name.is_none());
-            let is_cut = continues && visible.binary_search(&(place + 1)).is_err();
-            self.draw_line(
-                &self.lines[place],
-                is_cut,
-                theme,
-                &mut Pen::new(buffer, area, row),
-            );
+        for (&index, (area, row)) in visible_indices.iter().zip(screen_rows) {
+            // A line without a name continues the value of the line before it.
+            let next_index = index + 1;
+            let value_continues = self.lines.get(next_index).is_some_and(|line| line.name.is_none());
+            let is_cut_off = value_continues && visible_indices.binary_search(&next_index).is_err();
+
+            let mut pen = Pen::new(buffer, area, row);
+            self.draw_line(&self.lines[index], is_cut_off, theme, &mut pen);
         }
-        self.len() - visible.len()
+        self.line_count() - visible_indices.len()
     }
 
-    fn draw_line(&self, line: &StateDiffLine, is_cut: bool, theme: &Theme, pen: &mut Pen<'_>) {
-        let (sign, tone) = line.sign.unwrap_or((' ', DiffTextRole::Plain));
+    /// Returns the indices of up to `max_count` lines with the highest priority, in ascending
+    /// order.
+    fn choose_visible_lines(&self, max_count: usize) -> Vec<usize> {
+        let mut indices: Vec<usize> = (0..self.line_count()).collect();
+        indices.sort_by_key(|index| self.lines[*index].priority);
+        indices.truncate(max_count);
+        indices.sort_unstable();
+        indices
+    }
+
+    /// Draws the sign, the name and the cells of a line. If `is_cut_off`, each cell ends with `…`.
+    fn draw_line(&self, line: &StateDiffLine, is_cut_off: bool, theme: &Theme, pen: &mut Pen<'_>) {
+        let (sign, sign_role) = line.sign.unwrap_or((' ', DiffTextRole::Plain));
+        let sign_style = diff_text_style(sign_role, theme);
         let name = fit(line.name.as_deref().unwrap_or_default(), self.name_width);
         pen.skip(1)
-            .put(sign, style_of(tone, theme).remove_modifier(Modifier::CROSSED_OUT))
+            .put(sign, sign_style.remove_modifier(Modifier::CROSSED_OUT))
             .skip(1)
-            .write(&name, theme.strong.patch(style_of(tone, theme)))
+            .write(&name, theme.strong.patch(sign_style))
             .skip(self.name_width - width(&name) + GAP);
 
+        let end_marker = if is_cut_off { glyph::ELLIPSIS } else { ' ' };
         for cell in &line.cells {
-            for (text, tone) in &cell.0 {
-                pen.write(text, style_of(*tone, theme));
+            for (text, role) in &cell.spans {
+                pen.write(text, diff_text_style(*role, theme));
             }
-            let end = if is_cut { glyph::ELLIPSIS } else { ' ' };
-            pen.put(end, theme.faint)
-                .skip(self.value_width.saturating_sub(cell.width()) + GAP - 1);
+
+            // The end marker takes one column of the gap.
+            let padding = self.value_width.saturating_sub(cell.width()) + GAP - 1;
+            pen.put(end_marker, theme.faint).skip(padding);
         }
     }
 }
 
-/// Returns one line for a value, and one for each of its parts that differ.
-fn summary(pair: &ValueDiff<'_>, columns: &[ShownDiffSides], room: u16) -> Vec<StateDiffLine> {
-    let mut differences = pair.differences();
-    let is_replaced = differences.first().is_some_and(|(path, _)| path.is_empty());
-    if is_replaced {
-        differences.clear();
+/// Renders all values. Each starts collapsed, and is expanded if `max_height` leaves room for it.
+fn render_lines(
+    diffs: &[ValueDiff<'_>],
+    sides: &[ShownDiffSides],
+    value_width: u16,
+    max_height: u16,
+) -> Vec<StateDiffLine> {
+    let mut lines_by_value: Vec<Vec<StateDiffLine>> = diffs
+        .iter()
+        .map(|diff| render_collapsed_value(diff, sides, value_width))
+        .collect();
+    let collapsed_height: usize = lines_by_value.iter().map(Vec::len).sum();
+    let is_overflowing = collapsed_height > usize::from(max_height);
+    let mut spare_rows = usize::from(max_height).saturating_sub(collapsed_height);
+
+    // Expand the values that differ first.
+    let mut expansion_order: Vec<usize> = (0..diffs.len()).collect();
+    expansion_order.sort_by_key(|index| !diffs[*index].differs());
+
+    for index in expansion_order {
+        let diff = &diffs[index];
+        if is_overflowing && !diff.differs() {
+            break;
+        }
+
+        // Expand a value only if all its rows fit. Otherwise a part could seem to belong to the row
+        // above it.
+        let expanded_lines = build_value_lines(diff, sides, |side| side.render_all_rows(diff, value_width));
+        let available_rows = spare_rows + lines_by_value[index].len();
+        if expanded_lines.len() <= available_rows {
+            if !is_overflowing {
+                spare_rows = available_rows - expanded_lines.len();
+            }
+            lines_by_value[index] = expanded_lines;
+        }
     }
 
-    lines_of(pair, columns, |shown| {
-        // The rows below show the old parts.
-        let shows_first = if shown == ShownDiffSides::Change && !differences.is_empty() {
+    lines_by_value.into_iter().flatten().collect()
+}
+
+/// Renders one truncated line for a value, and one line for each of its parts that differs.
+fn render_collapsed_value(
+    diff: &ValueDiff<'_>,
+    sides: &[ShownDiffSides],
+    max_width: u16,
+) -> Vec<StateDiffLine> {
+    // An empty path means that the value differs as a whole, which the first line already shows.
+    let mut differing_parts = diff.differences();
+    let is_replaced_entirely = differing_parts.first().is_some_and(|(path, _)| path.is_empty());
+    if is_replaced_entirely {
+        differing_parts.clear();
+    }
+
+    build_value_lines(diff, sides, |side| {
+        // If the rows below show the old parts, the first row needs only the new value.
+        let first_row_side = if side == ShownDiffSides::Change && !differing_parts.is_empty() {
             ShownDiffSides::New
         } else {
-            shown
+            side
         };
-        let parts = differences
-            .iter()
-            .map(|(path, part)| shown.difference(path, part, room));
-        [shows_first.one_row(pair, room)]
-            .into_iter()
-            .chain(parts)
-            .collect()
+
+        let mut rows = vec![first_row_side.render_truncated_row(diff, max_width)];
+        for (path, part) in &differing_parts {
+            rows.push(side.render_difference_row(path, part, max_width));
+        }
+        rows
     })
 }
 
-/// Puts the rows of a value in each column side by side. Returns at least one line.
-fn lines_of(
-    pair: &ValueDiff<'_>,
-    columns: &[ShownDiffSides],
-    rows_in: impl Fn(ShownDiffSides) -> Vec<StateDiffSpans>,
+/// Renders a value once for each of `sides`, and puts the resulting rows side by side. Returns at
+/// least one line.
+fn build_value_lines(
+    diff: &ValueDiff<'_>,
+    sides: &[ShownDiffSides],
+    render_side: impl Fn(ShownDiffSides) -> Vec<StateDiffSpans>,
 ) -> Vec<StateDiffLine> {
-    let rows: Vec<Vec<StateDiffSpans>> = columns.iter().copied().map(rows_in).collect();
-    let line = |place: usize| {
-        let cells: Vec<StateDiffSpans> = rows
+    let rows_by_side: Vec<Vec<StateDiffSpans>> = sides.iter().copied().map(render_side).collect();
+    let line_count = rows_by_side.iter().map(Vec::len).max().unwrap_or(1);
+    let priority = choose_line_priority(diff);
+
+    let mut lines = Vec::new();
+    for index in 0..line_count {
+        // A side with fewer rows gets empty cells.
+        let cells = rows_by_side
             .iter()
-            .map(|own| own.get(place).cloned().unwrap_or_default())
+            .map(|rows| rows.get(index).cloned().unwrap_or_default())
             .collect();
-        let is_first = place == 0;
-        let priority = if pair.differs() {
-            StateDiffLinePriority::Difference
-        } else if pair.label.ends_with(']') {
-            StateDiffLinePriority::Entry
-        } else {
-            StateDiffLinePriority::Field
-        };
-        StateDiffLine {
-            name: is_first.then(|| plain(pair.label)),
-            sign: sign_of(pair, columns[0]).filter(|_| is_first),
+        lines.push(StateDiffLine {
+            name: None,
+            sign: None,
             cells,
             priority,
-        }
-    };
-    (0..rows.iter().map(Vec::len).max().unwrap_or(1))
-        .map(line)
-        .collect()
+        });
+    }
+
+    if let Some(first_line) = lines.first_mut() {
+        first_line.name = Some(plain(diff.label));
+        first_line.sign = choose_difference_sign(diff, sides[0]);
+    }
+    lines
 }
 
-fn sign_of(pair: &ValueDiff<'_>, shown: ShownDiffSides) -> Option<(char, DiffTextRole)> {
-    match (pair.old, pair.new) {
-        _ if !pair.differs() => None,
-        _ if shown != ShownDiffSides::Change => Some((glyph::CONFLICT, DiffTextRole::Changed)),
+fn choose_line_priority(diff: &ValueDiff<'_>) -> StateDiffLinePriority {
+    // The name of a map entry looks like `locks[9]`.
+    let is_map_entry = diff.label.ends_with(']');
+
+    if diff.differs() {
+        StateDiffLinePriority::Difference
+    } else if is_map_entry {
+        StateDiffLinePriority::Entry
+    } else {
+        StateDiffLinePriority::Field
+    }
+}
+
+/// Returns the symbol before the name of a value that differs, e.g. `+` for an added value. If two
+/// states are side by side, it is always `≠`.
+fn choose_difference_sign(diff: &ValueDiff<'_>, side: ShownDiffSides) -> Option<(char, DiffTextRole)> {
+    if !diff.differs() {
+        return None;
+    }
+    if side != ShownDiffSides::Change {
+        return Some((glyph::CONFLICT, DiffTextRole::Changed));
+    }
+
+    match (diff.old, diff.new) {
         (None, _) => Some(('+', DiffTextRole::Added)),
         (_, None) => Some(('−', DiffTextRole::Removed)),
         (Some(_), Some(_)) => Some((glyph::HERE, DiffTextRole::Changed)),
     }
 }
 
-fn style_of(tone: DiffTextRole, theme: &Theme) -> Style {
-    match tone {
+fn diff_text_style(role: DiffTextRole, theme: &Theme) -> Style {
+    match role {
         DiffTextRole::Plain => Style::new(),
         DiffTextRole::Faint | DiffTextRole::Replaced => theme.faint,
         DiffTextRole::Added => theme.good.add_modifier(Modifier::BOLD),
@@ -241,7 +301,7 @@ mod tests {
     use crate::describe::values::pairs_of;
     use crate::state::view::ThemeName;
 
-    fn state(last_token: u64) -> Vec<(String, String)> {
+    fn state_with_ten_locks(last_token: u64) -> Vec<(String, String)> {
         let lock = |number: u64| {
             let token = if number == 9 { last_token } else { number };
             let lease =
@@ -254,26 +314,29 @@ mod tests {
             .collect()
     }
 
-    fn drawn(columns: &[ShownDiffSides], area: Rect) -> (Vec<String>, usize) {
-        let [old, new] = [state(9), state(12)];
-        let table = StateDiffTable::of(&pairs_of(&old, &new), columns, area.as_size());
+    /// Draws a change of one lock. Returns the rows of `area`, and the number of lines that didn't
+    /// fit.
+    fn draw_lock_change(sides: &[ShownDiffSides], area: Rect) -> (Vec<String>, usize) {
+        let old = state_with_ten_locks(9);
+        let new = state_with_ten_locks(12);
+        let table = StateDiffTable::new(&pairs_of(&old, &new), sides, area.as_size());
         let mut buffer = Buffer::empty(area);
-        let left_out = table.draw(&[area], &Theme::named(ThemeName::Dark), &mut buffer);
+        let hidden_count = table.draw_lines(&[area], &Theme::named(ThemeName::Dark), &mut buffer);
 
-        let row = |y| {
+        let read_row = |y| {
             (0..area.width)
                 .map(|x| buffer[(x, y)].symbol())
                 .collect::<String>()
         };
-        (
-            (0..area.height).map(|y| row(y).trim_end().to_owned()).collect(),
-            left_out,
-        )
+        let rows = (0..area.height)
+            .map(|y| read_row(y).trim_end().to_owned())
+            .collect();
+        (rows, hidden_count)
     }
 
     #[test]
-    fn a_change_and_the_fields_come_before_the_rest_of_a_map() {
-        let (rows, left_out) = drawn(&[ShownDiffSides::Change], Rect::new(0, 0, 56, 4));
+    fn prefers_changes_and_fields_over_other_map_entries() {
+        let (rows, hidden_count) = draw_lock_change(&[ShownDiffSides::Change], Rect::new(0, 0, 56, 4));
         let expected = [
             r#"   locks[0]  Lock { waiters: ["ann", "bob"], queue: […"#,
             r#" ▸ locks[9]  Lock { waiters: ["ann", "bob"],"#,
@@ -281,11 +344,11 @@ mod tests {
             r"   grants    7",
         ];
         assert_eq!(rows, expected);
-        assert_eq!(left_out, 8);
+        assert_eq!(hidden_count, 8);
     }
 
     #[test]
-    fn a_value_without_room_lists_its_differences_by_their_paths() {
+    fn collapsed_value_lists_its_differences_by_path() {
         let queue = |value: &str| [("mail".to_owned(), value.to_owned())];
         let old = queue(
             "Queue { ready: [Job(1), Job(2), Job(3), Job(4), Job(5)], leased: {}, last: Some((1, 2)) }",
@@ -296,12 +359,12 @@ mod tests {
 
         let text = |line: &StateDiffLine| {
             line.cells[0]
-                .0
+                .spans
                 .iter()
                 .map(|(text, _)| &text[..])
                 .collect::<String>()
         };
-        let table = StateDiffTable::of(&pairs_of(&old, &new), &[ShownDiffSides::Change], Size::new(36, 4));
+        let table = StateDiffTable::new(&pairs_of(&old, &new), &[ShownDiffSides::Change], Size::new(36, 4));
         let expected = [
             "Queue { ready: [Job(1), …",
             "− .ready[1]: Job(2)",
@@ -312,14 +375,14 @@ mod tests {
     }
 
     #[test]
-    fn a_table_can_be_drawn_into_any_room() {
-        for columns in [
+    fn draws_table_at_any_width() {
+        for sides in [
             &[ShownDiffSides::Change][..],
             &[ShownDiffSides::Old, ShownDiffSides::New],
         ] {
             for width in 1..60 {
-                let (rows, left_out) = drawn(columns, Rect::new(0, 0, width, 3));
-                assert!(left_out >= 8, "{rows:?}");
+                let (rows, hidden_count) = draw_lock_change(sides, Rect::new(0, 0, width, 3));
+                assert!(hidden_count >= 8, "{rows:?}");
             }
         }
     }
