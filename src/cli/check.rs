@@ -1,4 +1,4 @@
-//! `raft-play check`: plays a file without a screen, and names what would fail in front of a class.
+//! `raft-play check`: plays a file without a screen, and reports what would fail in class.
 
 mod slides;
 
@@ -19,7 +19,7 @@ use raft_play_files::lesson::Step;
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::text::read_text;
-use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
+use raft_play_files::save::{BYTES_MAX, Past, SavedRun, Shelf};
 use raft_play_screen::__private::lesson;
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::MachineVtable;
@@ -76,15 +76,17 @@ pub(crate) struct CheckArgs {
     rules: RuleArgs,
 }
 
-/// The findings of a file.
+/// The mistakes and remarks that were found in one file.
 struct DocumentFindings {
     name: String,
     findings: Vec<AuthorFinding>,
 }
 
+/// Checks the file that `args` names and prints the findings. With `--slides`, also exports slides.
 pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let shelf = start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20);
-    let options = StartArgs {
+    let save_limit_mib = BYTES_MAX >> 20;
+    let shelf = start::shelf(MachineVtable::key_value(), save_limit_mib);
+    let start_args = StartArgs {
         file: args.file.as_deref(),
         open: args.open.clone(),
         nodes: args.nodes,
@@ -94,94 +96,96 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
         ..StartArgs::default()
     };
 
-    let mut start = match RunStartSpec::read(&shelf, options)? {
+    // A file that can't start a run comes back with a suggestion of the subcommand that reads it.
+    let start = match RunStartSpec::read(&shelf, start_args)? {
         Ok(start) => start,
         Err(suggestion) if suggestion.command == "experiment" && args.slides.is_none() => {
-            return report(&[of_experiment(&suggestion.file, args, out)?], out);
+            let document = check_experiment(&suggestion.file, args, out)?;
+            return print_findings(&[document], out);
         }
-        Err(reader) => return Err(reader.into()),
+        Err(suggestion) => return Err(suggestion.into()),
     };
 
-    let subject = start.subject.clone();
-    let export = args
-        .slides
-        .as_deref()
-        .map(|folder| slides::SlideExport::of(&start, folder, &args.page));
-    let export = export.transpose()?;
+    let export = match &args.slides {
+        Some(folder) => Some(slides::SlideExport::new(&start, folder, &args.page)?),
+        None => None,
+    };
 
-    let checked = match subject {
-        _ if start.commands.is_some() => vec![of_script(&shelf, start, out)?],
+    let documents = match start.subject.clone() {
+        _ if start.commands.is_some() => vec![check_script_file(&shelf, start, out)?],
         RunSubject::Task(task) => return grade::check_task(&task, args.open.student.as_deref(), out),
-        RunSubject::Slides(name) => of_slides(&shelf, &name, out)?,
-        RunSubject::Save(name) if start.is_plain() => vec![of_scene(
-            &shelf.load_run(&name)?,
-            &text_of(&shelf, &name),
-            &name,
-            false,
-        )?],
-        _ => {
-            let mut checked = Vec::new();
-            for PreparedCluster { source, name, .. } in start.clusters::<KeyValue>(&shelf)? {
-                if let WorldSource::Save(save, _) = source {
-                    checked.push(of_scene(&(*save).into(), &text_of(&shelf, &name), &name, false)?);
-                }
-            }
-            checked
+        RunSubject::Slides(name) => check_lecture(&shelf, &name, out)?,
+        RunSubject::Save(name) if start.is_plain() => {
+            let run = shelf.load_run(&name)?;
+            vec![check_saved_scene(&shelf, &run, &name, false)?]
         }
+        _ => check_prepared_scenes(&shelf, start)?,
     };
 
-    // A text that is too long still has pictures.
-    let mut findings = checked.iter().flat_map(|checked| &checked.findings);
-    if let Some(export) = export.filter(|_| !findings.any(|finding| finding.is_mistake)) {
-        export.write(shelf, out)?;
+    // Only mistakes prevent the export. A slide whose text is too long still gets its picture.
+    let has_mistake = documents
+        .iter()
+        .flat_map(|document| &document.findings)
+        .any(|finding| finding.is_mistake);
+    if !has_mistake && let Some(export) = export {
+        export.write_files(shelf, out)?;
     }
-    report(&checked, out)
+
+    print_findings(&documents, out)
 }
 
-/// Returns the text of a file or an included scene, or an empty text. Its reader says why it can't be read.
-fn text_of(shelf: &Shelf, name: &str) -> String {
+/// Prepares the clusters that `start` describes, and checks each one that comes from a save.
+fn check_prepared_scenes(shelf: &Shelf, mut start: RunStartSpec) -> Result<Vec<DocumentFindings>, CliError> {
+    let mut documents = Vec::new();
+    for PreparedCluster { source, name, .. } in start.clusters::<KeyValue>(shelf)? {
+        if let WorldSource::Save(save, _) = source {
+            let run = SavedRun::from(*save);
+            documents.push(check_saved_scene(shelf, &run, &name, false)?);
+        }
+    }
+    Ok(documents)
+}
+
+/// Returns the text of a scene file or of a built-in scene. The text is empty if it can't be read,
+/// because loading the scene reports that error.
+fn read_scene_text(shelf: &Shelf, name: &str) -> String {
     match shelf.file_of(name) {
         Some(path) => read_text(&path, BYTES_MAX).unwrap_or_default(),
         None => save::shipped_text(name).unwrap_or_default().to_owned(),
     }
 }
 
-fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
-    if let Some(text) = lesson::text_of(shelf, name) {
-        return Ok(vec![of_lesson(
-            shelf,
-            name,
-            &text.map_err(CliError::Usage)?,
-            out,
-        )?]);
+/// Checks a lecture, which is either one Markdown lesson or a list of scenes.
+fn check_lecture(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
+    if let Some(markdown) = lesson::text_of(shelf, name) {
+        let markdown = markdown.map_err(CliError::Usage)?;
+        return Ok(vec![check_markdown_lesson(shelf, name, &markdown, out)?]);
     }
 
     let lecture = Lecture::named(name)?;
-    let mut checked = vec![DocumentFindings {
+    let mut documents = vec![DocumentFindings {
         name: name.to_owned(),
         findings: check_scene_files(shelf, &lecture),
     }];
     for scene in &lecture.scenes {
-        let name = lecture.source_of(scene);
-        checked.push(of_scene(
-            &shelf.load_run(&name)?,
-            &text_of(shelf, &name),
-            &name,
-            true,
-        )?);
+        let scene_name = lecture.source_of(scene);
+        let run = shelf.load_run(&scene_name)?;
+        documents.push(check_saved_scene(shelf, &run, &scene_name, true)?);
     }
-    Ok(checked)
+    Ok(documents)
 }
 
-fn of_lesson(
+/// Checks a Markdown lesson. Prints the list of its slides if it has no mistakes.
+fn check_markdown_lesson(
     shelf: &Shelf,
     name: &str,
-    text: &str,
+    markdown: &str,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let lecture = lesson::read_file(shelf, name, text);
-    if lecture.mistakes().next().is_none() {
-        slides::list(&lecture, out)?;
+    let lecture = lesson::read_file(shelf, name, markdown);
+    let has_mistake = lecture.mistakes().next().is_some();
+    if !has_mistake {
+        slides::print_slide_list(&lecture, out)?;
     }
 
     let mut findings = lesson::overflows(&lecture);
@@ -193,115 +197,135 @@ fn of_lesson(
     })
 }
 
-/// `text` is the file of the scene.
-fn of_scene(
+/// Checks that the steps of a scene play, and that its notes fit on the screen.
+fn check_saved_scene(
+    shelf: &Shelf,
     run: &SavedRun,
-    text: &str,
     name: &str,
     is_in_lecture: bool,
 ) -> Result<DocumentFindings, CliError> {
+    // Findings take their line numbers from the text of the file.
+    let file_text = read_scene_text(shelf, name);
     let name = name.to_owned();
 
-    // A lecture shows the bookmarks in place of the notes.
-    if let Some(past) = run.past.as_ref().filter(|past| has_marks(past)) {
-        let written = write_lesson(past, labels_in(run), &name, FirstSlideMoment::Start);
-        let written = written.map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
-        let lecture = lesson::read_written(&written, &name).map_err(CliError::Usage)?;
-        let too_long = lesson::overflows(&lecture).into_iter();
-        let findings = too_long
-            .map(|it| {
-                AuthorFinding::of_loss(
-                    SlideContentProblem::TooLong,
-                    1,
-                    format!("a bookmark: {}", it.text),
-                )
-            })
-            .collect();
+    // If the run has bookmarks, a lecture shows them instead of the notes.
+    if let Some(past) = &run.past
+        && has_marks(past)
+    {
+        let findings = find_overlong_bookmarks(run, past, &name)?;
         return Ok(DocumentFindings { name, findings });
     }
 
-    let mut findings = check_scene(&run.save, text, is_in_lecture)?;
-    for (place, step) in run.save.notes.iter().enumerate() {
-        let problem = texts_of(step).find_map(lesson::overflow);
-        findings.extend(problem.map(|problem| AuthorFinding::mistake(line_of_note(text, place), problem)));
+    let mut findings = check_scene(&run.save, &file_text, is_in_lecture)?;
+    for (note_index, step) in run.save.notes.iter().enumerate() {
+        if let Some(overflow) = collect_audience_texts(step)
+            .into_iter()
+            .find_map(lesson::overflow)
+        {
+            let line = line_of_note(&file_text, note_index);
+            findings.push(AuthorFinding::mistake(line, overflow));
+        }
     }
     findings.sort_by_key(|finding| finding.line);
     Ok(DocumentFindings { name, findings })
 }
 
-fn texts_of(step: &Step) -> impl Iterator<Item = &str> {
-    let of_lecture = step
-        .lecture
-        .iter()
-        .flat_map(|note| [Some(&note.show), note.then.as_ref()]);
-    let texts = [Some(&step.text), step.answer.as_ref()]
-        .into_iter()
-        .chain(of_lecture);
-    texts.flatten().map(String::as_str)
+/// Turns the bookmarks of a run into slides, and returns a finding for each text that doesn't fit.
+fn find_overlong_bookmarks(run: &SavedRun, past: &Past, name: &str) -> Result<Vec<AuthorFinding>, CliError> {
+    let exported_lesson = write_lesson(past, labels_in(run), name, FirstSlideMoment::Start)
+        .map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
+    let lecture = lesson::read_written(&exported_lesson, name).map_err(CliError::Usage)?;
+
+    // The line numbers of the generated lesson mean nothing in the scene's file.
+    let first_line = 1;
+    let findings = lesson::overflows(&lecture).into_iter().map(|overflow| {
+        let text = format!("a bookmark: {}", overflow.text);
+        AuthorFinding::of_loss(SlideContentProblem::TooLong, first_line, text)
+    });
+    Ok(findings.collect())
 }
 
-fn of_script(
+/// Returns every text that a step can show: its note, its answer, and their versions for a lecture.
+fn collect_audience_texts(step: &Step) -> Vec<&str> {
+    let mut texts = vec![step.text.as_str()];
+    if let Some(answer) = &step.answer {
+        texts.push(answer);
+    }
+    if let Some(lecture_note) = &step.lecture {
+        texts.push(&lecture_note.show);
+        if let Some(follow_up) = &lecture_note.then {
+            texts.push(follow_up);
+        }
+    }
+    texts
+}
+
+/// Plays the script of `start` on its cluster, and returns the findings. `start` must have a
+/// script.
+fn check_script_file(
     shelf: &Shelf,
     mut start: RunStartSpec,
     out: &mut impl Write,
 ) -> Result<DocumentFindings, CliError> {
-    let mut cluster = start
-        .clusters::<KeyValue>(shelf)?
-        .pop()
-        .expect("a start has a cluster");
+    let mut clusters = start.clusters::<KeyValue>(shelf)?;
+    let mut cluster = clusters.pop().expect("a start has a cluster");
     let ScriptCommands { path, mut form } = cluster.commands.take().expect("the start has commands");
     let name = path.display().to_string();
 
-    if let ScriptForm::Timed(written) | ScriptForm::Recorded(written) = &form
-        && let Some(task) = written.script.task.as_deref().map(neutralised)
+    // A script that names a task is a homework solution.
+    if let ScriptForm::Timed(script_file) | ScriptForm::Recorded(script_file) = &form
+        && let Some(task) = script_file.script.task.as_deref().map(neutralised)
     {
         let problem = format!("this is a solution. It plays in its task: raft-play grade {task} {name}");
         return Err(CliError::Usage(problem));
     }
+
     if let WorldSource::Fresh { nodes, seed, .. } = cluster.source {
-        writeln!(
-            out,
-            "The script plays on --nodes {} --seed {seed}.",
-            nodes.unwrap_or(start::NODES)
-        )?;
+        let nodes = nodes.unwrap_or(start::NODES);
+        writeln!(out, "The script plays on --nodes {nodes} --seed {seed}.")?;
     }
 
-    if let Some(refusal) = cluster.hold_to_task(&mut form)? {
+    let task_refusal = cluster.hold_to_task(&mut form)?;
+    if let Some(refusal) = task_refusal {
         let findings = vec![AuthorFinding::mistake(refusal.line, refusal.problem)];
         return Ok(DocumentFindings { name, findings });
     }
 
     let rehearsal = cluster.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
     let findings = match form {
-        ScriptForm::Timed(written) | ScriptForm::Recorded(written) => {
-            check_script(rehearsal, &written.orders)
+        ScriptForm::Timed(script_file) | ScriptForm::Recorded(script_file) => {
+            check_script(rehearsal, &script_file.orders)
         }
-        ScriptForm::Plain(plain) => {
-            lesson::around_file(shelf, &name, |around| plain.play(rehearsal, around)).findings
+        ScriptForm::Plain(script) => {
+            lesson::around_file(shelf, &name, |host| script.play(rehearsal, host)).findings
         }
         ScriptForm::Exact(_) => unreachable!("a lesson and a share code take no script"),
     };
     Ok(DocumentFindings { name, findings })
 }
 
-/// Plays the first trial of each case.
-fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<DocumentFindings, CliError> {
+/// Prints the remarks on an experiment, and checks one trial of each of its cases.
+fn check_experiment(
+    name: &str,
+    args: &CheckArgs,
+    out: &mut impl Write,
+) -> Result<DocumentFindings, CliError> {
     if args.nodes.is_some() || args.commands.is_some() {
         let problem = format!("{name} has its own clusters and commands. Leave out --nodes and --commands");
         return Err(CliError::Usage(problem));
     }
-
     let experiment = experiment::named(name)?.with_rules(args.rules.is_figure_2, &args.rules.broken);
-    let on_names = experiment.cases.iter().find_map(|case| case.labels().remark());
-    let mut remarks = Vec::from_iter(on_names.map(str::to_owned));
-    remarks.extend(experiment.remark_on_settings());
-    remarks.extend(
-        experiment
-            .measure
-            .condition()
-            .into_iter()
-            .flat_map(ambiguities_in),
-    );
+
+    let mut remarks = Vec::new();
+    if let Some(remark) = experiment.cases.iter().find_map(|case| case.labels().remark()) {
+        remarks.push(remark.to_owned());
+    }
+    if let Some(remark) = experiment.remark_on_settings() {
+        remarks.push(remark);
+    }
+    if let Some(condition) = experiment.measure.condition() {
+        remarks.extend(ambiguities_in(condition));
+    }
     for remark in remarks {
         writeln!(out, "{}: remark: {remark}", neutralised(name))?;
     }
@@ -309,55 +333,51 @@ fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<D
     let seed = args.seed.unwrap_or(1);
     let mut findings = Vec::new();
     for case in &experiment.cases {
-        let trial = experiment.trial(case, seed);
-        let trial =
-            trial.map_err(|error| CliError::Usage(format!("trial {}/{seed}: {error}", case.name())))?;
+        let trial = experiment
+            .trial(case, seed)
+            .map_err(|error| CliError::Usage(format!("trial {}/{seed}: {error}", case.name())))?;
         findings.extend(check_scene(&trial, "", false)?);
     }
     findings.dedup();
+
     Ok(DocumentFindings {
         name: name.to_owned(),
         findings,
     })
 }
 
-fn report(checked: &[DocumentFindings], out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let mut mistakes = 0;
-    for DocumentFindings { name, findings } in checked {
+/// Prints each finding, e.g. `a.md: line 7: remark: …`, and then a verdict, e.g. `2 mistakes.`
+///
+/// The exit code is a failure if there is a mistake, or if a text is too long for the screen.
+fn print_findings(documents: &[DocumentFindings], out: &mut impl Write) -> Result<ExitCode, CliError> {
+    for DocumentFindings { name, findings } in documents {
+        let name = neutralised(name);
         for finding in findings {
-            let kind = if finding.is_mistake { "" } else { "remark: " };
-            writeln!(
-                out,
-                "{}: line {}: {kind}{}",
-                neutralised(name),
-                finding.line,
-                finding.text
-            )?;
-            mistakes += usize::from(finding.is_mistake);
+            let prefix = if finding.is_mistake { "" } else { "remark: " };
+            writeln!(out, "{name}: line {}: {prefix}{}", finding.line, finding.text)?;
         }
     }
 
-    let findings = checked.iter().flat_map(|checked| &checked.findings);
-    let is_too_long = findings
-        .clone()
-        .any(|finding| finding.loss == Some(SlideContentProblem::TooLong));
-    let changes_text = findings
-        .clone()
-        .any(|finding| finding.loss.is_some_and(SlideContentProblem::changes_text));
-    let verdict = match mistakes {
-        0 if changes_text => "No command fails.".to_owned(),
+    let all_findings = || documents.iter().flat_map(|document| &document.findings);
+    let content_problems = || all_findings().filter_map(|finding| finding.loss);
+    let mistake_count = all_findings().filter(|finding| finding.is_mistake).count();
+    let has_overlong_text = content_problems().any(|problem| problem == SlideContentProblem::TooLong);
+    let has_changed_text = content_problems().any(SlideContentProblem::changes_text);
+
+    let verdict = match mistake_count {
+        0 if has_changed_text => "No command fails.".to_owned(),
         0 => "Everything plays.".to_owned(),
         1 => "1 mistake.".to_owned(),
         count => format!("{count} mistakes."),
     };
-    match SlideContentProblem::summary(&findings) {
-        Some(losses) => writeln!(out, "{verdict} {losses}")?,
-        None if mistakes == 0 => writeln!(out, "Everything plays, and all texts fit.")?,
+    match SlideContentProblem::summary(&all_findings()) {
+        Some(summary) => writeln!(out, "{verdict} {summary}")?,
+        None if mistake_count == 0 => writeln!(out, "Everything plays, and all texts fit.")?,
         None => writeln!(out, "{verdict}")?,
     }
-    Ok(if mistakes == 0 && !is_too_long {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+
+    if mistake_count > 0 || has_overlong_text {
+        return Ok(ExitCode::FAILURE);
+    }
+    Ok(ExitCode::SUCCESS)
 }

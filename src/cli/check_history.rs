@@ -90,7 +90,10 @@ impl From<HistoryFormat> for Form {
 }
 
 /// Maximum number of keys whose violations are printed.
-const TOLD: usize = 5;
+const PRINTED_FAILURES_MAX: usize = 5;
+const BYTES_PER_MIB: usize = 1 << 20;
+/// Exit code if the memory limit was reached before a verdict.
+const EXIT_UNDECIDED: u8 = 3;
 
 /// Checks a history file and prints the result. Draws the shortest violation if the user asked for
 /// an image.
@@ -99,98 +102,118 @@ pub(super) fn check_history(
     added: &AddedCheckHistoryArgs,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let text = output::read(&args.file, args.max_bytes).map_err(|error| CliError::HistoryFile {
-        path: args.file.clone(),
-        problem: match error {
-            TextError::TooLarge { .. } => format!("{error}. --max-bytes raises the limit"),
-            error => error.to_string(),
-        },
-    })?;
-    let mut skipped = Vec::new();
-    let mut history = linearizability::read_listing_skipped(&text, args.format.map(Into::into), &mut skipped)
-        .map_err(|source| CliError::History {
-            path: args.file.clone(),
-            source,
-        })?;
-    drop(text);
+    let (mut history, skipped_lines) = read_history_file(args)?;
     if added.first_value.is_some() {
         history.unwritten.clone_from(&added.first_value);
     }
-    if history.operations.is_empty() && !skipped.is_empty() {
-        let problem = format!(
-            "there is nothing to check. No operation is complete, and none is in {}",
-            output::lines(&skipped)
-        );
-        return Err(CliError::HistoryFile {
-            path: args.file.clone(),
-            problem,
-        });
-    }
+
+    let max_memory_mib = usize::try_from(args.max_memory).unwrap_or(usize::MAX);
     let limits = Limits {
-        bytes: usize::try_from(args.max_memory)
-            .unwrap_or(usize::MAX)
-            .saturating_mul(1 << 20),
+        bytes: max_memory_mib.saturating_mul(BYTES_PER_MIB),
         ..Limits::default()
     };
-    let what = format!("checking {} operations", history.operations.len());
-    let (report, stretch) = timed(&what, || {
+    let activity = format!("checking {} operations", history.operations.len());
+    let (report, counterexample) = timed(&activity, || {
         let report = judge(&history, limits);
-        let stretch = report.failures.first().map(|failure| shorten(&history, failure));
-        (report, stretch)
+        let counterexample = report.failures.first().map(|failure| shorten(&history, failure));
+        (report, counterexample)
     });
-    tell(&history, &report, stretch.as_ref(), out)?;
-    if added.first_value.is_none()
-        && let Some(value) = timed(&what, || saving_first_value(&history, &report, limits))
-    {
-        let value = SHELL.quote(&neutralised(&value));
-        writeln!(
-            out,
-            "\nThe history is linearizable if each key begins with this value: --first-value {value}"
-        )?;
+    print_report(&history, &report, counterexample.as_ref(), out)?;
+
+    // The history may only fail because its keys did not start empty.
+    if added.first_value.is_none() {
+        let suggestion = timed(&activity, || {
+            find_linearizing_first_value(&history, &report, limits)
+        });
+        if let Some(value) = suggestion {
+            let value = SHELL.quote(&neutralised(&value));
+            writeln!(
+                out,
+                "\nThe history is linearizable if each key begins with this value: --first-value {value}"
+            )?;
+        }
     }
-    if !skipped.is_empty() {
+
+    if !skipped_lines.is_empty() {
         writeln!(
             out,
             "\nskipped, without a complete event of a client: {}",
-            output::lines(&skipped)
+            output::lines(&skipped_lines)
         )?;
     }
-    if let (Some(path), Some(stretch)) = (&args.picture, &stretch) {
-        let path = save::write_text(path, &linearizability::svg(&history, stretch), Overwrite::Replace)?;
+
+    if let (Some(path), Some(counterexample)) = (&args.picture, &counterexample) {
+        let svg = linearizability::svg(&history, counterexample);
+        let path = save::write_text(path, &svg, Overwrite::Replace)?;
         writeln!(out, "picture: {}", path.display())?;
     }
+
     Ok(match report.verdict() {
         Verdict::Linearizable => ExitCode::SUCCESS,
         Verdict::NotLinearizable => ExitCode::FAILURE,
-        Verdict::Undecided => ExitCode::from(3),
+        Verdict::Undecided => ExitCode::from(EXIT_UNDECIDED),
     })
 }
 
-/// Returns a first value with which a failed history is linearizable. The blamed operation saw it.
-fn saving_first_value(history: &History, report: &Report, limits: Limits) -> Option<String> {
-    let blamed = &history.operations[report.failures.first()?.blamed];
-    let value = match (&blamed.action, &blamed.outcome) {
-        (Action::CompareAndSet { expected, .. }, _) => expected,
-        (
-            _,
-            Outcome::Answered {
-                answer: Answer::Value(value),
-                ..
-            },
-        ) => value.as_ref()?,
-        _ => return None,
+/// Reads and parses the history file. Also returns the numbers of the lines that the parser
+/// skipped.
+fn read_history_file(args: &CheckHistoryArgs) -> Result<(History, Vec<usize>), CliError> {
+    let file_error = |problem| CliError::HistoryFile {
+        path: args.file.clone(),
+        problem,
     };
-    let other = History {
-        unwritten: Some(value.clone()),
-        ..history.clone()
-    };
-    (judge(&other, limits).verdict() == Verdict::Linearizable).then(|| value.clone())
+    let text = output::read(&args.file, args.max_bytes).map_err(|error| match error {
+        TextError::TooLarge { .. } => file_error(format!("{error}. --max-bytes raises the limit")),
+        error => file_error(error.to_string()),
+    })?;
+
+    let format = args.format.map(Form::from);
+    let mut skipped_lines = Vec::new();
+    let history = linearizability::read_listing_skipped(&text, format, &mut skipped_lines);
+    let history = history.map_err(|source| CliError::History {
+        path: args.file.clone(),
+        source,
+    })?;
+
+    if history.operations.is_empty() && !skipped_lines.is_empty() {
+        return Err(file_error(format!(
+            "there is nothing to check. No operation is complete, and none is in {}",
+            output::lines(&skipped_lines)
+        )));
+    }
+    Ok((history, skipped_lines))
 }
 
-fn tell(
+/// Returns an initial value for all keys that makes a failed history linearizable.
+///
+/// Tries only one value: the one that the first blamed operation read or expected.
+fn find_linearizing_first_value(history: &History, report: &Report, limits: Limits) -> Option<String> {
+    let first_failure = report.failures.first()?;
+    let blamed_operation = &history.operations[first_failure.blamed];
+    let candidate = if let Action::CompareAndSet { expected, .. } = &blamed_operation.action {
+        expected
+    } else if let Outcome::Answered { answer, .. } = &blamed_operation.outcome
+        && let Answer::Value(Some(value)) = answer
+    {
+        value
+    } else {
+        return None;
+    };
+
+    let amended_history = History {
+        unwritten: Some(candidate.clone()),
+        ..history.clone()
+    };
+    let is_linearizable = judge(&amended_history, limits).verdict() == Verdict::Linearizable;
+    is_linearizable.then(|| candidate.clone())
+}
+
+/// Prints the verdict, e.g. `linearizable: 3 operations on 1 key, 0 with unknown outcome`, and then
+/// the violations. `counterexample` is the shortened form of the first violation.
+fn print_report(
     history: &History,
     report: &Report,
-    stretch: Option<&Stretch>,
+    counterexample: Option<&Stretch>,
     out: &mut impl Write,
 ) -> io::Result<()> {
     let Report {
@@ -205,35 +228,41 @@ fn tell(
         Verdict::NotLinearizable => "not linearizable",
         Verdict::Undecided => "undecided",
     };
-    let counted = |count: &usize, what: &str| format!("{count} {what}{}", if *count == 1 { "" } else { "s" });
+    let format_count =
+        |count: &usize, noun: &str| format!("{count} {noun}{}", if *count == 1 { "" } else { "s" });
     writeln!(
         out,
         "{verdict}: {} on {}, {unknown} with unknown outcome",
-        counted(operations, "operation"),
-        counted(keys, "key")
+        format_count(operations, "operation"),
+        format_count(keys, "key")
     )?;
-    for failure in failures.iter().take(TOLD) {
-        write!(out, "\n{}", linearizability::tell(history, failure))?;
-    }
-    tell_rest(failures, out)?;
+
+    print_failures(history, failures, out)?;
     for reason in undecided {
         writeln!(out, "\nundecided: {reason}. --max-memory raises the limit")?;
     }
-    if let (Some(stretch), Some(failure)) = (stretch, failures.first()) {
-        let (kept, all) = (stretch.kept.len(), failure.operations);
+
+    if let (Some(counterexample), Some(first_failure)) = (counterexample, failures.first()) {
+        let needed_count = counterexample.kept.len();
+        let total_count = first_failure.operations;
         writeln!(
             out,
-            "\n{kept} of the {all} operations are enough to show it:\n{}",
-            linearizability::tell_stretch(history, stretch)
+            "\n{needed_count} of the {total_count} operations are enough to show it:\n{}",
+            linearizability::tell_stretch(history, counterexample)
         )?;
     }
     Ok(())
 }
 
-fn tell_rest(failures: &[Failure], out: &mut impl Write) -> io::Result<()> {
-    let rest = failures.len().saturating_sub(TOLD);
-    if rest > 0 {
-        writeln!(out, "\n{rest} more keys are not linearizable")?;
+/// Explains the first few keys that are not linearizable, and counts the others.
+fn print_failures(history: &History, failures: &[Failure], out: &mut impl Write) -> io::Result<()> {
+    for failure in failures.iter().take(PRINTED_FAILURES_MAX) {
+        write!(out, "\n{}", linearizability::tell(history, failure))?;
+    }
+
+    let omitted_count = failures.len().saturating_sub(PRINTED_FAILURES_MAX);
+    if omitted_count > 0 {
+        writeln!(out, "\n{omitted_count} more keys are not linearizable")?;
     }
     Ok(())
 }

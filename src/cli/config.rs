@@ -63,86 +63,97 @@ const BYTES_MAX: u64 = 1 << 20;
 #[serde(rename = "Config", deny_unknown_fields, default)]
 pub(super) struct ScreenConfig {
     /// The colour theme.
-    #[serde(deserialize_with = "theme")]
+    #[serde(deserialize_with = "deserialize_theme")]
     pub(super) theme: Option<Theme>,
     /// True if only ASCII characters can be drawn.
     pub(super) ascii: bool,
     /// How messages are animated.
-    #[serde(deserialize_with = "motion")]
+    #[serde(deserialize_with = "deserialize_motion")]
     pub(super) motion: Option<Motion>,
     /// False if the program must not use the mouse. The default is true.
     pub(super) mouse: Option<bool>,
     /// The speed of the simulated time.
-    #[serde(deserialize_with = "speed")]
+    #[serde(deserialize_with = "deserialize_speed")]
     pub(super) speed: Option<String>,
     /// True if time is paused at the start.
     pub(super) paused: bool,
     /// The number of servers of a new cluster.
-    #[serde(deserialize_with = "nodes")]
+    #[serde(deserialize_with = "deserialize_node_count")]
     pub(super) nodes: Option<u64>,
     /// The maximum size of a save, in MiB.
-    #[serde(deserialize_with = "save_limit")]
+    #[serde(deserialize_with = "deserialize_save_limit")]
     pub(super) save_limit: Option<u64>,
     /// User-defined keys.
-    #[serde(deserialize_with = "keys")]
+    #[serde(deserialize_with = "deserialize_key_bindings")]
     pub(super) keys: UserKeys,
 }
 
 /// Returns the default path of the configuration file. The file may not exist.
-pub(super) fn usual_path() -> Option<PathBuf> {
+pub(super) fn default_config_path() -> Option<PathBuf> {
     let folder = etcetera::choose_base_strategy().ok()?.config_dir();
     Some(folder.join("raft-play").join("config.ron"))
 }
 
-/// Prints the path of the configuration file, or all settings.
+/// Prints the path of the configuration file, or with `--print`, all settings.
 pub(super) fn config(args: &ConfigArgs, out: &mut impl Write) -> Result<(), CliError> {
     let config = read(args.config.as_deref())?;
-    let path = args.config.clone().or_else(usual_path);
-    let named = path
-        .as_ref()
-        .map_or_else(|| "nowhere".to_owned(), |path| path.display().to_string());
-    let is_there = path.is_some_and(|path| path.exists());
+
+    let path = args.config.clone().or_else(default_config_path);
+    let location = match &path {
+        Some(path) => path.display().to_string(),
+        None => "nowhere".to_owned(),
+    };
+    let file_exists = path.is_some_and(|path| path.exists());
+
     if args.print {
-        let from = if is_there {
-            format!("{named}, and the defaults")
+        let origin = if file_exists {
+            format!("{location}, and the defaults")
         } else {
-            format!("the defaults, because {named} does not exist")
+            format!("the defaults, because {location} does not exist")
         };
-        write!(out, "// From {from}.\n{}", config.text())?;
+        write!(out, "// From {origin}.\n{}", config.to_ron())?;
+    } else if file_exists {
+        writeln!(out, "{location}")?;
     } else {
-        let state = if is_there {
-            ""
-        } else {
-            " (does not exist, so the defaults apply)"
-        };
-        writeln!(out, "{named}{state}")?;
+        writeln!(out, "{location} (does not exist, so the defaults apply)")?;
     }
     Ok(())
 }
 
-/// Reads the given file, or else the default one if it exists.
-pub(super) fn read(named: Option<&Path>) -> Result<ScreenConfig, CliError> {
-    let path = match named {
-        Some(path) => path.to_owned(),
-        None => match usual_path().filter(|path| path.exists()) {
-            Some(path) => path,
-            None => return Ok(ScreenConfig::default()),
-        },
+/// Loads the configuration from `explicit_path`, or else from the default file. Returns the default
+/// settings if there is neither.
+pub(super) fn read(explicit_path: Option<&Path>) -> Result<ScreenConfig, CliError> {
+    let path = if let Some(path) = explicit_path {
+        path.to_owned()
+    } else if let Some(path) = default_config_path()
+        && path.exists()
+    {
+        path
+    } else {
+        return Ok(ScreenConfig::default());
     };
-    let wrong = |problem: String| CliError::Config {
+
+    let config_error = |problem: String| CliError::Config {
         path: path.clone(),
         problem,
     };
-    let text = read_text(&path, BYTES_MAX).map_err(|error| wrong(error.to_string()))?;
-    parse(&text).map_err(wrong)
+    let text = read_text(&path, BYTES_MAX).map_err(|error| config_error(error.to_string()))?;
+    parse_config(&text).map_err(config_error)
 }
 
-/// Parses a configuration. Errors contain the line, the column and the problem.
-fn parse(text: &str) -> Result<ScreenConfig, String> {
-    save::document::refuse_later(text, 1)?;
+/// Parses a configuration, e.g. `(theme: "light", nodes: 3)`. A syntax error has its line and
+/// column.
+fn parse_config(text: &str) -> Result<ScreenConfig, String> {
+    let newest_format = 1;
+    save::document::refuse_later(text, newest_format)?;
+
     save::ron_options().from_str(text).map_err(|error| {
-        let Problem { line, column, what } = Problem::in_ron(&error, text, "(theme: \"light\")");
-        format!("line {line}, column {column}: {what}")
+        let example = "(theme: \"light\")";
+        let problem = Problem::in_ron(&error, text, example);
+        format!(
+            "line {}, column {}: {}",
+            problem.line, problem.column, problem.what
+        )
     })
 }
 
@@ -152,81 +163,109 @@ impl ScreenConfig {
         self.save_limit.unwrap_or(save::BYTES_MAX >> 20)
     }
 
-    /// Returns a configuration file that contains all settings.
-    pub(super) fn text(&self) -> String {
-        let theme = self.theme.and_then(|theme| theme.to_possible_value());
-        let theme = theme.map_or_else(|| "dark".to_owned(), |value| value.get_name().to_owned());
+    /// Returns the text of a configuration file that lists every setting, including the defaults.
+    pub(super) fn to_ron(&self) -> String {
+        let theme_value = self.theme.and_then(|theme| theme.to_possible_value());
+        let theme = theme_value.as_ref().map_or("dark", |value| value.get_name());
+        let ascii = self.ascii;
         let motion = match self.motion {
             Some(Motion::Reduced) => "reduced",
             Some(Motion::Smooth) | None => "smooth",
         };
-        let nodes = self
-            .nodes
-            .map_or_else(|| "5".to_owned(), |nodes| nodes.to_string());
-        let keys = keymap::words_and_keys(&self.keys)
-            .into_iter()
-            .map(|(words, keys)| {
-                let keys: Vec<String> = keys.into_iter().map(|key| quoted(&key.label())).collect();
-                format!("        {}: [{}],\n", quoted(&words), keys.join(", "))
-            });
+        let mouse = self.mouse.unwrap_or(true);
+        let speed = to_ron_string(self.speed.as_deref().unwrap_or("auto"));
+        let paused = self.paused;
+        let nodes = self.nodes.unwrap_or(5);
+        let save_limit = self.save_limit();
+        let key_bindings = format_key_bindings(&self.keys);
+
         format!(
-            "(\n    theme: \"{theme}\",\n    ascii: {},\n    motion: \"{motion}\",\n    mouse: {},\n    speed: {},\n    paused: {},\n    nodes: {nodes},\n    \
-             save_limit: {},\n    // Commands and their keys.\n    keys: {{\n{}    }},\n)\n",
-            self.ascii,
-            self.mouse.unwrap_or(true),
-            quoted(self.speed.as_deref().unwrap_or("auto")),
-            self.paused,
-            self.save_limit(),
-            keys.collect::<String>(),
+            r#"(
+    theme: "{theme}",
+    ascii: {ascii},
+    motion: "{motion}",
+    mouse: {mouse},
+    speed: {speed},
+    paused: {paused},
+    nodes: {nodes},
+    save_limit: {save_limit},
+    // Commands and their keys.
+    keys: {{
+{key_bindings}    }},
+)
+"#
         )
     }
 }
 
-fn quoted(text: &str) -> String {
+/// Returns an indented line for each command, e.g. `"heal": ["F3", "Ctrl-H"],`.
+fn format_key_bindings(user_keys: &UserKeys) -> String {
+    let mut lines = Vec::new();
+    for (command, keys) in keymap::words_and_keys(user_keys) {
+        let labels: Vec<String> = keys.into_iter().map(|key| to_ron_string(&key.label())).collect();
+        lines.push(format!(
+            "        {}: [{}],\n",
+            to_ron_string(&command),
+            labels.join(", ")
+        ));
+    }
+    lines.concat()
+}
+
+/// Returns `text` as a quoted and escaped RON string.
+fn to_ron_string(text: &str) -> String {
     ron::to_string(text).expect("a text can be written")
 }
 
-fn theme<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Theme>, D::Error> {
+/// Parses the name of a theme, e.g. `"light"`.
+fn deserialize_theme<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Theme>, D::Error> {
     let name = String::deserialize(deserializer)?;
-    let found = Theme::from_str(&name, false);
-    found.map(Some).map_err(|_| {
+    let ignore_case = false;
+    let Ok(theme) = Theme::from_str(&name, ignore_case) else {
         let name = brief(&name);
-        D::Error::custom(format!(
+        return Err(D::Error::custom(format!(
             "there is no theme `{name}`. The themes are dark, light, high-contrast, mono"
-        ))
-    })
+        )));
+    };
+    Ok(Some(theme))
 }
 
-fn motion<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Motion>, D::Error> {
+/// Parses `"smooth"` or `"reduced"`.
+fn deserialize_motion<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Motion>, D::Error> {
     let name = String::deserialize(deserializer)?;
-    let found = Motion::from_str(&name, false);
-    found.map(Some).map_err(|_| {
+    let ignore_case = false;
+    let Ok(motion) = Motion::from_str(&name, ignore_case) else {
         let name = brief(&name);
-        D::Error::custom(format!("`{name}` is not a kind of motion. Use smooth or reduced"))
-    })
+        return Err(D::Error::custom(format!(
+            "`{name}` is not a kind of motion. Use smooth or reduced"
+        )));
+    };
+    Ok(Some(motion))
 }
 
-fn speed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+/// Validates a speed, e.g. `"1/20"`, and returns it as the user wrote it.
+fn deserialize_speed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     let text = String::deserialize(deserializer)?;
     parse_speed(&text).map_err(D::Error::custom)?;
     Ok(Some(text))
 }
 
-fn nodes<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+/// Parses the number of servers, with the same limits as `--nodes`.
+fn deserialize_node_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
     let number = u64::deserialize(deserializer)?;
-    values::nodes(&number.to_string())
-        .map(Some)
-        .map_err(D::Error::custom)
+    let node_count = values::nodes(&number.to_string()).map_err(D::Error::custom)?;
+    Ok(Some(node_count))
 }
 
-fn save_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+/// Parses the maximum size of a save in MiB, with the same limits as `--save-limit`.
+fn deserialize_save_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
     let number = u64::deserialize(deserializer)?;
-    values::save_limit(&number.to_string())
-        .map(Some)
-        .map_err(D::Error::custom)
+    let limit_mib = values::save_limit(&number.to_string()).map_err(D::Error::custom)?;
+    Ok(Some(limit_mib))
 }
 
-fn keys<'de, D: Deserializer<'de>>(deserializer: D) -> Result<UserKeys, D::Error> {
+/// Parses a map from commands to their keys, e.g. `{"heal": ["F3"]}`.
+fn deserialize_key_bindings<'de, D: Deserializer<'de>>(deserializer: D) -> Result<UserKeys, D::Error> {
     deserializer.deserialize_map(KeyBindingsVisitor)
 }
 
@@ -241,38 +280,41 @@ impl<'de> Visitor<'de> for KeyBindingsVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<UserKeys, A::Error> {
-        let mut lines: Vec<UserLine> = Vec::new();
-        while let Some(KeyBindingCommand(words)) = map.next_key()? {
-            if lines.iter().any(|line| line.words == words) {
-                return Err(A::Error::custom(format!("`{}` is listed twice", brief(&words))));
+        let mut bindings: Vec<UserLine> = Vec::new();
+        while let Some(KeyBindingCommand(command)) = map.next_key()? {
+            if bindings.iter().any(|binding| binding.words == command) {
+                return Err(A::Error::custom(format!("`{}` is listed twice", brief(&command))));
             }
-            let keys = map.next_value::<Vec<ParsedKeyName>>()?;
-            let keys = keys.into_iter().map(|ParsedKeyName(key)| key).collect();
-            lines.push(UserLine { words, keys });
+
+            let key_names = map.next_value::<Vec<ParsedKeyName>>()?;
+            let keys = key_names.into_iter().map(|ParsedKeyName(key)| key).collect();
+            bindings.push(UserLine { words: command, keys });
+
             // Only check the entries against each other here. They are compared with the built-in
             // keys at the end, when all are known.
-            keymap::check_own(&lines).map_err(A::Error::custom)?;
+            keymap::check_own(&bindings).map_err(A::Error::custom)?;
         }
-        UserKeys::new(lines).map_err(A::Error::custom)
+        UserKeys::new(bindings).map_err(A::Error::custom)
     }
 }
 
+/// A known command in the `keys` map, e.g. `"heal"`.
 struct KeyBindingCommand(String);
 
 impl<'de> Deserialize<'de> for KeyBindingCommand {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let words = String::deserialize(deserializer)?;
-        if keymap::knows(&words) {
-            Ok(Self(words))
-        } else {
-            let words = brief(&words);
-            Err(D::Error::custom(format!(
-                "there is no command `{words}`. : on the screen lists all commands, and raft-play config --print those with keys"
-            )))
+        let command = String::deserialize(deserializer)?;
+        if !keymap::knows(&command) {
+            let command = brief(&command);
+            return Err(D::Error::custom(format!(
+                "there is no command `{command}`. : on the screen lists all commands, and raft-play config --print those with keys"
+            )));
         }
+        Ok(Self(command))
     }
 }
 
+/// A key in the `keys` map, e.g. `"Ctrl-H"`.
 struct ParsedKeyName(Key);
 
 impl<'de> Deserialize<'de> for ParsedKeyName {
@@ -287,22 +329,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_printed_says_the_same() {
-        let usual = ScreenConfig::default();
-        assert_eq!(parse(&usual.text()).map(|config| config.text()), Ok(usual.text()));
+    fn printed_config_parses_to_the_same_settings() {
+        let default_text = ScreenConfig::default().to_ron();
+        assert_eq!(
+            parse_config(&default_text).map(|config| config.to_ron()),
+            Ok(default_text)
+        );
+
         let text = r#"(theme: "high-contrast", ascii: true, motion: "reduced", mouse: false, speed: "1/20", paused: true, nodes: 3, save_limit: 64,
             keys: {"heal": ["F3", "Ctrl-h"], "crash": [], "partition 1,2|3,4,5": ["c"], "next": ["↓", "space"], "run": ["x"], "cut": []})"#;
-        let mine = parse(text).unwrap();
-        let printed = mine.text();
+        let custom_config = parse_config(text).unwrap();
+        let printed = custom_config.to_ron();
         assert!(printed.contains("\"heal\": [\"F3\", \"Ctrl-H\"],"), "{printed}");
         assert!(printed.contains("\"partition 1,2|3,4,5\": [\"c\"],"), "{printed}");
         assert!(printed.contains("\"crash\": [],"), "{printed}");
-        assert_eq!(parse(&printed), Ok(mine));
+        assert_eq!(parse_config(&printed), Ok(custom_config));
     }
 
     #[test]
     fn errors_say_where_and_what() {
-        let error = |text: &str| parse(text).unwrap_err();
+        let error = |text: &str| parse_config(text).unwrap_err();
         insta::assert_snapshot!(
             [
                 error("(theme: \"pink\")"),

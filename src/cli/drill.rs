@@ -1,4 +1,5 @@
-//! `raft-play drill`: the student is the server, or a teacher asks what one does.
+//! `raft-play drill`: a quiz in which the student acts as a server. It can also explain how a
+//! given server handles a given message.
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -47,13 +48,15 @@ pub(crate) struct DrillArgs {
     look: super::screen::AppearanceArgs,
 }
 
+/// Prints what the server in `args` does with the message. Without them, opens the drill.
 pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let (Some(server), Some(message)) = (&args.server, &args.message) else {
-        return show(args);
+        return open_drill_screen(args);
     };
     let (case, names) =
         DrillCase::parse(server, message).map_err(|error| CliError::Usage(error.to_string()))?;
     let outcome = case.outcome();
+
     if args.format == Format::Json {
         let mut answer = json!(outcome);
         answer["steps"] = json!(case.steps());
@@ -65,28 +68,25 @@ pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, 
         return Ok(ExitCode::SUCCESS);
     }
 
+    // List the steps of Figure 2, and mark the one that decides the outcome.
     for (number, step) in (1..).zip(case.steps()) {
-        let mark = if step.decides { '>' } else { ' ' };
-        writeln!(
-            out,
-            "{mark} {number}  {:38}{}",
-            step.question,
-            names.replace_usual_names(&step.finding)
-        )?;
+        let marker = if step.decides { '>' } else { ' ' };
+        let finding = names.replace_usual_names(&step.finding);
+        writeln!(out, "{marker} {number}  {:38}{finding}", step.question)?;
     }
-    let after = format!("Afterwards: {}", case.card_after(&outcome));
-    let requests = case.requests();
-    let requests = requests
-        .iter()
-        .map(|request| format!("It sends: {}", request.card()));
-    for card in [after].into_iter().chain(requests) {
-        writeln!(out, "\n{}", names.replace_usual_names(&card))?;
+
+    let mut paragraphs = vec![format!("Afterwards: {}", case.card_after(&outcome))];
+    for request in case.requests() {
+        paragraphs.push(format!("It sends: {}", request.card()));
+    }
+    for paragraph in paragraphs {
+        writeln!(out, "\n{}", names.replace_usual_names(&paragraph))?;
     }
     Ok(ExitCode::SUCCESS)
 }
 
 #[cfg(feature = "tui")]
-fn show(args: &DrillArgs) -> Result<ExitCode, CliError> {
+fn open_drill_screen(args: &DrillArgs) -> Result<ExitCode, CliError> {
     use raft_play_files::__private::{drill_plan, latest_plan, usual_count};
     use raft_play_screen::state::opening::Opening;
 
@@ -94,10 +94,11 @@ fn show(args: &DrillArgs) -> Result<ExitCode, CliError> {
         .seed
         .unwrap_or_else(|| latest_plan(super::quiz::random_seed()));
     let plan = drill_plan(seed, &[]);
-    super::screen::show_opening(&args.look, Opening::Quiz(Some(plan), usual_count(plan)))
+    let question_count = usual_count(plan);
+    super::screen::show_opening(&args.look, Opening::Quiz(Some(plan), question_count))
 }
 
 #[cfg(not(feature = "tui"))]
-fn show(_: &DrillArgs) -> Result<ExitCode, CliError> {
+fn open_drill_screen(_: &DrillArgs) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }

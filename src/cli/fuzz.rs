@@ -91,170 +91,211 @@ pub struct FuzzArgs {
 
 impl FuzzArgs {
     /// Default simulated time of a run.
-    const USUAL_LENGTH: Duration = Duration::from_secs(20);
+    const DEFAULT_RUN_DURATION: Duration = Duration::from_secs(20);
 }
 
-/// Default duration, if neither the seeds nor the time are limited.
-const USUAL_TIME: Duration = Duration::from_secs(60);
+/// Wall-clock time limit if the user limits neither the seeds nor the time.
+const DEFAULT_TIME_LIMIT: Duration = Duration::from_secs(60);
 /// Maximum number of failures that are shrunk.
-const SHRUNK: usize = 3;
-/// Default number of servers, if they are programs of the user.
-const NODES: u64 = 3;
+const SHRUNK_FAILURES_MAX: usize = 3;
+/// Default number of servers when the user's programs are tested.
+const DEFAULT_PROGRAM_NODES: u64 = 3;
 /// Exit code after Ctrl-C: 128 plus the number of the signal, as in shells.
-const INTERRUPTED: u8 = 130;
+const EXIT_INTERRUPTED: u8 = 130;
+/// Lower bound for a divisor, so that a rate never divides by zero.
+const DIVISOR_MIN: f64 = 1e-9;
 
-/// Runs the seeds. The first Ctrl-C stops the runs and prints the results. The second one ends the
-/// user's programs, and exits at once.
+/// Runs the seeds, and reports the failures. The first Ctrl-C stops the runs and prints the
+/// results. The second one ends the user's programs, and exits at once.
 pub(super) fn fuzz<M: Workload>(
     vtable: &'static MachineVtable,
     args: &FuzzArgs,
-    broken: &[AnyRule],
+    broken_rules: &[AnyRule],
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let part = broken.iter().find(|rule| matches!(rule, AnyRule::Part(_)));
-    if let Some(part) = part.filter(|_| !args.programs.is_empty()) {
-        return Err(CliError::Usage(format!(
-            "a run without `{part}` begins from a save, which can't contain programs. Leave out --program"
-        )));
-    }
+    reject_rule_parts_with_programs(args, broken_rules)?;
 
-    let (interrupted, abandoned) = (Arc::default(), Arc::default());
-    let programs = programs_of(args, &abandoned)?;
-    let campaign = campaign_of(vtable, args, broken, programs.clone().into_source());
+    let interrupted = Arc::new(AtomicBool::new(false));
+    let aborted = Arc::new(AtomicBool::new(false));
+    let programs = prepare_programs(args, &aborted)?;
+    let campaign = build_campaign(vtable, args, broken_rules, programs.clone().into_source());
     if args.mutants {
-        return mutants::table(&campaign, out);
+        return mutants::run_mutation_tests(&campaign, out);
     }
-    let time = time_of(args);
     let has_programs = campaign.options.programs.is_some();
-    watch_signals((&interrupted, &abandoned), has_programs)?;
-    let mut tally = FuzzTally::new(vtable);
-    let mut progress = ProgressLine::new(true);
-    campaign.run::<M>(|run| {
-        if abandoned.load(Ordering::Relaxed) || check_starts(&programs).is_err() {
-            // Its programs were ended or could not start, which is no mistake of theirs.
-            return ControlFlow::Break(());
-        }
-        tally.take(run);
-        progress.show(|| progress_of(&tally, &campaign, time));
-        let is_found = !tally.failed.is_empty() && !args.keep_going;
-        if is_found
-            || interrupted.load(Ordering::Relaxed)
-            || time.is_some_and(|time| tally.begun.elapsed() >= time)
-        {
-            ControlFlow::Break(())
-        } else {
-            ControlFlow::Continue(())
-        }
-    });
-    drop(progress);
+    install_signal_handler(&interrupted, &aborted, has_programs)?;
+
+    // Search for failures.
+    let mut tally = run_campaign::<M>(vtable, args, &campaign, &programs, &interrupted, &aborted);
     check_starts(&programs)?;
-    if abandoned.load(Ordering::Relaxed) {
-        return Ok(ExitCode::from(INTERRUPTED));
+    if aborted.load(Ordering::Relaxed) {
+        return Ok(ExitCode::from(EXIT_INTERRUPTED));
     }
-    tally.failed.sort_by_key(|run| run.plan.seed);
-    let is_usual = args.rules.is_empty()
-        && args.programs.is_empty()
-        && !vtable.is_custom_machine()
-        && args.nodes.is_none()
-        && args.duration >= FuzzArgs::USUAL_LENGTH;
-    let silent = if is_usual {
-        tally.coverage.below_floor(tally.seeds)
-    } else {
-        Vec::new()
-    };
+    tally.failed_runs.sort_by_key(|run| run.plan.seed);
 
-    // The search ends here, so its rates must not count the time for shrinking.
+    // The summary is printed last, but rendered here, so that its rates exclude the shrinking.
+    let rare_counters = find_too_rare_counters(args, &tally);
     let mut summary = Vec::new();
-    print_summary(&tally, &silent, has_programs, &mut summary)?;
+    print_summary(&tally, &rare_counters, has_programs, &mut summary)?;
 
+    // Report every failure, but shrink only the first few.
     let is_interrupted = interrupted.load(Ordering::Relaxed);
-    for (place, run) in tally.failed.iter().enumerate() {
-        let patience = if place < SHRUNK && !is_interrupted {
+    for (index, run) in tally.failed_runs.iter().enumerate() {
+        let shrink_time = if index < SHRUNK_FAILURES_MAX && !is_interrupted {
             args.shrink
         } else {
             Duration::ZERO
         };
         let commands =
-            failure::write_down::<M>(vtable, args, &campaign.options, run, patience, &abandoned, out)?;
-        if let Some(remark) =
-            raft_play_labs::__private::golab::network::remark(&commands).filter(|_| is_for_labrpc(&programs))
+            failure::report_failure::<M>(vtable, args, &campaign.options, run, shrink_time, &aborted, out)?;
+        if let Some(remark) = raft_play_labs::__private::golab::network::remark(&commands)
+            && is_for_labrpc(&programs)
         {
             writeln!(out, "  {remark}")?;
         }
-        if abandoned.load(Ordering::Relaxed) {
-            return Ok(ExitCode::from(INTERRUPTED));
+        if aborted.load(Ordering::Relaxed) {
+            return Ok(ExitCode::from(EXIT_INTERRUPTED));
         }
     }
     out.write_all(&summary)?;
 
-    Ok(if is_interrupted {
+    if is_interrupted {
         writeln!(out, "Ctrl-C ended the run")?;
-        ExitCode::from(INTERRUPTED)
-    } else if tally.failed.is_empty() && silent.is_empty() && !tally.has_tested_nothing() {
+        return Ok(ExitCode::from(EXIT_INTERRUPTED));
+    }
+    let has_passed = tally.failed_runs.is_empty() && rare_counters.is_empty() && !tally.has_tested_nothing();
+    Ok(if has_passed {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE
     })
 }
 
-/// Sets the first flag on Ctrl-C, and the second one on another Ctrl-C or SIGTERM. The second flag
-/// ends the user's programs, which could otherwise run forever. Without programs, the process exits.
-fn watch_signals(
-    (interrupted, abandoned): (&Arc<AtomicBool>, &Arc<AtomicBool>),
+/// Fails if `--break` names only a part of a rule, and `--program` is used as well.
+fn reject_rule_parts_with_programs(args: &FuzzArgs, broken_rules: &[AnyRule]) -> Result<(), CliError> {
+    let rule_part = broken_rules.iter().find(|rule| matches!(rule, AnyRule::Part(_)));
+    if let Some(part) = rule_part
+        && !args.programs.is_empty()
+    {
+        return Err(CliError::Usage(format!(
+            "a run without `{part}` begins from a save, which can't contain programs. Leave out --program"
+        )));
+    }
+    Ok(())
+}
+
+/// Runs seeds and shows the progress, until the seeds or the time run out, a signal arrives, or a
+/// run fails without `--keep-going`.
+fn run_campaign<M: Workload>(
+    vtable: &'static MachineVtable,
+    args: &FuzzArgs,
+    campaign: &Campaign,
+    programs: &Programs,
+    interrupted: &AtomicBool,
+    aborted: &AtomicBool,
+) -> FuzzTally {
+    let time_limit = choose_time_limit(args);
+    let mut tally = FuzzTally::new(vtable);
+    let mut progress = ProgressLine::new(true);
+
+    campaign.run::<M>(|run| {
+        // Don't count a run whose programs were killed or could not start: they are not at fault.
+        if aborted.load(Ordering::Relaxed) || check_starts(programs).is_err() {
+            return ControlFlow::Break(());
+        }
+        tally.add_run(run);
+        progress.show(|| format_progress(&tally, campaign, time_limit));
+
+        let stops_at_failure = !tally.failed_runs.is_empty() && !args.keep_going;
+        let is_out_of_time = time_limit.is_some_and(|limit| tally.started_at.elapsed() >= limit);
+        if stops_at_failure || interrupted.load(Ordering::Relaxed) || is_out_of_time {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
+        }
+    });
+    tally
+}
+
+/// Returns the kinds of events that occurred too rarely for a useful test. The expected rates only
+/// apply to the default setup, so any other setup returns none.
+fn find_too_rare_counters(args: &FuzzArgs, tally: &FuzzTally) -> Vec<Counter> {
+    let is_default_setup = args.rules.is_empty()
+        && args.programs.is_empty()
+        && !tally.machine_vtable.is_custom_machine()
+        && args.nodes.is_none()
+        && args.duration >= FuzzArgs::DEFAULT_RUN_DURATION;
+    if !is_default_setup {
+        return Vec::new();
+    }
+    tally.coverage.below_floor(tally.seed_count)
+}
+
+/// Sets `interrupted` on the first Ctrl-C, which lets the current runs finish.
+///
+/// A second Ctrl-C or a SIGTERM sets `aborted`. That ends the user's programs, which could
+/// otherwise run forever. Without programs, it exits the process.
+fn install_signal_handler(
+    interrupted: &Arc<AtomicBool>,
+    aborted: &Arc<AtomicBool>,
     has_programs: bool,
 ) -> io::Result<()> {
-    let (interrupted, abandoned) = (Arc::clone(interrupted), Arc::clone(abandoned));
+    let interrupted = Arc::clone(interrupted);
+    let aborted = Arc::clone(aborted);
     signals::listen(Signal::STOPPING, move |signal| {
-        let is_first = !interrupted.swap(true, Ordering::Relaxed) && signal == Signal::Interrupt;
-        match (is_first, has_programs) {
-            (true, true) => {
-                let more = "The current runs are completed first. Ctrl-C again ends them at once.";
+        let was_interrupted = interrupted.swap(true, Ordering::Relaxed);
+        let is_first_ctrl_c = !was_interrupted && signal == Signal::Interrupt;
+
+        if is_first_ctrl_c {
+            if has_programs {
+                let notice = "The current runs are completed first. Ctrl-C again ends them at once.";
                 // The message is lost if standard error is closed.
-                let _ = writeln!(io::stderr(), "\n{more}");
+                let _ = writeln!(io::stderr(), "\n{notice}");
             }
-            (true, false) => {}
-            (false, true) => abandoned.store(true, Ordering::Relaxed),
-            (false, false) => Signal::Interrupt.exit(),
+        } else if has_programs {
+            aborted.store(true, Ordering::Relaxed);
+        } else {
+            Signal::Interrupt.exit();
         }
     })
 }
 
-/// Returns the user's programs. They must be able to start. The first Ctrl-C does not interrupt
-/// them, because the runs in progress are still completed.
-fn programs_of(args: &FuzzArgs, abandoned: &Arc<AtomicBool>) -> Result<Programs, CliError> {
-    let programs = Programs::new(
-        args.programs.clone(),
-        TimeTravel::Impossible,
-        Arc::clone(abandoned),
-    );
-    drop(
-        programs
-            .start(args.nodes.unwrap_or(NODES))
-            .map_err(CliError::Usage)?,
-    );
+/// Returns the user's programs, after checking that they can start. Only `aborted` ends them,
+/// because the runs in progress still finish after the first Ctrl-C.
+fn prepare_programs(args: &FuzzArgs, aborted: &Arc<AtomicBool>) -> Result<Programs, CliError> {
+    let programs = Programs::new(args.programs.clone(), TimeTravel::Impossible, Arc::clone(aborted));
+
+    let node_count = args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES);
+    let trial_processes = programs.start(node_count).map_err(CliError::Usage)?;
+    drop(trial_processes);
+
     Ok(programs)
 }
 
-/// Returns the number of threads. Warns if the system allows fewer programs than that needs.
-fn threads_of(args: &FuzzArgs) -> NonZeroUsize {
-    let wanted = args.threads.or_else(|| thread::available_parallelism().ok());
-    let wanted = wanted.unwrap_or(NonZeroUsize::MIN);
+/// Returns the number of threads. Uses fewer than requested, with a warning, if the user's programs
+/// would exceed the limit of open files.
+fn choose_thread_count(args: &FuzzArgs) -> NonZeroUsize {
+    let requested = args
+        .threads
+        .unwrap_or_else(|| thread::available_parallelism().unwrap_or(NonZeroUsize::MIN));
     if args.programs.is_empty() {
-        return wanted;
+        return requested;
     }
-    let possible = clusters_at_once(wanted, args.nodes.unwrap_or(NODES));
-    if possible < wanted {
+
+    let allowed = clusters_at_once(requested, args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES));
+    if allowed < requested {
         super::warn(&format!(
-            "the limit of open files (ulimit -n) allows only {possible} of {wanted} threads"
+            "the limit of open files (ulimit -n) allows only {allowed} of {requested} threads"
         ));
     }
-    possible
+    allowed
 }
 
-fn campaign_of(
+/// Converts the command line into the fuzzer's settings: seeds, cluster, rules and threads.
+fn build_campaign(
     vtable: &MachineVtable,
     args: &FuzzArgs,
-    broken: &[AnyRule],
+    broken_rules: &[AnyRule],
     programs: Option<Arc<dyn ProgramSource>>,
 ) -> Campaign {
     let seeds = match (args.seed, args.seeds) {
@@ -265,22 +306,33 @@ fn campaign_of(
         (None, Some(seeds)) => seeds,
         (None, None) => Seeds { first: 1, end: None },
     };
-    let rules = broken
-        .iter()
-        .fold(RuleSet::sound(), |rules, &rule| rule.removed_from(rules));
+
+    let mut rules = RuleSet::sound();
+    for &rule in broken_rules {
+        rules = rule.removed_from(rules);
+    }
+
+    let nodes = if programs.is_some() {
+        Some(args.nodes.unwrap_or(DEFAULT_PROGRAM_NODES))
+    } else {
+        args.nodes
+    };
+
+    // The determinism check continues from saves, which can't contain programs. It would also fail
+    // for a correct custom state machine whose snapshots have no fixed order.
+    let can_check_determinism = args.programs.is_empty() && !vtable.is_custom_machine();
+
     Campaign {
         first: seeds.first,
         end: seeds.end,
         options: Options {
-            nodes: args.nodes.or(programs.is_some().then_some(NODES)),
+            nodes,
             rules,
             length: args.duration,
             programs,
         },
-        threads: threads_of(args),
-        // This check continues from saves, which can't contain programs. It would also fail for a correct
-        // state machine of a user, if its snapshots have no fixed order.
-        watch_every: if args.programs.is_empty() && !vtable.is_custom_machine() {
+        threads: choose_thread_count(args),
+        watch_every: if can_check_determinism {
             args.twice_every
         } else {
             0
@@ -288,43 +340,47 @@ fn campaign_of(
     }
 }
 
-/// Returns the time limit, or `None` if the seeds have an end.
-fn time_of(args: &FuzzArgs) -> Option<Duration> {
-    let is_endless = args.seed.is_none() && args.seeds.is_none_or(|seeds| seeds.end.is_none());
-    args.time.or(is_endless.then_some(USUAL_TIME))
+/// Returns the wall-clock time limit. Without `--time`, only an endless range of seeds has one.
+fn choose_time_limit(args: &FuzzArgs) -> Option<Duration> {
+    if args.time.is_some() {
+        return args.time;
+    }
+
+    let has_endless_seeds = args.seed.is_none() && args.seeds.is_none_or(|seeds| seeds.end.is_none());
+    has_endless_seeds.then_some(DEFAULT_TIME_LIMIT)
 }
 
-/// The results so far.
+/// The totals of all runs so far.
 struct FuzzTally {
     machine_vtable: &'static MachineVtable,
-    begun: Instant,
-    seeds: u64,
-    simulated: Duration,
-    delivered: u64,
+    started_at: Instant,
+    seed_count: u64,
+    simulated_time: Duration,
+    delivered_messages: u64,
     coverage: Coverage,
-    failed: Vec<Run>,
+    failed_runs: Vec<Run>,
 }
 
 impl FuzzTally {
     fn new(vtable: &'static MachineVtable) -> Self {
         Self {
             machine_vtable: vtable,
-            begun: Instant::now(),
-            seeds: 0,
-            simulated: Duration::ZERO,
-            delivered: 0,
+            started_at: Instant::now(),
+            seed_count: 0,
+            simulated_time: Duration::ZERO,
+            delivered_messages: 0,
             coverage: Coverage::default(),
-            failed: Vec::new(),
+            failed_runs: Vec::new(),
         }
     }
 
-    fn take(&mut self, run: Run) {
-        self.seeds += 1;
-        self.simulated += Duration::from_nanos(run.end.at.nanos());
-        self.delivered += run.delivered;
+    fn add_run(&mut self, run: Run) {
+        self.seed_count += 1;
+        self.simulated_time += Duration::from_nanos(run.end.at.nanos());
+        self.delivered_messages += run.delivered;
         self.coverage.add(&run.coverage);
         if run.failure.is_some() {
-            self.failed.push(run);
+            self.failed_runs.push(run);
         }
     }
 
@@ -333,84 +389,89 @@ impl FuzzTally {
         self.machine_vtable.is_custom_machine() && examined_in(&self.coverage).commands == 0
     }
 
-    #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
-    fn seeds_a_minute(&self) -> f64 {
-        self.seeds as f64 / self.minutes()
+    #[expect(clippy::cast_precision_loss, reason = "the rate is only displayed")]
+    fn seeds_per_minute(&self) -> f64 {
+        self.seed_count as f64 / self.elapsed_minutes()
     }
 
-    fn hours_a_minute(&self) -> f64 {
-        self.simulated.as_secs_f64() / 3_600.0 / self.minutes()
+    fn simulated_hours(&self) -> f64 {
+        self.simulated_time.as_secs_f64() / 3_600.0
     }
 
-    fn minutes(&self) -> f64 {
-        (self.begun.elapsed().as_secs_f64() / 60.0).max(1e-9)
+    fn simulated_hours_per_minute(&self) -> f64 {
+        self.simulated_hours() / self.elapsed_minutes()
+    }
+
+    /// Returns the wall-clock time since the start. Never zero, because rates divide by it.
+    fn elapsed_minutes(&self) -> f64 {
+        (self.started_at.elapsed().as_secs_f64() / 60.0).max(DIVISOR_MIN)
     }
 }
 
-#[expect(clippy::cast_precision_loss, reason = "a bar for people")]
-fn progress_of(tally: &FuzzTally, campaign: &Campaign, time: Option<Duration>) -> String {
-    let seeds = campaign.end.map(|end| end.saturating_sub(campaign.first));
-    let of_seeds = seeds.map(|seeds| tally.seeds as f64 / seeds.max(1) as f64);
-    let of_time = time.map(|time| tally.begun.elapsed().as_secs_f64() / time.as_secs_f64().max(1e-9));
+/// Returns e.g. `[#####---------------] 250 seeds, 1000 per minute, 1830 elections`.
+#[expect(clippy::cast_precision_loss, reason = "the fraction is only displayed")]
+fn format_progress(tally: &FuzzTally, campaign: &Campaign, time_limit: Option<Duration>) -> String {
+    // The bar follows the limit that is closer: the last seed, or the time.
+    let seed_fraction = campaign.end.map_or(0.0, |end| {
+        let total_seeds = end.saturating_sub(campaign.first).max(1);
+        tally.seed_count as f64 / total_seeds as f64
+    });
+    let time_fraction = time_limit.map_or(0.0, |limit| {
+        tally.started_at.elapsed().as_secs_f64() / limit.as_secs_f64().max(DIVISOR_MIN)
+    });
+    let fraction_done = seed_fraction.max(time_fraction).min(1.0);
+
     format!(
         "{} {} seeds, {:.0} per minute, {} elections",
-        bar(of_seeds.into_iter().chain(of_time).fold(0.0, f64::max).min(1.0)),
-        tally.seeds,
-        tally.seeds_a_minute(),
+        format_progress_bar(fraction_done),
+        tally.seed_count,
+        tally.seeds_per_minute(),
         tally.coverage.of(Counter::Elections),
     )
 }
 
-fn bar(share: f64) -> String {
+/// Returns e.g. `[#####---------------]` for 0.25.
+fn format_progress_bar(fraction_done: f64) -> String {
     const WIDTH: usize = 20;
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         clippy::cast_precision_loss,
-        reason = "a share of twenty characters"
+        reason = "the result is between 0 and 20"
     )]
-    let full = (share * WIDTH as f64) as usize;
-    format!("[{}{}]", "#".repeat(full), "-".repeat(WIDTH.saturating_sub(full)))
+    let filled = (fraction_done * WIDTH as f64) as usize;
+    format!(
+        "[{}{}]",
+        "#".repeat(filled),
+        "-".repeat(WIDTH.saturating_sub(filled))
+    )
 }
 
+/// Prints the coverage, the throughput, and the verdict, e.g. `2 runs failed`.
 fn print_summary(
     tally: &FuzzTally,
-    silent: &[Counter],
+    rare_counters: &[Counter],
     has_programs: bool,
     out: &mut impl Write,
 ) -> io::Result<()> {
-    // The counters say what a pass has covered. They say nothing about a user's state machine.
-    let has_passed = tally.failed.is_empty();
-    let is_shown =
-        |counter: &&Counter| silent.contains(counter) || has_passed && tally.coverage.of(**counter) > 0;
-    for &counter in Counter::ALL
-        .iter()
-        .filter(|_| !tally.machine_vtable.is_custom_machine())
-        .filter(is_shown)
-    {
-        let mark = if silent.contains(&counter) {
-            "   too few: the fuzzer rarely tests this case. This is not a fault of Raft"
-        } else {
-            ""
-        };
-        writeln!(
-            out,
-            "{:>12}  {}{mark}",
-            tally.coverage.of(counter),
-            counter.word()
-        )?;
+    // The counters are about Raft. They say nothing about a user's state machine.
+    let is_custom_machine = tally.machine_vtable.is_custom_machine();
+    if !is_custom_machine {
+        print_coverage(tally, rare_counters, out)?;
     }
+
     writeln!(
         out,
         "{} seeds in {:.1} s ({:.0} per minute), {:.2} simulated hours ({:.1} per minute), {} messages delivered",
-        tally.seeds,
-        tally.begun.elapsed().as_secs_f64(),
-        tally.seeds_a_minute(),
-        tally.simulated.as_secs_f64() / 3_600.0,
-        tally.hours_a_minute(),
-        tally.delivered,
+        tally.seed_count,
+        tally.started_at.elapsed().as_secs_f64(),
+        tally.seeds_per_minute(),
+        tally.simulated_hours(),
+        tally.simulated_hours_per_minute(),
+        tally.delivered_messages,
     )?;
-    match tally.failed.len() {
+
+    match tally.failed_runs.len() {
         0 if has_programs => writeln!(
             out,
             "no guarantee was violated, and no server broke a rule of Figure 2"
@@ -420,24 +481,41 @@ fn print_summary(
             "nothing was tested, because no command reached `apply`. Try more --seeds, and a longer --for"
         ),
         0 => {
-            if tally.machine_vtable.is_custom_machine() {
-                print_checks(examined_in(&tally.coverage), out)?;
+            if is_custom_machine {
+                print_state_machine_checks(examined_in(&tally.coverage), out)?;
             }
             writeln!(out, "no guarantee was violated")
         }
         1 => writeln!(out, "1 run failed"),
-        failed => writeln!(out, "{failed} runs failed"),
+        count => writeln!(out, "{count} runs failed"),
     }
 }
 
-/// Says what a pass means for the user's state machine.
-fn print_checks(examined: StateMachineCheckCounts, out: &mut impl Write) -> io::Result<()> {
+/// Prints how often each kind of event occurred, which shows what a pass has covered. After a
+/// failure, prints only the kinds that were too rare.
+fn print_coverage(tally: &FuzzTally, rare_counters: &[Counter], out: &mut impl Write) -> io::Result<()> {
+    let has_passed = tally.failed_runs.is_empty();
+    for &counter in Counter::ALL {
+        let count = tally.coverage.of(counter);
+        let name = counter.word();
+        if rare_counters.contains(&counter) {
+            let warning = "too few: the fuzzer rarely tests this case. This is not a fault of Raft";
+            writeln!(out, "{count:>12}  {name}   {warning}")?;
+        } else if has_passed && count > 0 {
+            writeln!(out, "{count:>12}  {name}")?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints what was checked in the user's state machine, and what was not.
+fn print_state_machine_checks(counts: StateMachineCheckCounts, out: &mut impl Write) -> io::Result<()> {
     let StateMachineCheckCounts {
         commands,
         states,
         snapshots,
         restarts,
-    } = examined;
+    } = counts;
     writeln!(
         out,
         "{commands:>12}  commands reached `apply`, and all copies gave the same answer"
@@ -456,6 +534,7 @@ fn print_checks(examined: StateMachineCheckCounts, out: &mut impl Write) -> io::
         "not checked: fields that serde skips or `contents` leaves out, unless they change an answer \
          or another field"
     )?;
+
     match restarts {
         0 => writeln!(
             out,
@@ -468,20 +547,24 @@ fn print_checks(examined: StateMachineCheckCounts, out: &mut impl Write) -> io::
     }
 }
 
-/// Returns the command line that repeats a seed.
-fn command_line(vtable: &MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> String {
-    let nodes = args.nodes.map(|nodes| format!(" --nodes {nodes}"));
-    let rules = AnyRule::broken_in(options.rules).map(|rule| format!(" --break {rule}"));
-    let is_usual = args.duration == FuzzArgs::USUAL_LENGTH;
-    let length = (!is_usual).then(|| format!(" --for {}us", args.duration.as_micros()));
-    let watched = (args.twice_every == 1).then(|| " --twice-every 1".to_owned());
-    let programs = options.programs.as_ref().map(|programs| programs.options());
-    let options: String = programs
-        .into_iter()
-        .chain(nodes)
-        .chain(rules)
-        .chain(length)
-        .chain(watched)
-        .collect();
-    format!("{} fuzz --seed {seed}{options}", vtable.program)
+/// Returns the command line that repeats a seed, e.g. `raft-play fuzz --seed 17 --nodes 5`.
+fn format_rerun_command(vtable: &MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> String {
+    // Each option brings its leading space.
+    let mut parts = vec![format!("{} fuzz --seed {seed}", vtable.program)];
+    if let Some(programs) = &options.programs {
+        parts.push(programs.options());
+    }
+    if let Some(nodes) = args.nodes {
+        parts.push(format!(" --nodes {nodes}"));
+    }
+    for rule in AnyRule::broken_in(options.rules) {
+        parts.push(format!(" --break {rule}"));
+    }
+    if args.duration != FuzzArgs::DEFAULT_RUN_DURATION {
+        parts.push(format!(" --for {}us", args.duration.as_micros()));
+    }
+    if args.twice_every == 1 {
+        parts.push(" --twice-every 1".to_owned());
+    }
+    parts.concat()
 }

@@ -5,8 +5,8 @@ mod json;
 mod table;
 mod text;
 
-use std::io::Write;
-use std::path::PathBuf;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::PoisonError;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_grading::__private::grade::answers::MarkingTable;
 use raft_play_grading::__private::grade::gradebook::Gradebook;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow, grade_one};
+use raft_play_grading::__private::grade::graded::{SubmissionGradeRow, grade_one};
 use raft_play_grading::__private::grade::roster::Roster;
 use raft_play_grading::__private::grade::submissions::Submission;
 use raft_play_grading::__private::grade::{copies, line_of, marks, students, submissions};
@@ -102,21 +102,30 @@ pub(crate) struct AddedGradeArgs {
     check: bool,
 }
 
-/// Shows what solutions without any thought earn.
+/// Tests a task for its author: prints remarks on its wording, and shows how many points an empty
+/// or a random solution earns.
 pub(super) fn check_task(
-    text: &TaskText,
+    task_text: &TaskText,
     student: Option<&str>,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let task = text.task(student)?;
-    let goals = task.goals.iter().map(|goal| goal.aim.condition());
-    let conditions = goals.chain(task.notes.iter().flat_map(|note| &note.until));
+    let task = task_text.task(student)?;
 
-    let on_names = labels_of_task(&task).remark().map(str::to_owned);
-    for remark in on_names.into_iter().chain(conditions.flat_map(ambiguities_in)) {
-        writeln!(out, "{}: remark: {remark}", neutralised(text.name()))?;
+    let mut remarks = Vec::new();
+    if let Some(remark) = labels_of_task(&task).remark() {
+        remarks.push(remark.to_owned());
     }
-    check::check(&task, &TaskPointAllocation::of(&task, text), out)
+    let goal_conditions = task.goals.iter().map(|goal| goal.aim.condition());
+    let note_conditions = task.notes.iter().flat_map(|note| &note.until);
+    for condition in goal_conditions.chain(note_conditions) {
+        remarks.extend(ambiguities_in(condition));
+    }
+    for remark in remarks {
+        writeln!(out, "{}: remark: {remark}", neutralised(task_text.name()))?;
+    }
+
+    let allocation = TaskPointAllocation::of(&task, task_text);
+    check::report_effortless_points(&task, &allocation, out)
 }
 
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
@@ -125,161 +134,201 @@ pub(super) fn grade(
     args: &GradeArgs,
     added: &AddedGradeArgs,
     out: &mut impl Write,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let Some(task) = args.task.as_deref().filter(|_| !args.words) else {
-        write!(out, "{}", homework::words())?;
-        return Ok(ExitCode::SUCCESS);
+    let task_name = match &args.task {
+        Some(name) if !args.words => name,
+        _ => {
+            write!(out, "{}", homework::words())?;
+            return Ok(ExitCode::SUCCESS);
+        }
     };
-    let text = TaskText::named(task)?;
-    // A mistake in the task is reported once, and not for each student.
-    let task = text.task(None)?;
+    let task_text = TaskText::named(task_name)?;
+    // Build the task here, so that a mistake in it is reported once, and not for each student.
+    let task = task_text.task(None)?;
+
     if args.handout {
-        write!(out, "{}", text.handout())?;
+        write!(out, "{}", task_text.handout())?;
         return Ok(ExitCode::SUCCESS);
     }
     if added.check {
-        return check_task(&text, args.student.as_deref(), out);
+        return check_task(&task_text, args.student.as_deref(), out);
     }
 
-    let read = |path| Gradebook::read(path, added.column.as_deref());
-    let gradebook = added.gradebook.as_deref().map(read).transpose()?;
-    // A table that exists is read, whatever its name is.
-    if let Some(new) = added.answers.as_ref().filter(|path| !path.exists()) {
-        super::outputs::check_format(new, raft_play_files::__private::ExportKind::Table)?;
-    }
-    let mut marking_table = added.answers.as_deref().map(MarkingTable::open).transpose()?;
-    let sheets = [
-        added
-            .gradebook
-            .as_ref()
-            .zip(gradebook.as_ref().map(|book| &book.sheet)),
-        added
-            .answers
-            .as_ref()
-            .zip(marking_table.as_ref().map(|marking_table| &marking_table.sheet)),
-    ];
-    for (path, sheet) in sheets.into_iter().flatten() {
-        if let Some(guess) = &sheet.guess {
-            writeln!(complaints, "{}: {guess}", path.display())?;
-        }
-    }
+    // Open the teacher's spreadsheets.
+    let gradebook = match &added.gradebook {
+        Some(path) => Some(Gradebook::read(path, added.column.as_deref())?),
+        None => None,
+    };
+    let mut marking_table = added.answers.as_deref().map(open_marking_table).transpose()?;
+    warn_about_guessed_encodings(added, gradebook.as_ref(), marking_table.as_ref(), stderr)?;
 
-    let empty = Roster::default();
-    let roster = gradebook.as_ref().map_or(&empty, |book| &book.roster);
-    let mut found = submissions::find(&args.submissions, &text, roster);
+    // Find the submissions. Gradescope grades one student at a time, so it gets only one.
+    let empty_roster = Roster::default();
+    let roster = gradebook
+        .as_ref()
+        .map_or(&empty_roster, |gradebook| &gradebook.roster);
+    let mut search = submissions::find(&args.submissions, &task_text, roster);
     if args.format == GradeFormat::Gradescope {
-        found.submissions = Vec::from_iter(students::choose(found.submissions, &mut found.skipped));
+        let best_submission = students::choose(search.submissions, &mut search.skipped);
+        search.submissions = Vec::from_iter(best_submission);
     }
-    for skipped in &found.skipped {
-        writeln!(complaints, "skipped {}", line_of(skipped))?;
+    for skipped_file in &search.skipped {
+        writeln!(stderr, "skipped {}", line_of(skipped_file))?;
     }
 
-    let mut rows = grade_all(args, &text, found.submissions);
+    // Grade them, flag possible copies, and merge in the teacher's points for free-text answers.
+    let mut rows = grade_submissions(args, &task_text, search.submissions);
     copies::note(&mut rows, roster);
     rows.iter_mut().for_each(SubmissionGradeRow::hide_name);
     if let Some(marking_table) = &mut marking_table {
         marking_table.exchange(&mut rows)?;
     }
 
+    // The status of the marking table is printed even if printing the grades returns an error.
     let verdict = match gradebook {
-        Some(gradebook) => import(gradebook, &rows, added, out, complaints),
-        None => report(&rows, (&task, &text), args.format, out, complaints),
+        Some(gradebook) => print_filled_gradebook(gradebook, &rows, added, out, stderr),
+        None => print_grades(&rows, &task, &task_text, args.format, out, stderr),
     };
     if let Some(marking_table) = marking_table {
-        writeln!(complaints, "{marking_table}")?;
+        writeln!(stderr, "{marking_table}")?;
     }
     Ok(verdict?.exit_code())
 }
 
-/// Prints the gradebook with the grades in it.
-fn import(
+/// Opens the table of `--answers`. A new file needs a suitable extension, but an existing file is
+/// read whatever its name is.
+fn open_marking_table(path: &Path) -> Result<MarkingTable, CliError> {
+    if !path.exists() {
+        super::outputs::check_format(path, raft_play_files::__private::ExportKind::Table)?;
+    }
+    Ok(MarkingTable::open(path)?)
+}
+
+/// Prints a warning for each spreadsheet whose text encoding had to be guessed.
+fn warn_about_guessed_encodings(
+    added: &AddedGradeArgs,
+    gradebook: Option<&Gradebook>,
+    marking_table: Option<&MarkingTable>,
+    stderr: &mut impl Write,
+) -> io::Result<()> {
+    if let (Some(path), Some(gradebook)) = (&added.gradebook, gradebook)
+        && let Some(guess) = &gradebook.sheet.guess
+    {
+        writeln!(stderr, "{}: {guess}", path.display())?;
+    }
+    if let (Some(path), Some(marking_table)) = (&added.answers, marking_table)
+        && let Some(guess) = &marking_table.sheet.guess
+    {
+        writeln!(stderr, "{}: {guess}", path.display())?;
+    }
+    Ok(())
+}
+
+/// Enters the grades in the gradebook and prints it. Then fails if a submission matched no row.
+fn print_filled_gradebook(
     mut gradebook: Gradebook,
     rows: &[SubmissionGradeRow],
     added: &AddedGradeArgs,
     out: &mut impl Write,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<GradeVerdict, CliError> {
+    // Point the teacher to suspicious submissions, e.g. possible copies.
     for row in rows {
-        let doubts = row.result.as_ref().map_or(&row.doubts, |graded| &graded.alike);
+        let doubts = match &row.result {
+            Ok(graded) => &graded.alike,
+            Err(_) => &row.doubts,
+        };
         if !doubts.is_empty() {
-            writeln!(
-                complaints,
-                "look at {}: {}",
-                line_of(&row.file),
-                line_of(&doubts.join("; "))
-            )?;
+            let reasons = line_of(&doubts.join("; "));
+            writeln!(stderr, "look at {}: {reasons}", line_of(&row.file))?;
         }
     }
 
     let report = gradebook.fill(rows, added.answers.is_some(), added.replace);
     for remark in &report.remarks {
-        writeln!(complaints, "{remark}")?;
+        writeln!(stderr, "{remark}")?;
     }
     gradebook.sheet.write(out)?;
 
     if !report.lost.is_empty() {
         return Err(CliError::Usage(report.lost.join("\n")));
     }
-    let best = if report.needs_person {
+
+    // If a grade is left to the teacher, the verdict is `Unknown` at best.
+    let best_possible = if report.needs_person {
         GradeVerdict::Unknown
     } else {
         GradeVerdict::Passed
     };
-    Ok(GradeVerdict::worst(rows).min(best))
+    Ok(GradeVerdict::from_worst_row(rows).min(best_possible))
 }
 
-/// Prints the grades in a format.
-fn report(
+/// Prints the grades to `out` in the requested format, and the errors of unreadable files to
+/// `stderr`.
+fn print_grades(
     rows: &[SubmissionGradeRow],
-    (task, text): (&Task, &TaskText),
+    task: &Task,
+    task_text: &TaskText,
     format: GradeFormat,
     out: &mut impl Write,
-    complaints: &mut impl Write,
+    stderr: &mut impl Write,
 ) -> Result<GradeVerdict, CliError> {
+    // If the only file is unreadable, a text report would have nothing but that error.
+    let is_single_text_report = rows.len() == 1 && format == GradeFormat::Text;
     for error in rows.iter().filter_map(|row| row.result.as_ref().err()) {
-        if rows.len() == 1 && format == GradeFormat::Text {
+        if is_single_text_report {
             return Err(CliError::Usage(neutralised(error)));
         }
-        writeln!(complaints, "{}", neutralised(error))?;
+        writeln!(stderr, "{}", neutralised(error))?;
     }
 
-    let scale = TaskPointAllocation::of(task, text);
-    let sheets = || rows.iter().map(|row| row.sheet(&scale)).collect::<Vec<_>>();
+    let allocation = TaskPointAllocation::of(task, task_text);
+    let mark_sheets = || rows.iter().map(|row| row.sheet(&allocation)).collect::<Vec<_>>();
     match format {
-        GradeFormat::Text => text::print(rows, out)?,
-        GradeFormat::Json => json::print(rows, out)?,
+        GradeFormat::Text => text::print_text_grades(rows, out)?,
+        GradeFormat::Json => json::print_json_grades(rows, out)?,
         GradeFormat::Csv | GradeFormat::Excel => {
-            marks::write_table(table::of(rows, task), format == GradeFormat::Excel, out)?;
+            let is_for_excel = format == GradeFormat::Excel;
+            marks::write_table(table::build_grade_table(rows, task), is_for_excel, out)?;
         }
         GradeFormat::Gradescope => {
-            // Students can hand in again, so they must not learn which answer is right.
+            // Students can hand in again, so they must not learn which answer is right. They only
+            // see the marks for the goals, which come first.
             let graded = rows.first().and_then(|row| row.result.as_ref().ok());
-            marks::write_gradescope(&sheets(), graded.map(|graded| graded.grade.goals.len()), out)?;
+            let visible_mark_count = graded.map(|graded| graded.grade.goals.len());
+            marks::write_gradescope(&mark_sheets(), visible_mark_count, out)?;
         }
-        GradeFormat::Junit => marks::write_junit(&sheets(), out)?,
+        GradeFormat::Junit => marks::write_junit(&mark_sheets(), out)?,
     }
-    Ok(GradeVerdict::worst(rows))
+    Ok(GradeVerdict::from_worst_row(rows))
 }
 
-/// The worst comes first.
+/// The outcome of grading, ordered from worst to best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum GradeVerdict {
     Unreadable,
+    /// The solution needs manual grading.
     Unknown,
     Failed,
     Passed,
 }
 
 impl GradeVerdict {
-    fn worst(rows: &[SubmissionGradeRow]) -> Self {
-        let of = |row: &SubmissionGradeRow| match row.result.as_ref().map(GradedSolution::verdict) {
-            Err(_) => Self::Unreadable,
-            Ok(None) => Self::Unknown,
-            Ok(Some(false)) => Self::Failed,
-            Ok(Some(true)) => Self::Passed,
+    fn from_row(row: &SubmissionGradeRow) -> Self {
+        let Ok(graded) = &row.result else {
+            return Self::Unreadable;
         };
-        rows.iter().map(of).min().unwrap_or(Self::Unreadable)
+        match graded.verdict() {
+            None => Self::Unknown,
+            Some(false) => Self::Failed,
+            Some(true) => Self::Passed,
+        }
+    }
+
+    /// Returns the worst verdict of all rows, or `Unreadable` if there are no rows.
+    fn from_worst_row(rows: &[SubmissionGradeRow]) -> Self {
+        rows.iter().map(Self::from_row).min().unwrap_or(Self::Unreadable)
     }
 
     fn exit_code(self) -> ExitCode {
@@ -292,48 +341,65 @@ impl GradeVerdict {
     }
 }
 
-/// Grades all solutions, on all cores. The rows have the order of the files.
+/// Grades the submissions in parallel, and shows the progress. The rows keep the order of the
+/// input.
 #[expect(
     clippy::disallowed_types,
     reason = "all threads show their progress in one line"
 )]
-fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) -> Vec<SubmissionGradeRow> {
-    let line = std::sync::Mutex::new((ProgressLine::new(true), 0));
-    let all = submissions.len();
+fn grade_submissions(
+    args: &GradeArgs,
+    task: &TaskText,
+    submissions: Vec<Submission>,
+) -> Vec<SubmissionGradeRow> {
+    let total_count = submissions.len();
+    let progress = std::sync::Mutex::new((ProgressLine::new(true), 0));
+
     let rows = submissions.into_par_iter().map(|submission| {
-        let author = submission.student().map(plain_name);
-        let Submission {
-            file,
-            script,
-            owner,
-            name_match,
-            doubts,
-            ..
-        } = submission;
-        let mut result = script.and_then(|script| {
-            grade_one(task, &script, args.student.as_deref(), args.time)
-                .map_err(|error| format!("{file}: {error}"))
-        });
-        if let Ok(graded) = &mut result {
-            graded.alike.clone_from(&doubts);
-        }
-        let mut line = line.lock().unwrap_or_else(PoisonError::into_inner);
-        line.1 += 1;
-        let finished = line.1;
-        line.0.show(|| format!("{finished} of {all} solutions"));
-        SubmissionGradeRow {
-            file,
-            result,
-            owner,
-            author,
-            name_match,
-            doubts,
-        }
+        let row = grade_submission(args, task, submission);
+
+        let mut progress = progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let (progress_line, graded_count) = &mut *progress;
+        *graded_count += 1;
+        progress_line.show(|| format!("{graded_count} of {total_count} solutions"));
+
+        row
     });
     rows.collect()
 }
 
-fn unanswered(grade: &Grade) -> usize {
+/// Grades one submission. If it can't be read or played, the row holds the error.
+fn grade_submission(args: &GradeArgs, task: &TaskText, submission: Submission) -> SubmissionGradeRow {
+    let author = submission.student().map(plain_name);
+    let Submission {
+        file,
+        script,
+        owner,
+        name_match,
+        doubts,
+        ..
+    } = submission;
+
+    let mut result = script.and_then(|script| {
+        grade_one(task, &script, args.student.as_deref(), args.time)
+            .map_err(|error| format!("{file}: {error}"))
+    });
+    // Doubts about the submission are reported together with the hints at possible copies.
+    if let Ok(graded) = &mut result {
+        graded.alike.clone_from(&doubts);
+    }
+
+    SubmissionGradeRow {
+        file,
+        result,
+        owner,
+        author,
+        name_match,
+        doubts,
+    }
+}
+
+fn count_unanswered_questions(grade: &Grade) -> usize {
     grade
         .questions
         .iter()

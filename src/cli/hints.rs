@@ -1,6 +1,7 @@
 //! Turns a wrong command line into one that works, for the error message.
 //!
-//! Unlike a synonym, the result is only printed. So a guess here promises nothing, and can do no harm.
+//! Unlike a synonym, the result is only printed and never run. So a wrong guess does no harm, and
+//! a guess can change in a later version.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -22,7 +23,7 @@ use super::synonyms::{HEADLESS, our_word};
 use crate::words::shell_word;
 
 /// Our arguments, and the words that other programs have for them, as options or as subcommands.
-const ARGUMENTS: [(&str, &str); 16] = [
+const ARGUMENT_ALIASES: [(&str, &str); 16] = [
     ("--repl", "cli interactive i shell console prompt text plain"),
     ("--do", "exec execute eval ex e c x cmd command"),
     (
@@ -53,15 +54,15 @@ const ARGUMENTS: [(&str, &str); 16] = [
     ("--load", "f l restore"),
 ];
 
-/// Our whole command lines, and the single words that ask for them.
-const LINES: [(&str, &str); 3] = [
+/// Our complete command lines, and the words that mean them when typed alone.
+const COMMAND_LINE_ALIASES: [(&str, &str); 3] = [
     ("learn", "learn tutorial course intro tour"),
     ("--version", "version v"),
     ("--help", "? usage"),
 ];
 
-/// Our commands, and the options that other simulators have for them.
-const COMMANDS: [(&str, &str); 3] = [
+/// Our cluster commands, and the options that other simulators have for them.
+const CLUSTER_COMMAND_ALIASES: [(&str, &str); 3] = [
     (
         "loss",
         "drop drop-rate loss-rate packet-loss message-loss drop-probability",
@@ -70,250 +71,319 @@ const COMMANDS: [(&str, &str); 3] = [
     ("heartbeat", "heartbeat-interval heartbeat-timeout"),
 ];
 
-/// Returns a command line for the screen, the prompt or `run` that the user may have meant.
-pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
-    let typed: Option<VecDeque<String>> = words
+/// Suggests a valid command line for the screen, the prompt or `run`, in place of a wrong one. For
+/// example, `raft-play --peers 3` becomes `raft-play --nodes 3`.
+///
+/// `arguments` starts with the program's name. Returns `None` if there is no likely meaning.
+pub fn corrected(program: &Command, arguments: &[OsString]) -> Option<String> {
+    let typed_words = arguments
         .iter()
         .skip(1)
-        .map(|word| word.to_str().map(str::to_owned))
-        .collect();
-    let typed = typed?;
+        .map(|argument| argument.to_str())
+        .collect::<Option<Vec<&str>>>()?;
     let mut draft = CommandLineDraft {
-        screen: program,
-        run: program.find_subcommand("run")?,
-        rest: typed.clone(),
-        ours: Vec::new(),
-        is_run: false,
+        screen_command: program,
+        run_command: program.find_subcommand("run")?,
+        unread_words: typed_words.iter().copied().map(str::to_owned).collect(),
+        arguments: Vec::new(),
+        wants_headless: false,
     };
 
-    let all: Vec<&str> = typed.iter().map(String::as_str).collect();
-    match all[..] {
+    // Some command lines have a meaning as a whole.
+    match typed_words[..] {
         ["help", topic] if verb_in(topic, MachineVtable::key_value()).is_ok() => {
-            draft.rest = ["--repl", "--paused", &format!("--do=help {topic}"), "--do=quit"]
+            draft.unread_words = ["--repl", "--paused", &format!("--do=help {topic}"), "--do=quit"]
                 .map(str::to_owned)
                 .into();
         }
-        ["export" | "slides" | "print", name] if lecture_names().any(|own| own == name) => {
+        ["export" | "slides" | "print", name] if lecture_names().any(|lecture| lecture == name) => {
             return Some(format!("raft-play check {name} --slides {name}-slides"));
         }
-        // `replay` is for the logs of other programs. It does not find a save by its name.
-        ["replay", name, ..] if draft.is_file(name) && !Path::new(name).exists() => {}
+        // `replay` is for the logs of other programs. It does not find a save by its name, so this
+        // is the only subcommand besides `run` that gets a suggestion.
+        ["replay", name, ..] if draft.is_file_or_save(name) && !Path::new(name).exists() => {}
         [first, ..] if first != "run" && program.find_subcommand(first).is_some() => return None,
-        ["status" | "state" | "show" | "inspect"] if draft.is_file("last") => {
-            draft.rest.push_back("last".to_owned());
+        ["status" | "state" | "show" | "inspect"] if draft.is_file_or_save("last") => {
+            draft.unread_words.push_back("last".to_owned());
         }
-        [only] => {
-            if let Some(ours) = meaning_in(&LINES, only.trim_start_matches('-')) {
-                return Some(format!("raft-play {ours}"));
+        [only_word] => {
+            if let Some(replacement) = look_up_alias(&COMMAND_LINE_ALIASES, only_word.trim_start_matches('-'))
+            {
+                return Some(format!("raft-play {replacement}"));
             }
         }
         _ => {}
     }
-    while let Some(word) = draft.rest.pop_front() {
-        draft.read(&word)?;
+
+    // Translate the others word by word.
+    while let Some(word) = draft.unread_words.pop_front() {
+        draft.translate_word(&word)?;
+    }
+    let suggestion = draft.into_words();
+
+    let is_valid = program.clone().try_get_matches_from(&suggestion).is_ok();
+    let is_unchanged = typed_words == suggestion[1..];
+    if !is_valid || is_unchanged {
+        return None;
     }
 
-    let line = draft.finish();
-    let is_valid = program.clone().try_get_matches_from(&line).is_ok();
-    let quoted: Vec<String> = line.iter().map(shell_word).collect();
-    (is_valid && typed != &line[1..]).then(|| neutralised(&quoted.join(" ")))
+    let quoted_words: Vec<String> = suggestion.iter().map(shell_word).collect();
+    Some(neutralised(&quoted_words.join(" ")))
 }
 
 /// An option, a file, or an option with its value.
 struct CommandLineArgument {
+    /// The long name, without dashes.
     option: Option<String>,
     value: Option<String>,
 }
 
 /// A command line while it is being corrected.
 struct CommandLineDraft<'a> {
-    screen: &'a Command,
-    run: &'a Command,
-    /// The words that are not read yet.
-    rest: VecDeque<String>,
-    ours: Vec<CommandLineArgument>,
+    screen_command: &'a Command,
+    run_command: &'a Command,
+    unread_words: VecDeque<String>,
+    /// The translation of the words that have been read.
+    arguments: Vec<CommandLineArgument>,
     /// True if the user has asked for a run without a screen.
-    is_run: bool,
+    wants_headless: bool,
 }
 
-fn meaning_in(table: &[(&'static str, &str)], name: &str) -> Option<&'static str> {
-    let row = table
+/// Returns our replacement for `alias`. Each row has a replacement, and its space-separated
+/// aliases.
+fn look_up_alias(table: &[(&'static str, &str)], alias: &str) -> Option<&'static str> {
+    let (replacement, _) = table
         .iter()
-        .find(|(_, others)| others.split(' ').any(|other| other == name));
-    row.map(|(ours, _)| *ours)
+        .find(|(_, aliases)| aliases.split(' ').any(|candidate| candidate == alias))?;
+    Some(replacement)
 }
 
-fn option_in<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
-    let is_it = |option: &&Arg| {
-        option.get_long() == Some(name) || option.get_short().is_some_and(|short| name.chars().eq([short]))
-    };
-    command.get_arguments().find(is_it)
+/// Finds an option of `command` by its long or short name, without dashes, e.g. `nodes` or `n`.
+fn find_option<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
+    command.get_arguments().find(|option| {
+        let matches_long = option.get_long() == Some(name);
+        let matches_short = option.get_short().is_some_and(|short| name.chars().eq([short]));
+        matches_long || matches_short
+    })
 }
 
 impl<'a> CommandLineDraft<'a> {
-    /// Reads a word, and its values. Returns `None` if it has no likely meaning.
-    fn read(&mut self, word: &str) -> Option<()> {
+    /// Translates a word into our arguments, and consumes its values. Returns `None` if it has no
+    /// likely meaning.
+    fn translate_word(&mut self, word: &str) -> Option<()> {
+        // Normalize the word: `--Drop_Rate=0.1` becomes the name `drop-rate`, followed by `0.1`.
         let is_option = word.starts_with('-');
         let mut name = word.trim_start_matches('-');
         if is_option && let Some((option, value)) = name.split_once('=') {
-            self.rest.push_front(value.to_owned());
+            self.unread_words.push_front(value.to_owned());
             name = option;
         }
         let name = name.to_lowercase().replace('_', "-");
 
-        if name == "run" || HEADLESS.contains(&&*name) {
-            self.is_run = true;
-        } else if !is_option && let Some(file) = self.existing(word) {
-            self.ours.push(CommandLineArgument {
+        if name == "run" || HEADLESS.contains(&name.as_str()) {
+            self.wants_headless = true;
+        } else if !is_option && let Some(file) = self.find_file_or_save(word) {
+            self.arguments.push(CommandLineArgument {
                 option: None,
                 value: Some(file),
             });
         } else if word.parse().is_ok_and(|nodes| (1..=NODES_MAX).contains(&nodes)) {
-            self.push("nodes", Some(word.to_owned()));
-        } else if let Some(arguments) = meaning_in(&ARGUMENTS, &name) {
-            for argument in arguments.split_whitespace().rev() {
-                self.rest.push_front(argument.to_owned());
+            self.push_option("nodes", Some(word.to_owned()));
+        } else if let Some(replacement) = look_up_alias(&ARGUMENT_ALIASES, &name) {
+            // The replacement is read next, as if the user had typed it.
+            for replacement_word in replacement.split_whitespace().rev() {
+                self.unread_words.push_front(replacement_word.to_owned());
             }
-        } else if let Some(option) = self.option(our_word(&name).unwrap_or(&name)) {
-            self.add_option(option)?;
-        } else if self.add_command(&name).is_none() {
-            if !is_option {
-                return None;
+        } else if let Some(option) = self.find_screen_or_run_option(our_word(&name).unwrap_or(&name)) {
+            self.add_option_with_values(option)?;
+        } else {
+            // What remains is a cluster command, or a misspelled option.
+            let is_cluster_command = self.add_cluster_command(&name).is_some();
+            if !is_cluster_command {
+                if !is_option {
+                    return None;
+                }
+                let option = self.find_similar_option(&name)?;
+                self.add_option_with_values(option)?;
             }
-            let options = self.screen.get_arguments().chain(self.run.get_arguments());
-            self.add_option(self.option(nearest(&name, options.filter_map(Arg::get_long))?)?)?;
         }
         Some(())
     }
 
-    fn option(&self, name: &str) -> Option<&'a Arg> {
-        option_in(self.screen, name).or_else(|| option_in(self.run, name))
+    fn find_screen_or_run_option(&self, name: &str) -> Option<&'a Arg> {
+        find_option(self.screen_command, name).or_else(|| find_option(self.run_command, name))
     }
 
-    fn push(&mut self, option: &str, value: Option<String>) {
-        let option = Some(option.to_owned());
-        self.ours.push(CommandLineArgument { option, value });
+    /// Returns the option whose long name is closest to the misspelled `name`, if any is close.
+    fn find_similar_option(&self, name: &str) -> Option<&'a Arg> {
+        let options = self
+            .screen_command
+            .get_arguments()
+            .chain(self.run_command.get_arguments());
+        let nearest_name = nearest(name, options.filter_map(Arg::get_long))?;
+        self.find_screen_or_run_option(nearest_name)
     }
 
-    /// Chooses between `run` and the screen, and returns the line without the options that this choice lacks.
-    fn finish(self) -> Vec<String> {
-        let options = || self.ours.iter().filter_map(|argument| argument.option.as_deref());
-        let has_all = |command| options().all(|name| option_in(command, name).is_some());
-        let is_run = if self.is_run {
-            options().all(|name| name != "repl")
-        } else {
-            has_all(self.run) && !has_all(self.screen)
+    fn push_option(&mut self, name: &str, value: Option<String>) {
+        let option = Some(name.to_owned());
+        self.arguments.push(CommandLineArgument { option, value });
+    }
+
+    /// True if the suggestion should use the subcommand `run`, and not the screen or the prompt.
+    fn should_use_run(&self) -> bool {
+        let option_names = || {
+            self.arguments
+                .iter()
+                .filter_map(|argument| argument.option.as_deref())
         };
 
-        let mut line = vec!["raft-play".to_owned()];
-        line.extend(is_run.then(|| "run".to_owned()));
-
-        let command = if is_run { self.run } else { self.screen };
-        for CommandLineArgument { option, value } in self.ours {
-            if option
-                .as_ref()
-                .is_none_or(|name| option_in(command, name).is_some())
-            {
-                line.extend(option.map(|name| format!("--{name}")));
-                line.extend(value);
-            }
+        // `--repl` overrides a request for a headless run.
+        if self.wants_headless {
+            return option_names().all(|name| name != "repl");
         }
-        line
+
+        let accepts_all_options = |command| option_names().all(|name| find_option(command, name).is_some());
+        accepts_all_options(self.run_command) && !accepts_all_options(self.screen_command)
     }
 
-    /// Returns the name of a save or a scene that exists. The user can have added the ending of another
-    /// format.
-    fn existing(&self, name: &str) -> Option<String> {
+    /// Returns the words of the finished command line. Chooses between `run` and the screen, and
+    /// drops the options that the chosen one lacks.
+    fn into_words(self) -> Vec<String> {
+        let mut words = vec!["raft-play".to_owned()];
+        let command = if self.should_use_run() {
+            words.push("run".to_owned());
+            self.run_command
+        } else {
+            self.screen_command
+        };
+
+        for CommandLineArgument { option, value } in self.arguments {
+            if let Some(name) = option {
+                if find_option(command, &name).is_none() {
+                    continue;
+                }
+                words.push(format!("--{name}"));
+            }
+            if let Some(value) = value {
+                words.push(value);
+            }
+        }
+        words
+    }
+
+    /// Returns `name` if such a file, save or scene exists. Otherwise tries it without its
+    /// extension, because the user may have added a wrong one, e.g. `figure-7.json`.
+    fn find_file_or_save(&self, name: &str) -> Option<String> {
         let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
         [name, stem]
             .into_iter()
-            .find(|name| self.is_file(name))
+            .find(|candidate| self.is_file_or_save(candidate))
             .map(str::to_owned)
     }
 
-    fn is_file(&self, word: &str) -> bool {
-        let mut included = self.screen.get_positionals().flat_map(Arg::get_possible_values);
+    /// True if `word` names a file, a save or a built-in scene.
+    fn is_file_or_save(&self, word: &str) -> bool {
+        let mut built_in_names = self
+            .screen_command
+            .get_positionals()
+            .flat_map(Arg::get_possible_values);
         Path::new(word).is_file()
             || Shelf::here().file_of(word).is_some()
-            || included.any(|name| name.get_name() == word)
+            || built_in_names.any(|name| name.get_name() == word)
     }
 
-    fn next_value(&mut self) -> Option<String> {
-        if self.rest.front()?.starts_with("--") {
+    /// Consumes and returns the next word, unless it is a long option.
+    fn take_option_value(&mut self) -> Option<String> {
+        if self.unread_words.front()?.starts_with("--") {
             return None;
         }
-        self.rest.pop_front()
+        self.unread_words.pop_front()
     }
 
-    fn add_option(&mut self, option: &Arg) -> Option<()> {
+    /// Adds an option, and consumes its value. Repairs common mistakes: `--for 10` becomes
+    /// `--for 10s`, and `--do "a; b"` becomes `--do a --do b`. Returns `None` if the value is
+    /// missing.
+    fn add_option_with_values(&mut self, option: &Arg) -> Option<()> {
         let name = option.get_long()?;
         if !option.get_action().takes_values() {
-            self.push(name, None);
+            self.push_option(name, None);
             return Some(());
         }
 
-        let values = match (name, self.next_value()) {
+        let typed_value = self.take_option_value();
+        let values = match (name, typed_value) {
             ("load", None) => vec!["last".to_owned()],
-            ("load", Some(save)) => vec![self.existing(&save)?],
+            ("load", Some(save)) => vec![self.find_file_or_save(&save)?],
             ("for", Some(time)) if time.parse::<f64>().is_ok() => vec![format!("{time}s")],
             ("do", Some(lines)) => lines.split(';').map(|line| line.trim().to_owned()).collect(),
             (_, value) => vec![value?],
         };
         for value in values {
-            self.push(name, Some(value));
+            self.push_option(name, Some(value));
         }
         Some(())
     }
 
-    /// Turns an option or a subcommand into `--do`, if it names a command for the cluster.
-    fn add_command(&mut self, name: &str) -> Option<()> {
+    /// Turns a word that names a cluster command into `--do`, and consumes its values. For example,
+    /// `--drop-rate 0.1` becomes `--do "loss 10%"`. Returns `None` if there is no such command.
+    fn add_cluster_command(&mut self, name: &str) -> Option<()> {
         let name = name.strip_suffix("-ms").unwrap_or(name);
-        let name = meaning_in(&COMMANDS, name).unwrap_or(name);
-        let is_value = |word: &&String| !word.starts_with('-') && !self.is_file(word);
-        let values: Vec<String> = self.rest.iter().take_while(is_value).cloned().collect();
+        let name = look_up_alias(&CLUSTER_COMMAND_ALIASES, name).unwrap_or(name);
+        let is_value = |word: &&String| !word.starts_with('-') && !self.is_file_or_save(word);
+        let values: Vec<String> = self.unread_words.iter().take_while(is_value).cloned().collect();
 
-        // Elsewhere, a rate is a fraction.
+        // Other simulators take the loss rate as a fraction. Convert it to a percentage with up to
+        // four decimals.
         let arguments = match values.concat().parse::<f64>() {
             Ok(rate) if name == "loss" && rate < 1.0 => format!("{}%", (rate * 1e6).round() / 1e4),
             Ok(_) | Err(_) => values.join(" "),
         };
 
-        let size = self
-            .ours
-            .iter()
-            .find(|argument| argument.option.as_deref() == Some("nodes"));
-        let nodes = size
-            .and_then(|size| size.value.as_ref()?.parse().ok())
-            .unwrap_or(NODES);
-
-        // A switch is on if its option is there.
-        let line = format!("{name} {arguments}");
-        let forms = [
-            line.clone(),
+        // Try the line as typed, then with a name of several words, then with the values as the
+        // groups of a partition, and last as a switch, which its option turns on.
+        let typed_line = format!("{name} {arguments}");
+        let candidates = [
+            typed_line.clone(),
             format!("{} {arguments}", name.replace('-', " ")),
             format!("{name} {}", values.join("|")),
             format!("{name} on"),
         ];
-        let ours = match forms.iter().find_map(|form| understood(form, nodes)) {
-            Some(ours) => ours,
-            None => understood(verb_in(&line, MachineVtable::key_value()).ok()?.0.example, nodes)?,
-        };
+        let node_count = self.requested_node_count().unwrap_or(NODES);
+        let accepted_line = candidates
+            .iter()
+            .find_map(|line| validate_cluster_command(line, node_count));
 
-        self.rest.drain(..values.len());
-        self.push("do", Some(ours));
+        // If only the values are wrong, suggest the command's example.
+        let command_line = accepted_line.or_else(|| {
+            let (verb, _) = verb_in(&typed_line, MachineVtable::key_value()).ok()?;
+            validate_cluster_command(verb.example, node_count)
+        })?;
+
+        self.unread_words.drain(..values.len());
+        self.push_option("do", Some(command_line));
         Some(())
+    }
+
+    /// Returns the value of `--nodes`, if it has been read and is a number.
+    fn requested_node_count(&self) -> Option<u64> {
+        let nodes_argument = self
+            .arguments
+            .iter()
+            .find(|argument| argument.option.as_deref() == Some("nodes"))?;
+        nodes_argument.value.as_ref()?.parse().ok()
     }
 }
 
-/// Returns a command in our own words, if a cluster with a leader accepts it.
-fn understood(line: &str, nodes: u64) -> Option<String> {
+/// Tries a command, e.g. `loss 10%`, on a new cluster that has a leader. Returns the command under
+/// its canonical name, or `None` if it can't be parsed or the cluster refuses it.
+fn validate_cluster_command(line: &str, node_count: u64) -> Option<String> {
     const AFTER_ELECTION: VirtualTime = VirtualTime::from_nanos(1_000_000_000);
 
     let vtable = MachineVtable::key_value();
     let (verb, arguments) = verb_in(line, vtable).ok()?;
 
     let options = WorldOptions {
-        nodes,
+        nodes: node_count,
         seed: 1,
         settings: Settings::default(),
         host: HostKind::Inline,
@@ -329,8 +399,10 @@ fn understood(line: &str, nodes: u64) -> Option<String> {
         names: ServerNameResolver::on_screen(ServerNames::usual()),
         machine_vtable: vtable,
     };
-    for command in verb.read(&arguments, &context).ok()?.commands {
+    let parsed = verb.read(&arguments, &context).ok()?;
+    for command in parsed.commands {
         world.command(command).ok()?;
     }
+
     Some(format!("{} {arguments}", verb.name).trim_end().to_owned())
 }

@@ -27,6 +27,7 @@ pub struct LearnArgs {
     look: AppearanceArgs,
 }
 
+/// Opens the course on the screen, at the requested chapter or where the user left off.
 pub(super) fn learn(args: &LearnArgs) -> Result<ExitCode, CliError> {
     show_opening(&args.look, Opening::Course(args.place.clone()))
 }

@@ -1,4 +1,4 @@
-//! Checks the names of a command's results before it begins its work.
+//! Validates the paths of a command's output files before the command starts its work.
 
 use std::path::{Path, PathBuf};
 
@@ -10,14 +10,16 @@ use raft_simulator::__private::MachineVtable;
 use super::command_line::{CommandLine, Subcommand};
 use crate::error::CliError;
 
+/// Fails if an output file has the extension of another format, or would overwrite another file of
+/// the same command.
 pub(super) fn check(vtable: &'static MachineVtable, line: &CommandLine) -> Result<(), CliError> {
-    check_formats(line)?;
-    check_collisions(vtable, line)
+    check_output_extensions(line)?;
+    check_path_collisions(vtable, line)
 }
 
-/// Warns or fails if the name of an output promises another format.
-fn check_formats(line: &CommandLine) -> Result<(), CliError> {
-    let exports = match &line.subcommand {
+/// Checks the extension of each output file that the subcommand will write.
+fn check_output_extensions(line: &CommandLine) -> Result<(), CliError> {
+    let outputs = match &line.subcommand {
         Some(Subcommand::Run { args, .. }) => vec![
             (&args.lamport, ExportKind::Picture),
             (&args.save, ExportKind::Text),
@@ -31,73 +33,107 @@ fn check_formats(line: &CommandLine) -> Result<(), CliError> {
         Some(Subcommand::Quiz(args)) => vec![(&args.sheet, ExportKind::Sheet)],
         Some(_) | None => Vec::new(),
     };
-    exports
-        .into_iter()
-        .try_for_each(|(path, export)| path.iter().try_for_each(|path| check_format(path, export)))
+
+    for (path, kind) in outputs {
+        if let Some(path) = path {
+            check_format(path, kind)?;
+        }
+    }
+    Ok(())
 }
 
-pub(super) fn check_format(path: &Path, export: ExportKind) -> Result<(), CliError> {
-    if let Some(warning) = export.warning(path) {
+/// Warns or fails if the extension of `path` suggests a different format than `kind`.
+pub(super) fn check_format(path: &Path, kind: ExportKind) -> Result<(), CliError> {
+    if let Some(warning) = kind.warning(path) {
         super::warn(&format!("{}: {warning}", path.display()));
     }
-    export
-        .check(path)
+    kind.check(path)
         .map_err(|error| CliError::Usage(error.to_string()))
 }
 
-/// Returns an error if an output of the command is also another of its files.
-fn check_collisions(vtable: &'static MachineVtable, line: &CommandLine) -> Result<(), CliError> {
-    let save = |name: &Option<String>| playing(Shelf::here(), vtable).file_of(name.as_deref()?);
-    let document = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
-    let (inputs, outputs) = match &line.subcommand {
-        None => {
-            let args = &line.screen;
-            (
-                vec![
-                    save(&line.file.file),
-                    save(&args.load),
-                    document(&args.task),
-                    document(&args.lecture),
-                    args.commands.clone(),
-                    args.config.clone(),
-                ],
-                vec![&args.log_file],
-            )
+/// Fails if an output file is also an input or another output of the command.
+fn check_path_collisions(vtable: &'static MachineVtable, line: &CommandLine) -> Result<(), CliError> {
+    let Some(CommandFiles { inputs, outputs }) = list_command_files(vtable, line) else {
+        return Ok(());
+    };
+
+    let mut used_paths: Vec<PathBuf> = inputs
+        .iter()
+        .flatten()
+        .filter_map(|path| resolve_path(path))
+        .collect();
+    for output in outputs.into_iter().flatten() {
+        let Some(resolved_output) = resolve_path(output) else {
+            continue;
+        };
+        if used_paths.contains(&resolved_output) {
+            return Err(CliError::Usage(format!(
+                "{}: this command already uses that file, and would replace it. Choose another name",
+                output.display()
+            )));
         }
-        Some(Subcommand::Run { args, added, .. }) => (
-            vec![
-                save(&args.save_to_load),
-                save(&added.open.load),
-                document(&added.open.task),
-                document(&added.open.lecture),
+        used_paths.push(resolved_output);
+    }
+    Ok(())
+}
+
+/// Returns the canonical path or, for a file that does not exist yet, the absolute path.
+fn resolve_path(path: &Path) -> Option<PathBuf> {
+    path.canonicalize().or_else(|_| std::path::absolute(path)).ok()
+}
+
+/// The files that a command reads and writes. An entry is `None` if its argument names no file.
+struct CommandFiles<'a> {
+    inputs: Vec<Option<PathBuf>>,
+    outputs: Vec<&'a Option<PathBuf>>,
+}
+
+/// Lists the input and output files, or returns `None` for a subcommand that is not checked.
+fn list_command_files<'a>(vtable: &'static MachineVtable, line: &'a CommandLine) -> Option<CommandFiles<'a>> {
+    let save_path = |name: &Option<String>| playing(Shelf::here(), vtable).file_of(name.as_deref()?);
+    let document_path = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
+
+    let files = match &line.subcommand {
+        None => CommandFiles {
+            inputs: vec![
+                save_path(&line.file.file),
+                save_path(&line.screen.load),
+                document_path(&line.screen.task),
+                document_path(&line.screen.lecture),
+                line.screen.commands.clone(),
+                line.screen.config.clone(),
+            ],
+            outputs: vec![&line.screen.log_file],
+        },
+        Some(Subcommand::Run { args, added, .. }) => CommandFiles {
+            inputs: vec![
+                save_path(&args.save_to_load),
+                save_path(&added.open.load),
+                document_path(&added.open.task),
+                document_path(&added.open.lecture),
                 args.commands.clone(),
             ],
-            vec![
+            outputs: vec![
                 &args.save,
                 &args.history,
                 &args.lamport,
                 #[cfg(feature = "tui")]
                 &args.record,
             ],
-        ),
-        Some(Subcommand::Possible(args)) => (vec![save(&args.save_name())], vec![&args.save]),
-        Some(Subcommand::CheckHistory { args, .. }) => (vec![Some(args.file.clone())], vec![&args.picture]),
-        Some(Subcommand::Experiment { args, .. }) => {
-            (vec![document(&args.experiment)], vec![&args.svg, &args.csv])
-        }
-        Some(_) => return Ok(()),
+        },
+        Some(Subcommand::Possible(args)) => CommandFiles {
+            inputs: vec![save_path(&args.save_name())],
+            outputs: vec![&args.save],
+        },
+        Some(Subcommand::CheckHistory { args, .. }) => CommandFiles {
+            inputs: vec![Some(args.file.clone())],
+            outputs: vec![&args.picture],
+        },
+        Some(Subcommand::Experiment { args, .. }) => CommandFiles {
+            inputs: vec![document_path(&args.experiment)],
+            outputs: vec![&args.svg, &args.csv],
+        },
+        Some(_) => return None,
     };
-    let real = |path: &PathBuf| path.canonicalize().or_else(|_| std::path::absolute(path)).ok();
-    let mut used: Vec<PathBuf> = inputs.iter().flatten().filter_map(real).collect();
-    for output in outputs.into_iter().flatten() {
-        let Some(real) = real(output) else { continue };
-        if used.contains(&real) {
-            return Err(CliError::Usage(format!(
-                "{}: this command already uses that file, and would replace it. Choose another name",
-                output.display()
-            )));
-        }
-        used.push(real);
-    }
-    Ok(())
+    Some(files)
 }

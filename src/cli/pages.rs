@@ -20,132 +20,186 @@ Examples:
   raft-play man > raft-play.1 && man ./raft-play.1
   raft-play man fuzz > raft-play-fuzz.1";
 
-/// Writes the completions for a shell.
+/// Writes the completion script for a shell: clap's script, with fixes and additions.
 pub(super) fn completions(shell: Shell, out: &mut impl Write) -> io::Result<()> {
     // The generator panics if the output is closed, so it writes to memory first.
-    let mut text = Vec::new();
-    clap_complete::generate(shell, &mut without_file(), "raft-play", &mut text);
-    let text = String::from_utf8_lossy(&text);
-    // clap #6421: if the program's name contains a hyphen, bash searches the options of subcommands
-    // under a wrong name.
-    let mut text = text.replace("raft__subcmd__play", "raft__play");
-    for names in [values::scenes(), values::tasks()] {
-        text = with_files(&text, &names);
+    let mut generated = Vec::new();
+    clap_complete::generate(
+        shell,
+        &mut build_command_without_positionals(),
+        "raft-play",
+        &mut generated,
+    );
+    let mut script = String::from_utf8_lossy(&generated).into_owned();
+
+    // This works around a bug in clap: if the program's name contains a hyphen, bash looks up the
+    // options of subcommands under a wrong name.
+    script = script.replace("raft__subcmd__play", "raft__play");
+
+    for built_in_names in [values::scenes(), values::tasks()] {
+        script = add_file_completion(&script, &built_in_names);
     }
     if shell == Shell::Fish {
-        // By default, fish completes nothing after an option without its value.
-        text = text.replace("\n    or return\n", "\n    or return 0\n");
-        let positional = [("run", values::scenes()), ("grade", values::tasks())];
-        text.extend(positional.map(|(command, names)| {
-            let names = names.join(" ");
-            format!(
-                "complete -c raft-play -n \"__fish_raft_play_using_subcommand {command}\" -a \"{names}\"\n"
-            )
-        }));
+        script = patch_fish_script(&script);
     }
     if let Shell::Elvish | Shell::PowerShell = shell {
-        text = with_values(&text, shell);
+        script = add_value_completion(&script, shell);
     }
-    out.write_all(text.as_bytes())
+
+    out.write_all(script.as_bytes())
 }
 
 /// Returns the program without `FILE`. With it, shells would expect subcommands only after a file.
-fn without_file() -> Command {
-    let whole = CommandLine::command();
-    let options = whole.get_arguments().filter(|argument| !argument.is_positional());
+fn build_command_without_positionals() -> Command {
+    let program = CommandLine::command();
+    let options = program
+        .get_arguments()
+        .filter(|argument| !argument.is_positional());
     Command::new("raft-play")
         .version(env!("CARGO_PKG_VERSION"))
         .args(options)
-        .subcommands(whole.get_subcommands())
+        .subcommands(program.get_subcommands())
 }
 
-/// Adds the possible values of arguments. For these two shells, the generator leaves them out.
-fn with_values(text: &str, shell: Shell) -> String {
-    let places = [
+/// Makes fish complete the values of options, and the built-in names after `run` and `grade`.
+fn patch_fish_script(script: &str) -> String {
+    // By default, fish completes nothing after an option without its value.
+    let mut script = script.replace("\n    or return\n", "\n    or return 0\n");
+
+    for (subcommand, names) in [("run", values::scenes()), ("grade", values::tasks())] {
+        let names = names.join(" ");
+        let rule = format!(
+            "complete -c raft-play -n \"__fish_raft_play_using_subcommand {subcommand}\" -a \"{names}\"\n"
+        );
+        script.push_str(&rule);
+    }
+    script
+}
+
+/// Adds the names of scenes, tasks and rules to a script for Elvish or `PowerShell`. For these two
+/// shells, the generator leaves out the possible values of arguments.
+fn add_value_completion(script: &str, shell: Shell) -> String {
+    // Each row has a command, the option that the names follow, if any, and the names.
+    let value_lists = [
         ("raft-play", Some("--load"), values::scenes()),
         ("raft-play", Some("--task"), values::tasks()),
         ("raft-play;run", None, values::scenes()),
         ("raft-play;grade", None, values::tasks()),
         ("raft-play;fuzz", Some("--break"), values::rules()),
     ];
-    let mut text = text.to_owned();
-    for (command, option, names) in places {
-        let (block, suggestions) = if shell == Shell::Elvish {
-            let names = names.join(" ");
-            let names = format!("for name [{names}] {{ cand $name '' }}; edit:complete-filename $words[-1]");
-            let after = |option| format!("if (eq $words[-2] {option}) {{ {names} }}");
-            let suggestions = option.map_or_else(|| names.clone(), after);
-            (format!("&'{command}'= {{"), suggestions)
+
+    // The script has a block for each command. Insert the code at the start of that block.
+    let mut script = script.to_owned();
+    for (command, option, names) in value_lists {
+        let (block_start, code) = if shell == Shell::Elvish {
+            (
+                format!("&'{command}'= {{"),
+                format_elvish_suggestions(option, &names),
+            )
         } else {
-            let names = names.join("', '");
-            let names = format!(
-                "'{names}' | ForEach-Object {{ [CompletionResult]::new($_, $_, [CompletionResultType]::ParameterValue, $_) }}"
-            );
-            let after = |option| {
-                format!(
-                    "if (\"$($commandElements[-1])\", \"$($commandElements[-2])\" -eq '{option}') {{ {names} }}"
-                )
-            };
-            let suggestions = option.map_or_else(|| names.clone(), after);
-            (format!("'{command}' {{"), suggestions)
+            (
+                format!("'{command}' {{"),
+                format_powershell_suggestions(option, &names),
+            )
         };
-        text = text.replacen(&block, &format!("{block}\n            {suggestions}"), 1);
+        script = script.replacen(&block_start, &format!("{block_start}\n            {code}"), 1);
     }
-    text
+    script
 }
 
-/// Makes shells suggest files in addition to these names. bash does this by default if no name
-/// matches.
-fn with_files(text: &str, names: &[&str]) -> String {
-    let zsh = names.join(" ");
-    let fish = names.join("\\t''\n") + "\\t''";
-    text.replace(&format!("({zsh})"), &format!("{{compadd -- {zsh}; _files}}"))
-        .replace(&format!("-f -a \"{fish}\""), &format!("-F -a \"{fish}\""))
+/// Returns Elvish code that suggests `names` and files. With an `option`, it does so only after it.
+fn format_elvish_suggestions(option: Option<&str>, names: &[&str]) -> String {
+    let names = names.join(" ");
+    let code = format!("for name [{names}] {{ cand $name '' }}; edit:complete-filename $words[-1]");
+    match option {
+        Some(option) => format!("if (eq $words[-2] {option}) {{ {code} }}"),
+        None => code,
+    }
 }
 
-/// Writes the manual page of the program or of a subcommand.
-pub(super) fn man(command: Option<&str>, out: &mut impl Write) -> Result<(), CliError> {
-    let mut cli = CommandLine::command();
-    cli.build();
-    let page = match command {
-        None => cli,
-        Some(name) => of_command(&cli, name)?,
+/// Returns `PowerShell` code that suggests `names`. With an `option`, it does so only after it.
+fn format_powershell_suggestions(option: Option<&str>, names: &[&str]) -> String {
+    let names = names.join("', '");
+    let code = format!(
+        "'{names}' | ForEach-Object {{ [CompletionResult]::new($_, $_, [CompletionResultType]::ParameterValue, $_) }}"
+    );
+    match option {
+        Some(option) => format!(
+            "if (\"$($commandElements[-1])\", \"$($commandElements[-2])\" -eq '{option}') {{ {code} }}"
+        ),
+        None => code,
+    }
+}
+
+/// Makes zsh and fish suggest files wherever the script suggests exactly these `names`. bash does
+/// this by default if no name matches.
+fn add_file_completion(script: &str, names: &[&str]) -> String {
+    // In zsh, `(a b)` is a fixed list, and `{compadd -- a b; _files}` adds files to it.
+    let zsh_names = names.join(" ");
+    let script = script.replace(
+        &format!("({zsh_names})"),
+        &format!("{{compadd -- {zsh_names}; _files}}"),
+    );
+
+    // In fish, `-f` forbids files, and `-F` forces them. Each name has an empty description.
+    let fish_names = names.join("\\t''\n") + "\\t''";
+    script.replace(
+        &format!("-f -a \"{fish_names}\""),
+        &format!("-F -a \"{fish_names}\""),
+    )
+}
+
+/// Writes the manual page of a subcommand, or that of the program if `subcommand` is `None`.
+pub(super) fn man(subcommand: Option<&str>, out: &mut impl Write) -> Result<(), CliError> {
+    let mut program = CommandLine::command();
+    program.build();
+    let command = match subcommand {
+        None => program,
+        Some(name) => find_subcommand(&program, name)?,
     };
-    let mut text = Vec::new();
-    Man::new(page).render(&mut text)?;
-    if command.is_none() {
-        text.extend(keys().into_bytes());
+
+    let mut page = Vec::new();
+    Man::new(command).render(&mut page)?;
+    if subcommand.is_none() {
+        page.extend(render_keys_section().into_bytes());
     }
-    out.write_all(&text)?;
+
+    out.write_all(&page)?;
     Ok(())
 }
 
-fn of_command(cli: &Command, name: &str) -> Result<Command, CliError> {
-    let found = cli.find_subcommand(name).ok_or_else(|| {
-        let all: Vec<&str> = cli.get_subcommands().map(Command::get_name).collect();
-        CliError::Usage(format!(
-            "there is no command `{name}`. The commands are {}",
-            all.join(", ")
-        ))
-    })?;
-    Ok(found.clone())
+/// Returns the subcommand with this name, or an error that lists all subcommands.
+fn find_subcommand(program: &Command, name: &str) -> Result<Command, CliError> {
+    if let Some(subcommand) = program.find_subcommand(name) {
+        return Ok(subcommand.clone());
+    }
+
+    let all_names: Vec<&str> = program.get_subcommands().map(Command::get_name).collect();
+    Err(CliError::Usage(format!(
+        "there is no command `{name}`. The commands are {}",
+        all_names.join(", ")
+    )))
 }
 
-/// Returns the section about the keys, generated from the key table.
+/// Returns the `KEYS` section of the manual page as roff, generated from the key table.
 #[cfg(feature = "tui")]
-fn keys() -> String {
+fn render_keys_section() -> String {
     use clap_mangen::roff::{Roff, bold, roman};
-    let mut page = Roff::new();
-    page.control("SH", ["KEYS"]);
+
+    // In roff, `SH` is a section heading, and `TP` is a paragraph with a label.
+    let mut section = Roff::new();
+    section.control("SH", ["KEYS"]);
     for hint in raft_play_screen::input::keymap::help() {
-        page.control("TP", [])
+        section
+            .control("TP", [])
             .text([bold(hint.keys)])
             .text([roman(hint.what)]);
     }
-    page.to_roff()
+    section.to_roff()
 }
 
+/// A build without a screen has no keys.
 #[cfg(not(feature = "tui"))]
-fn keys() -> String {
+fn render_keys_section() -> String {
     String::new()
 }

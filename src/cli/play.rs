@@ -1,4 +1,5 @@
-//! The command line of a user's program that plays its own state machine. It is a part of ours.
+//! The command line of a user's program that plays a custom state machine. It is a subset of the
+//! command line of `raft-play`.
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -17,8 +18,8 @@ use super::screen_args::{AddedScreenArgs, FileArg};
 use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run};
 use crate::words::shell_word;
 
-/// The options that need the key-value store, our scenes, or other programs.
-const NOT_OFFERED: [&str; 11] = [
+/// IDs of the options that need the key-value store, our scenes, or other programs.
+const UNSUPPORTED_OPTIONS: [&str; 11] = [
     "logs",
     "task",
     "student",
@@ -45,23 +46,17 @@ pub fn play<M: Workload>() -> ExitCode {
     play_with::<M>(&std::env::args_os().collect::<Vec<_>>())
 }
 
-/// Like [`play`], with these arguments. The first one is the program.
+/// Like [`play`], but with explicit arguments. The first argument is the path of the program.
 pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     let program = arguments.first().map_or(Path::new("PROGRAM"), Path::new);
-    let example =
+    let example_command =
         |number| M::sample_command(0, number).unwrap_or_else(|| M::command(&mut Random::new(number, 0)));
-    let vtable = MachineVtable::for_machine::<M>(shell_word(program), example);
+    let vtable = MachineVtable::for_machine::<M>(shell_word(program), example_command);
+    silence_caught_panics();
 
-    // The simulator names such a panic with its entry. Shrinking would print it hundreds of times.
-    let speak = panic::take_hook();
-    panic::set_hook(Box::new(move |panic| {
-        if !record_panic_if_caught(panic) {
-            speak(panic);
-        }
-    }));
-
-    let matches = command().get_matches_from(arguments);
-    match check_machine(vtable).and_then(|()| perform::<M>(vtable, &matches)) {
+    let matches = build_clap_command().get_matches_from(arguments);
+    let result = validate_machine(vtable).and_then(|()| dispatch_subcommand::<M>(vtable, &matches));
+    match result {
         Ok(code) => code,
         Err(error) if error.is_broken_pipe() => ExitCode::SUCCESS,
         Err(error) => {
@@ -72,78 +67,119 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     }
 }
 
-fn command() -> Command {
-    let help = |text: &'static str| move |option: Arg| option.help(text);
-    let screen = AddedScreenArgs::augment_args(ScreenArgs::augment_args(FileArg::augment_args(
-        Command::new("play"),
-    )))
-    .about("Break a replicated state machine on the screen. ? shows the keys")
-    .mut_arg("file", help("A save, `last`, or a script"));
-    let run = AddedRunArgs::augment_args(RunArgs::augment_args(Command::new("run")))
+/// Installs a panic hook that does not print the panics that the simulator catches. The simulator
+/// reports such a panic with its log entry, and shrinking would print it hundreds of times.
+fn silence_caught_panics() {
+    let previous_hook = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        let is_caught = record_panic_if_caught(panic);
+        if !is_caught {
+            previous_hook(panic);
+        }
+    }));
+}
+
+/// Builds the command line of the user's program: the screen, and the subcommands `run` and `fuzz`.
+fn build_clap_command() -> Command {
+    let set_help = |text: &'static str| move |option: Arg| option.help(text);
+
+    let mut screen = Command::new("play");
+    screen = FileArg::augment_args(screen);
+    screen = ScreenArgs::augment_args(screen);
+    screen = AddedScreenArgs::augment_args(screen)
+        .about("Break a replicated state machine on the screen. ? shows the keys")
+        .mut_arg("file", set_help("A save, `last`, or a script"));
+
+    let mut run = RunArgs::augment_args(Command::new("run"));
+    run = AddedRunArgs::augment_args(run)
         .about("Run a cluster non-interactively, and print what happened")
-        .mut_arg("save_to_load", help("A save, `last`, or a script"))
-        .mut_arg("load", help("Open SAVE, as if it were given as FILE"));
+        .mut_arg("save_to_load", set_help("A save, `last`, or a script"))
+        .mut_arg("load", set_help("Open SAVE, as if it were given as FILE"));
+
     let fuzz = FuzzArgs::augment_args(Command::new("fuzz"))
         .about("Search for mistakes of the state machine, in many clusters with random faults");
 
-    let offered = |command: Command| {
-        command.mut_args(|option| {
-            let is_hidden = NOT_OFFERED.contains(&option.get_id().as_str());
-            option.hide(is_hidden)
-        })
-    };
-    offered(screen)
+    hide_unsupported_options(screen)
         .args_conflicts_with_subcommands(true)
-        .subcommands([run, fuzz].map(offered))
+        .subcommands([run, fuzz].map(hide_unsupported_options))
 }
 
-/// Finds what would else show only later, or never: the fuzzer would skip a wrong example.
-fn check_machine(vtable: &MachineVtable) -> Result<(), CliError> {
-    let wrong = |problem: String| CliError::Usage(format!("the state machine can't be played: {problem}"));
+fn hide_unsupported_options(command: Command) -> Command {
+    command.mut_args(|option| {
+        let is_unsupported = UNSUPPORTED_OPTIONS.contains(&option.get_id().as_str());
+        option.hide(is_unsupported)
+    })
+}
+
+/// Checks that the state machine has a name, and accepts its example commands. These mistakes would
+/// otherwise show late or never, because the fuzzer skips an invalid example.
+fn validate_machine(vtable: &MachineVtable) -> Result<(), CliError> {
+    let machine_error =
+        |problem: String| CliError::Usage(format!("the state machine can't be played: {problem}"));
     if vtable.name.is_none() {
-        return Err(wrong(
+        return Err(machine_error(
             "it needs a name for its saves. Implement `Inspect::machine_name`".to_owned(),
         ));
     }
 
-    let check = |number| vtable.check_command(&(vtable.example)(number));
-    let checked = catch_panic(|| (1..=EXAMPLES_CHECKED).try_for_each(check));
-    let checked = checked.map_err(|panic| wrong(panic.to_string()))?;
-    checked.map_err(|error| wrong(format!("its example {error}")))
+    let check_example = |number| vtable.check_command(&(vtable.example)(number));
+    match catch_panic(|| (1..=EXAMPLES_CHECKED).try_for_each(check_example)) {
+        Ok(Ok(())) => Ok(()),
+        Ok(Err(error)) => Err(machine_error(format!("its example {error}"))),
+        Err(panic) => Err(machine_error(panic.to_string())),
+    }
 }
 
-fn perform<M: Workload>(vtable: &'static MachineVtable, matches: &ArgMatches) -> Result<ExitCode, CliError> {
-    let (name, own) = matches.subcommand().unwrap_or(("", matches));
-    let is_given = |id: &str| own.value_source(id) == Some(ValueSource::CommandLine);
-    if let Some(option) = own
+/// Fails if the user typed an option that only `raft-play` itself supports.
+fn reject_unsupported_options(matches: &ArgMatches) -> Result<(), CliError> {
+    let (subcommand_name, matches) = matches.subcommand().unwrap_or(("", matches));
+    let is_typed = |id: &str| matches.value_source(id) == Some(ValueSource::CommandLine);
+    let unsupported_id = matches
         .ids()
-        .find(|id| NOT_OFFERED.contains(&id.as_str()) && is_given(id.as_str()))
-    {
-        let command = command();
-        let mut options = command.find_subcommand(name).unwrap_or(&command).get_arguments();
-        let long = options.find(|own| own.get_id() == option).and_then(Arg::get_long);
-        let long = long.unwrap_or_default();
-        return Err(CliError::Usage(format!("only raft-play itself has --{long}")));
-    }
+        .find(|id| UNSUPPORTED_OPTIONS.contains(&id.as_str()) && is_typed(id.as_str()));
+    let Some(unsupported_id) = unsupported_id else {
+        return Ok(());
+    };
 
+    // An option's ID can differ from its long name, e.g. `rules` is `--break`.
+    let program = build_clap_command();
+    let command = program.find_subcommand(subcommand_name).unwrap_or(&program);
+    let option = command
+        .get_arguments()
+        .find(|option| option.get_id() == unsupported_id);
+    let long_name = option.and_then(Arg::get_long).unwrap_or_default();
+    Err(CliError::Usage(format!(
+        "only raft-play itself has --{long_name}"
+    )))
+}
+
+/// Validates the command line, and runs `run` or `fuzz`. Without a subcommand, opens the screen.
+fn dispatch_subcommand<M: Workload>(
+    vtable: &'static MachineVtable,
+    matches: &ArgMatches,
+) -> Result<ExitCode, CliError> {
+    reject_unsupported_options(matches)?;
     let line = CommandLine::from_arg_matches(matches).map_err(|error| CliError::Usage(error.to_string()))?;
     outputs::check(vtable, &line)?;
 
-    let (out, complaints) = (io::stdout(), io::stderr());
+    let stdout = io::stdout();
+    let stderr = io::stderr();
     match &line.subcommand {
         Some(Subcommand::Run {
-            explicit: written,
+            explicit,
             args,
             added,
         }) => run::run::<M>(
             vtable,
             args,
-            (added, *written),
-            &mut out.lock(),
-            &mut complaints.lock(),
+            (added, *explicit),
+            &mut stdout.lock(),
+            &mut stderr.lock(),
         ),
-        Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(vtable, args, &broken.0, &mut out.lock()),
-        Some(_) => unreachable!("`command` has no other subcommands"),
+        Some(Subcommand::Fuzz { args, broken }) => {
+            fuzz::fuzz::<M>(vtable, args, &broken.0, &mut stdout.lock())
+        }
+        Some(_) => unreachable!("`build_clap_command` adds no other subcommands"),
         None => line.open::<M>(vtable),
     }
 }

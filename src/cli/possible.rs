@@ -13,10 +13,10 @@ use raft_play_files::__private::typed::{
 use raft_play_files::__private::{LogTableLabels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_files::save::{BYTES_MAX, Overwrite, SavedRun, Shelf};
+use raft_play_files::save::{BYTES_MAX, Overwrite, Save, Shelf};
 use raft_simulator::__private::MachineVtable;
 
-use self::opening::{PossibilityQueryCluster, open_cluster, refuse_task};
+use self::opening::{PossibilityQueryCluster, open_cluster, task_refusal_error};
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
@@ -69,120 +69,166 @@ pub struct PossibleArgs {
 }
 
 impl PossibleArgs {
-    /// Returns the save that the question is about.
+    /// Returns the name of the save that the question is about, or `None` if it is about `--logs`.
     pub(super) fn save_name(&self) -> Option<String> {
-        let first = self.words.first().filter(|_| self.logs.is_none());
-        self.load.as_ref().or(first).cloned()
+        if self.is_first_word_a_save() {
+            self.words.first().cloned()
+        } else {
+            self.load.clone()
+        }
+    }
+
+    /// True if no option names the cluster, so that the first positional word does.
+    fn is_first_word_a_save(&self) -> bool {
+        self.logs.is_none() && self.load.is_none()
     }
 }
 
-/// Returns the error for logs that were typed in the place of a save's name.
+/// Exit code if the question was not understood.
+const EXIT_INVALID_QUESTION: u8 = 2;
+
+/// Returns an error that suggests `--logs`, if the user typed logs in place of a save's name, e.g.
+/// `possible 1 1 2 / 1`.
 fn suggest_logs_option(words: &[String]) -> Option<CliError> {
-    // A file can be called `1`, and a path has no blanks around its slashes.
-    let is_logs = |text: &String| text.contains(' ') && text.parse::<State>().is_ok();
-    let logs = [words.first()?.clone(), words.join(" ")]
-        .into_iter()
-        .find(is_logs)?;
+    // Require a space: a file can be called `1`, and a path has no spaces around its slashes.
+    let looks_like_logs = |text: &String| text.contains(' ') && text.parse::<State>().is_ok();
+
+    // The logs are one word if the user quoted them, and otherwise all words.
+    let candidates = [words.first()?.clone(), words.join(" ")];
+    let logs = candidates.into_iter().find(looks_like_logs)?;
     Some(CliError::Usage(format!(
         "There is no such save. To ask about logs, put --logs before them: raft-play possible --logs \"{}\"",
         neutralised(&logs)
     )))
 }
 
+/// Answers the question in `args`, and prints the answer. With `--save`, also saves its proof.
 pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let (shelf, name) = (
-        start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
-        args.save_name(),
-    );
-    let subject = match (&args.logs, &name) {
-        (Some(logs), _) => PossibilityQueryCluster::Logs(logs.parse().map_err(CliError::Usage)?),
-        (None, name) => open_cluster(&shelf, name.as_deref().unwrap_or_default())
+    let save_limit_mib = BYTES_MAX >> 20;
+    let shelf = start::shelf(MachineVtable::key_value(), save_limit_mib);
+    let save_name = args.save_name().unwrap_or_default();
+    let cluster = match &args.logs {
+        Some(logs) => PossibilityQueryCluster::Logs(logs.parse().map_err(CliError::Usage)?),
+        None => open_cluster(&shelf, &save_name)
             .map_err(|error| suggest_logs_option(&args.words).unwrap_or(error))?,
     };
-    let (state, run) = match subject {
-        PossibilityQueryCluster::Logs(state) => (state, None),
+
+    // For a saved run, `state` has no logs. It only supplies the names of the servers.
+    let (state, labels, saved_run) = match cluster {
+        PossibilityQueryCluster::Logs(state) => {
+            let labels = labels_of(&state);
+            (state, labels, None)
+        }
         PossibilityQueryCluster::Saved(run) => {
             let labels = labels_in(&run).cloned().unwrap_or_default();
-            (with_labels(State::default(), labels), Some(*run))
+            (with_labels(State::default(), labels.clone()), labels, Some(run))
         }
     };
-    let is_typed = run.is_none();
-    let labels = match &run {
-        Some(run) => labels_in(run).cloned().unwrap_or_default(),
-        None => labels_of(&state),
-    };
-    let parsed = question_of(args, &state).map_err(CliError::Usage)?;
+    let is_typed_logs = saved_run.is_none();
+
+    let parsed = parse_question(args, &state).map_err(CliError::Usage)?;
     let question = parsed.question;
-
-    let mut remarks = if is_typed { remarks_on(&state) } else { Vec::new() };
-    remarks.extend(parsed.remark().map(str::to_owned));
-
-    let mut line = ProgressLine::new(true);
-    let mut goes_on = || {
-        let seconds = line.elapsed().as_secs();
-        line.show(|| format!("searching: {seconds} s"));
-        true
-    };
-    let mut text = String::new();
-    let mut cluster_size = state.servers.len();
-    let answer = if let Some((name, SavedRun { save, .. })) = name.zip(run) {
-        if save.solution.is_some() {
-            return Err(refuse_task(&name));
-        }
-        cluster_size = save.image.nodes.len();
-        let answer = ask(&save, question, &mut goes_on).map_err(|error| state.named(&error));
-        answer.map(|answer| with_names(answer, &state))
+    let mut remarks = if is_typed_logs {
+        remarks_on(&state)
     } else {
-        // Terms that only an exception needs are part of the answer.
-        let understood = state.usual().filter(|_| question == Question::Occurs);
-        text = format!("Logs: {:#}\n", understood.as_ref().unwrap_or(&state));
-        ask_of_logs(&state, question, &mut goes_on)
+        Vec::new()
     };
-    drop(line);
-    let mut answer = answer.map_err(CliError::Usage)?;
+    if let Some(remark) = parsed.remark() {
+        remarks.push(remark.to_owned());
+    }
+
+    // Search for the answer. Tasks are refused, because students must solve them unaided.
+    let save = saved_run.map(|run| run.save);
+    if save.as_ref().is_some_and(|save| save.solution.is_some()) {
+        return Err(task_refusal_error(&save_name));
+    }
+    let cluster_size = save
+        .as_ref()
+        .map_or(state.servers.len(), |save| save.image.nodes.len());
+    let mut answer = search_for_answer(save.as_ref(), &state, question).map_err(CliError::Usage)?;
+
     match args.format {
         Format::Json => {
+            // The verdict of the fallback answer is about the logs, and not about this question.
             if !parsed.is_understood {
-                // The table's verdict is about the logs, and not about this question.
                 answer.answer = Verdict::Unknown;
             }
-            let question = state.named(&question.sentence());
-            let json = serde_json::to_string(&PossibilityAnswerReport {
+            let report = PossibilityAnswerReport {
                 answer: &answer,
-                question,
+                question: state.named(&question.sentence()),
                 cluster_size,
                 remarks,
-            });
-            writeln!(out, "{}", json.map_err(std::io::Error::from)?)?;
+            };
+            let json = serde_json::to_string(&report).map_err(std::io::Error::from)?;
+            writeln!(out, "{json}")?;
         }
         Format::Text => {
-            write!(out, "{text}")?;
-            remarks.iter().try_for_each(|remark| writeln!(out, "{remark}"))?;
-            write!(out, "{}", in_words(&answer, question, &state))?;
-            let more = if is_typed && !answer.is_survey() {
+            if is_typed_logs {
+                writeln!(out, "{}", format_typed_logs(&state, question))?;
+            }
+            for remark in &remarks {
+                writeln!(out, "{remark}")?;
+            }
+            write!(out, "{}", format_answer(&answer, question, &state))?;
+
+            let servers = crate::words::counted(cluster_size, "server");
+            let size_hint = if is_typed_logs && !answer.is_survey() {
                 " Add `/ ?` for each additional server."
             } else {
                 ""
             };
-            writeln!(
-                out,
-                "This is for a cluster of {}.{more}",
-                crate::words::counted(cluster_size, "server")
-            )?;
+            writeln!(out, "This is for a cluster of {servers}.{size_hint}")?;
         }
     }
+
     if let Some(path) = &args.save {
-        save_run(&answer, question, labels, (path, &shelf))?;
+        save_proof_run(&answer, question, labels, path, &shelf)?;
     }
-    Ok(ExitCode::from(if parsed.is_understood { 0 } else { 2 }))
+    if !parsed.is_understood {
+        return Ok(ExitCode::from(EXIT_INVALID_QUESTION));
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
-/// Saves the run that proves an answer, with the names and the first index of the typed logs.
-fn save_run(
+/// Answers `question` for `save`, or without one, for the logs in `state`. Shows the elapsed time
+/// while it searches. The answer uses the server names of `state`.
+fn search_for_answer(save: Option<&Save>, state: &State, question: Question) -> Result<Answer, String> {
+    let mut progress = ProgressLine::new(true);
+    let mut show_progress_and_continue = || {
+        let seconds = progress.elapsed().as_secs();
+        progress.show(|| format!("searching: {seconds} s"));
+        true
+    };
+
+    let Some(save) = save else {
+        return ask_of_logs(state, question, &mut show_progress_and_continue);
+    };
+    match ask(save, question, &mut show_progress_and_continue) {
+        Ok(answer) => Ok(with_names(answer, state)),
+        Err(error) => Err(state.named(&error)),
+    }
+}
+
+/// Returns the line that starts with `Logs:` and shows how the typed logs were understood.
+fn format_typed_logs(state: &State, question: Question) -> String {
+    // When asked whether the logs can occur, show the terms that an exam would assume. Higher
+    // terms, which only an exception needs, are part of the answer.
+    let exam_state = if question == Question::Occurs {
+        state.usual()
+    } else {
+        None
+    };
+    format!("Logs: {:#}", exam_state.as_ref().unwrap_or(state))
+}
+
+/// Saves the run that proves an answer, with the names and the first index of the typed logs. Only
+/// warns if the answer has no run.
+fn save_proof_run(
     answer: &Answer,
     question: Question,
     labels: LogTableLabels,
-    (path, shelf): (&Path, &Shelf),
+    path: &Path,
+    shelf: &Shelf,
 ) -> Result<(), CliError> {
     let Some(save) = scene_of(answer, question, &labels.shown_names()) else {
         super::warn(&format!(
@@ -192,28 +238,41 @@ fn save_run(
         return Ok(());
     };
 
-    // Labels need a newer format, so a save has them only if they say something.
-    let labels = Some(labels).filter(|labels| *labels != LogTableLabels::default());
-    shelf.write_run(path, &labelled(save.into(), labels), Overwrite::Replace)?;
+    // Labels need a newer file format, so leave them out if they are the defaults.
+    let custom_labels = if labels == LogTableLabels::default() {
+        None
+    } else {
+        Some(labels)
+    };
+    shelf.write_run(path, &labelled(save.into(), custom_labels), Overwrite::Replace)?;
     Ok(())
 }
 
-fn question_of(args: &PossibleArgs, state: &State) -> Result<ParsedPossibilityQuestion, String> {
-    let words = &args.words[usize::from(args.logs.is_none() && args.load.is_none())..];
-    let mut parsed = match (args.all, words) {
-        (true, []) => asked_of(state, "all")?,
-        (true, _) => {
-            return Err("--all answers all questions. Leave out either it or the question".to_owned());
-        }
-        (false, words) => asked_of(state, &words.join(" "))?,
+/// Parses the question in the positional words, e.g. `S2 leads next`, and applies `--all` and
+/// `--stay-down`.
+fn parse_question(args: &PossibleArgs, state: &State) -> Result<ParsedPossibilityQuestion, String> {
+    let question_words = if args.is_first_word_a_save() {
+        &args.words[1..]
+    } else {
+        &args.words[..]
     };
+    if args.all && !question_words.is_empty() {
+        return Err("--all answers all questions. Leave out either it or the question".to_owned());
+    }
+
+    let question_text = if args.all {
+        "all".to_owned()
+    } else {
+        question_words.join(" ")
+    };
+    let mut parsed = asked_of(state, &question_text)?;
     if args.stay_down {
         parsed.question = parsed.question.while_down()?;
     }
     Ok(parsed)
 }
 
-/// An answer with the question that was understood.
+/// The JSON output: an answer, with the question as it was understood.
 #[derive(serde::Serialize)]
 struct PossibilityAnswerReport<'a> {
     #[serde(flatten)]
@@ -224,16 +283,18 @@ struct PossibilityAnswerReport<'a> {
     remarks: Vec<String>,
 }
 
-fn in_words(answer: &Answer, question: Question, state: &State) -> String {
-    let steps = answer.run.iter().flat_map(|(_, run)| &run.steps);
-    let steps = steps
-        .zip(1..)
-        .map(|((text, _), number)| format!("{number:>3}. {}\n", state.named(text)));
-    format!(
-        "{}{}{}\n{}",
-        state.named(&question.sentence()),
-        if answer.is_survey() { '\n' } else { ' ' },
-        answer.sentence(),
-        steps.collect::<Vec<_>>().concat()
-    )
+/// Returns the question and its answer as text, followed by the numbered steps of the run that
+/// proves the answer, if there is one.
+fn format_answer(answer: &Answer, question: Question, state: &State) -> String {
+    // A survey answers all questions at once, so it starts on a new line.
+    let separator = if answer.is_survey() { '\n' } else { ' ' };
+    let question_text = state.named(&question.sentence());
+    let mut lines = vec![format!("{question_text}{separator}{}\n", answer.sentence())];
+
+    if let Some((_, run)) = &answer.run {
+        for ((step_text, _), number) in run.steps.iter().zip(1..) {
+            lines.push(format!("{number:>3}. {}\n", state.named(step_text)));
+        }
+    }
+    lines.concat()
 }

@@ -6,68 +6,73 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
 
-/// Minimum duration of commands that show their progress.
-const UNNOTICED: Duration = Duration::from_secs(1);
+/// Time before the first update, so that quick commands show no progress.
+const INITIAL_DELAY: Duration = Duration::from_secs(1);
 /// Time between two updates.
-const PAUSE: Duration = Duration::from_millis(200);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(200);
+/// Moves the cursor to the start of the line, and erases the line.
+const CLEAR_LINE: &str = "\r\x1b[K";
 
 /// A line on the terminal that is updated in place, and cleared at the end.
 pub(super) struct ProgressLine {
-    is_seen: bool,
-    begun: Instant,
-    shown: Option<Instant>,
+    is_enabled: bool,
+    started_at: Instant,
+    last_update: Option<Instant>,
 }
 
 impl ProgressLine {
-    /// Creates a line for a command that starts now. `is_free` is true if nothing else writes to
-    /// the terminal meanwhile.
-    pub(super) fn new(is_free: bool) -> Self {
+    /// Creates a line for a command that starts now. `is_terminal_free` is true if nothing else
+    /// writes to the terminal meanwhile.
+    pub(super) fn new(is_terminal_free: bool) -> Self {
         Self {
-            is_seen: is_free && stderr().is_terminal(),
-            begun: Instant::now(),
-            shown: None,
+            is_enabled: is_terminal_free && stderr().is_terminal(),
+            started_at: Instant::now(),
+            last_update: None,
         }
     }
 
     /// Returns how long the command has been running.
     pub(super) fn elapsed(&self) -> Duration {
-        self.begun.elapsed()
+        self.started_at.elapsed()
     }
 
-    /// Updates the line, but only a few times per second.
-    pub(super) fn show(&mut self, text: impl FnOnce() -> String) {
-        let is_due = match self.shown {
-            Some(shown) => shown.elapsed() >= PAUSE,
-            None => self.begun.elapsed() >= UNNOTICED,
+    /// Updates the line, but only a few times per second. Calls `format_text` only for an update.
+    pub(super) fn show(&mut self, format_text: impl FnOnce() -> String) {
+        let is_time_to_update = match self.last_update {
+            Some(last_update) => last_update.elapsed() >= UPDATE_INTERVAL,
+            None => self.started_at.elapsed() >= INITIAL_DELAY,
         };
-        if self.is_seen && is_due {
-            self.shown = Some(Instant::now());
-            let _ = write!(stderr(), "\r\x1b[K{}; Ctrl-C stops", text());
+        if self.is_enabled && is_time_to_update {
+            self.last_update = Some(Instant::now());
+            let _ = write!(stderr(), "{CLEAR_LINE}{}; Ctrl-C stops", format_text());
         }
     }
 }
 
-/// Runs work that doesn't report its progress, and shows how long it has taken so far.
-pub(super) fn timed<T>(what: &str, work: impl FnOnce() -> T) -> T {
-    let (working, ended) = bounded::<()>(0);
+/// Runs `work`, which can't report its progress, and shows the elapsed time meanwhile, e.g.
+/// `building: 3 s`.
+pub(super) fn timed<T>(activity: &str, work: impl FnOnce() -> T) -> T {
+    // Nothing is ever sent. Dropping the sender wakes the timer thread and ends its loop.
+    let (stop_sender, stop_receiver) = bounded::<()>(0);
     thread::scope(|scope| {
         scope.spawn(move || {
-            let mut line = ProgressLine::new(true);
-            while ended.recv_timeout(PAUSE) == Err(RecvTimeoutError::Timeout) {
-                let seconds = line.elapsed().as_secs();
-                line.show(|| format!("{what}: {seconds} s"));
+            let mut progress = ProgressLine::new(true);
+            while stop_receiver.recv_timeout(UPDATE_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                let seconds = progress.elapsed().as_secs();
+                progress.show(|| format!("{activity}: {seconds} s"));
             }
         });
+
         let result = work();
-        drop(working);
+        drop(stop_sender);
         result
     })
 }
 
 impl Drop for ProgressLine {
     fn drop(&mut self) {
-        if self.shown.is_some() {
-            let _ = write!(stderr(), "\r\x1b[K");
+        if self.last_update.is_some() {
+            let _ = write!(stderr(), "{CLEAR_LINE}");
         }
     }
 }

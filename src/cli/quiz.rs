@@ -2,6 +2,7 @@
 
 mod sheet;
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -54,25 +55,27 @@ pub struct QuizArgs {
     look: super::screen::AppearanceArgs,
 }
 
+/// Returns a random seed of up to six digits.
 pub(super) fn random_seed() -> u64 {
-    std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), ()) % 1_000_000
+    // Each `RandomState` has random keys, so the hash of any value is a random number.
+    let random_number = RandomState::new().hash_one(());
+    random_number % 1_000_000
 }
 
+/// Opens the quiz on the screen, or with `--sheet`, writes it as pages for printing.
 pub(super) fn quiz(args: &QuizArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let plan = args.seed.unwrap_or_else(|| latest_plan(random_seed()));
-    let plan = args
-        .level
-        .iter()
-        .chain(&args.forms)
-        .try_fold(plan, |plan, word| plan.with(word));
-    let plan = plan.map_err(CliError::Usage)?;
-    let count = args.questions.unwrap_or(usual_count(plan));
+    let mut plan = args.seed.unwrap_or_else(|| latest_plan(random_seed()));
+    for level_or_form in args.level.iter().chain(&args.forms) {
+        plan = plan.with(level_or_form).map_err(CliError::Usage)?;
+    }
+    let question_count = args.questions.unwrap_or(usual_count(plan));
+
     match &args.sheet {
-        Some(path) => write_sheets(path, plan, count, args, out),
+        Some(path) => write_exam_and_key(path, plan, question_count, &args.page, out),
         #[cfg(feature = "tui")]
         None => super::screen::show_opening(
             &args.look,
-            raft_play_screen::state::opening::Opening::Quiz(Some(plan), count),
+            raft_play_screen::state::opening::Opening::Quiz(Some(plan), question_count),
         ),
         #[cfg(not(feature = "tui"))]
         None => Err(CliError::Usage(
@@ -81,36 +84,45 @@ pub(super) fn quiz(args: &QuizArgs, out: &mut impl Write) -> Result<ExitCode, Cl
     }
 }
 
-fn write_sheets(
-    path: &Path,
+/// Writes the questions to `exam_path`, e.g. `exam.html`, and the answers to `exam-key.html`.
+fn write_exam_and_key(
+    exam_path: &Path,
     plan: Plan,
-    count: usize,
-    args: &QuizArgs,
+    question_count: usize,
+    page_url: &str,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-    let key = path.with_file_name(format!("{stem}-key.html"));
-    // A printed exam needs its key, so neither is replaced.
-    if let Some(existing) = [path, &key].into_iter().find(|path| path.exists()) {
-        return Err(SaveError::Exists {
-            path: existing.to_owned(),
+    let stem = exam_path.file_stem().unwrap_or_default().to_string_lossy();
+    let key_path = exam_path.with_file_name(format!("{stem}-key.html"));
+
+    // A printed exam needs its key, so neither file is ever replaced.
+    for path in [exam_path, &key_path] {
+        if path.exists() {
+            return Err(SaveError::Exists {
+                path: path.to_owned(),
+            }
+            .into());
         }
-        .into());
     }
-    let exercises = plan.items(count);
-    if exercises.len() < count {
+
+    let exercises = plan.items(question_count);
+    if exercises.len() < question_count {
         return Err(CliError::Usage(format!(
             "these forms have only {} different questions. Ask for fewer, or add a form",
             exercises.len()
         )));
     }
-    save::write_text(path, &sheet::questions(&exercises), Overwrite::Ask)?;
-    save::write_text(&key, &sheet::key(&exercises, plan, &args.page), Overwrite::Ask)?;
+
+    let exam_html = sheet::render_exam(&exercises);
+    save::write_text(exam_path, &exam_html, Overwrite::Ask)?;
+    let key_html = sheet::render_answer_key(&exercises, plan, page_url);
+    save::write_text(&key_path, &key_html, Overwrite::Ask)?;
+
     writeln!(
         out,
         "The questions are in {}, and the answers in {}. The seed is {plan}.",
-        path.display(),
-        key.display(),
+        exam_path.display(),
+        key_path.display(),
     )?;
     Ok(ExitCode::SUCCESS)
 }

@@ -62,7 +62,7 @@ struct RuleBreakingStepReport {
 #[derive(Debug, Serialize)]
 struct NodeReport {
     id: u64,
-    /// Only a run of typed logs with own names has this.
+    /// Only present in a run of typed logs with custom server names.
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     role: &'static str,
@@ -73,6 +73,7 @@ struct NodeReport {
     commit: u64,
     applied: u64,
     first: u64,
+    /// The term and the payload of each entry. A no-op has no payload.
     log: Vec<(u64, Option<String>)>,
 }
 
@@ -84,19 +85,24 @@ impl RunReport {
         requests: Requests,
     ) -> Self {
         let leader = cluster.leaders().first().copied();
+        let term = match leader {
+            Some(leader) => leader.term.number(),
+            None => max_over_nodes(cluster, |node| node.term.number()),
+        };
+
         Self {
-            time_s: seconds(cluster.now),
+            time_s: to_seconds(cluster.now),
             seed: cluster.seed,
             leader: leader.map(|node| node.id.number()),
-            term: leader.map_or_else(
-                || highest(cluster, |node| node.term.number()),
-                |node| node.term.number(),
-            ),
-            commit: highest(cluster, |node| node.commit.number()),
-            violations: violations.iter().map(ViolationReport::of).collect(),
-            wrong_steps: wrong_steps.iter().map(RuleBreakingStepReport::of).collect(),
+            term,
+            commit: max_over_nodes(cluster, |node| node.commit.number()),
+            violations: violations.iter().map(ViolationReport::from_violation).collect(),
+            wrong_steps: wrong_steps
+                .iter()
+                .map(RuleBreakingStepReport::from_step)
+                .collect(),
             trace_hash: hash_text(cluster.trace_hash),
-            nodes: cluster.nodes.iter().map(NodeReport::of::<M>).collect(),
+            nodes: cluster.nodes.iter().map(NodeReport::from_node::<M>).collect(),
             messages_delivered: cluster.delivered,
             clients: ClientRequestCounts {
                 asked: requests.asked,
@@ -107,9 +113,13 @@ impl RunReport {
         }
     }
 
-    /// Adds a lecturer's own names. All other fields refer to servers by their IDs.
+    /// Adds the custom server names, if any. All other fields refer to servers by their IDs.
     pub(super) fn with_names(mut self, names: &ServerNames) -> Self {
-        for node in self.nodes.iter_mut().filter(|_| !names.is_empty()) {
+        if names.is_empty() {
+            return self;
+        }
+
+        for node in &mut self.nodes {
             node.name = Some(names.of(NodeId::new(node.id)).to_string());
         }
         self
@@ -120,14 +130,14 @@ impl RunReport {
     clippy::cast_precision_loss,
     reason = "JSON has no better number, and 2^53 ns are 104 days"
 )]
-fn seconds(time: VirtualTime) -> f64 {
+fn to_seconds(time: VirtualTime) -> f64 {
     time.nanos() as f64 / 1e9
 }
 
 impl RuleBreakingStepReport {
-    fn of(step: &WrongStep) -> Self {
+    fn from_step(step: &WrongStep) -> Self {
         Self {
-            time_s: seconds(step.at),
+            time_s: to_seconds(step.at),
             server: step.node.number(),
             rule: step.rule.name(),
             section: step.rule.section(),
@@ -136,7 +146,7 @@ impl RuleBreakingStepReport {
     }
 }
 
-/// Returns the report of a cluster as one line.
+/// Returns the report of a run as one line of JSON.
 pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &ServerNames) -> String {
     let cluster = world.snapshot();
     let report = RunReport::of::<M>(
@@ -147,17 +157,18 @@ pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &Server
     serde_json::to_string(&report.with_names(names)).expect("a report has only lists, numbers and texts")
 }
 
-/// Formats the hash of a trace.
+/// Formats the hash of a trace as 32 hexadecimal digits.
 pub(super) fn hash_text(hash: u128) -> String {
     format!("{hash:032x}")
 }
 
-fn highest(cluster: &ClusterView, of: impl Fn(&NodeView) -> u64) -> u64 {
-    cluster.nodes.iter().map(of).max().unwrap_or(0)
+/// Returns the largest value of any node, or 0 if there are no nodes.
+fn max_over_nodes(cluster: &ClusterView, node_value: impl Fn(&NodeView) -> u64) -> u64 {
+    cluster.nodes.iter().map(node_value).max().unwrap_or(0)
 }
 
 impl ViolationReport {
-    fn of(violation: &Violation) -> Self {
+    fn from_violation(violation: &Violation) -> Self {
         Self {
             property: violation.property.name(),
             detail: readable(violation.detail.as_bytes()),
@@ -169,12 +180,16 @@ impl ViolationReport {
 }
 
 impl NodeReport {
-    fn of<M: Inspect>(node: &NodeView) -> Self {
+    fn from_node<M: Inspect>(node: &NodeView) -> Self {
         let entries = node.log.iter().map(|(_, entry)| {
-            let is_noop = entry.payload == Payload::Noop;
-            let value = (!is_noop).then(|| entry.payload.brief(M::describe));
-            (entry.term.number(), value)
+            let description = if entry.payload == Payload::Noop {
+                None
+            } else {
+                Some(entry.payload.brief(M::describe))
+            };
+            (entry.term.number(), description)
         });
+
         Self {
             id: node.id.number(),
             name: None,

@@ -1,4 +1,4 @@
-//! `raft-play without`: the story of what goes wrong without a rule.
+//! `raft-play without`: shows what goes wrong if a rule of Raft is left out.
 
 use std::io::{IsTerminal as _, Write};
 use std::path::PathBuf;
@@ -39,47 +39,42 @@ pub(crate) struct WithoutArgs {
     look: super::screen::AppearanceArgs,
 }
 
+/// Shows the counterexample for a rule, on the screen or as text. Without a rule, lists all rules.
 pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let prints = args.format.is_some() || args.save.is_some() || !std::io::stdout().is_terminal();
     if let Some(path) = &args.save {
         super::outputs::check_format(path, raft_play_files::__private::ExportKind::Text)?;
     }
-    let stories = match (args.rule, prints) {
+
+    let wants_screen = args.format.is_none() && args.save.is_none() && std::io::stdout().is_terminal();
+    let stories = match (args.rule, wants_screen) {
         #[cfg(feature = "tui")]
-        (Some(rule), false) => {
-            return super::screen::show_opening(
-                &args.look,
-                raft_play_screen::state::opening::Opening::Story(rule.to_string()),
-            );
+        (Some(rule), true) => {
+            let opening = raft_play_screen::state::opening::Opening::Story(rule.to_string());
+            return super::screen::show_opening(&args.look, opening);
         }
         (Some(rule), _) => vec![story_of(rule)],
         (None, _) => all_stories(),
     };
+
     for story in &stories {
-        let (rule, harm) = (rule_of(story), story.harm.words());
+        // `--save` requires a rule, so there is only one story to save.
         if let Some(path) = &args.save {
             let scene = story.scene().map_err(CliError::Usage)?;
-            start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20).write_run(
-                path,
-                &scene,
-                Overwrite::Replace,
-            )?;
+            let save_limit_mib = BYTES_MAX >> 20;
+            let shelf = start::shelf(MachineVtable::key_value(), save_limit_mib);
+            shelf.write_run(path, &scene, Overwrite::Replace)?;
         }
-        match (args.format, args.rule) {
-            (Some(Format::Json), _) => {
-                writeln!(
-                    out,
-                    "{}",
-                    json!({"rule": rule.word(), "harm": harm, "actions": story.actions()})
-                )?;
-            }
-            (_, Some(_)) => writeln!(
-                out,
-                "Without {rule} ({}): {harm}.\n\n{}",
-                rule.section(),
-                story.notes().join("\n")
-            )?,
-            (_, None) => writeln!(out, "{:<38}{harm}", rule.word())?,
+
+        let rule = rule_of(story);
+        let harm = story.harm.words();
+        if args.format == Some(Format::Json) {
+            let report = json!({"rule": rule.word(), "harm": harm, "actions": story.actions()});
+            writeln!(out, "{report}")?;
+        } else if args.rule.is_some() {
+            let notes = story.notes().join("\n");
+            writeln!(out, "Without {rule} ({}): {harm}.\n\n{notes}", rule.section())?;
+        } else {
+            writeln!(out, "{:<38}{harm}", rule.word())?;
         }
     }
     Ok(ExitCode::SUCCESS)

@@ -1,4 +1,4 @@
-//! The slides of a lesson as a list, and as files.
+//! Lists the slides of a lesson, and exports them as files.
 
 use std::io::Write;
 use std::path::Path;
@@ -8,7 +8,7 @@ use raft_play_files::__private::slides::{
 };
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
-use raft_play_screen::__private::{blank_desk, handout};
+use raft_play_screen::__private::{LectureHandout, blank_desk, handout};
 use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
@@ -16,157 +16,192 @@ use raft_simulator::playground::HostKind;
 use crate::cli::start::{RunStartSpec, RunSubject};
 use crate::error::CliError;
 
-/// Columns of a slide's text in the list.
-const EXCERPT: u16 = 44;
-/// The name of the page for printing.
-const PAGE: &str = "index.html";
-/// The name of the Markdown source.
-const SOURCE: &str = "lecture.md";
-/// The last line of the page. A later export recognises its own files by it.
-const MARK: &str = "<!-- Written by raft-play check, which replaces this file. -->";
+/// Width of a slide's text in the list, in columns.
+const EXCERPT_WIDTH: u16 = 44;
+/// File name of the page for printing.
+const PAGE_FILE: &str = "index.html";
+/// File name of the Markdown source.
+const SOURCE_FILE: &str = "lecture.md";
+/// The last line of the page. It tells a later export that it may replace the files.
+const EXPORT_MARKER: &str = "<!-- Written by raft-play check, which replaces this file. -->";
 
-/// Lists the slides, each with the cluster beside its text. So the author sees if both say the same.
-pub(super) fn list(lecture: &CompiledLecture, out: &mut impl Write) -> Result<(), CliError> {
-    for (part, number) in lecture.parts.iter().zip(1..) {
-        for (slide, place) in part.slides.iter().zip(1..) {
-            let mut at = SlideAddress::before((part.number_at(number), place));
-            let is_titled = lecture.is_deck && place == 1 && part.heading.is_some();
-            let text = if is_titled { &part.title } else { &slide.note.show };
-            let state = if slide.visibility == ClusterVisibility::Hidden {
+/// Prints a row for each slide, with the state of the cluster beside the text, so that the author
+/// can see whether the two agree.
+pub(super) fn print_slide_list(lecture: &CompiledLecture, out: &mut impl Write) -> Result<(), CliError> {
+    for (part, part_number) in lecture.parts.iter().zip(1..) {
+        for (slide, slide_number) in part.slides.iter().zip(1..) {
+            let mut address = SlideAddress::before((part.number_at(part_number), slide_number));
+            let shows_title = lecture.is_deck && slide_number == 1 && part.heading.is_some();
+            let text = if shows_title {
+                &part.title
+            } else {
+                &slide.note.show
+            };
+            let cluster_state = if slide.visibility == ClusterVisibility::Hidden {
                 ""
             } else {
                 &slide.state
             };
-            write_row(&at.to_string(), text, state, out)?;
+            print_slide_row(&address.to_string(), text, cluster_state, out)?;
 
-            // The audience does not see them, which can surprise the author of a quotation.
+            // The audience doesn't see speaker notes, which can surprise the author of a quotation.
             for note in &slide.note.say {
-                write_row("", &format!("notes: {note}"), "", out)?;
+                print_slide_row("", &format!("notes: {note}"), "", out)?;
             }
 
-            // The result of any other block is in the row of the next slide.
-            if let Some(ending) = slide
-                .ending
-                .as_ref()
-                .filter(|_| place == part.slides.len() && slide.plays())
+            // The next slide's row shows the result of a block. The last slide needs an extra row.
+            let is_last_in_part = slide_number == part.slides.len();
+            if let Some(final_state) = &slide.ending
+                && is_last_in_part
+                && slide.plays()
             {
-                at.is_played = true;
-                write_row(&at.to_string(), "(after its block)", ending, out)?;
+                address.is_played = true;
+                print_slide_row(&address.to_string(), "(after its block)", final_state, out)?;
             }
         }
     }
     Ok(())
 }
 
-fn write_row(place: &str, text: &str, state: &str, out: &mut impl Write) -> Result<(), CliError> {
-    let excerpt = fit(text.lines().next().unwrap_or_default(), EXCERPT);
-    let gap = " ".repeat(usize::from(EXCERPT.saturating_sub(width(&excerpt))));
-    let row = format!("{place:<5} {excerpt}{gap}  {state}");
+/// Prints three columns: the slide's address, the start of its text, and the state of the cluster.
+fn print_slide_row(
+    address: &str,
+    text: &str,
+    cluster_state: &str,
+    out: &mut impl Write,
+) -> Result<(), CliError> {
+    let first_line = text.lines().next().unwrap_or_default();
+    let excerpt = fit(first_line, EXCERPT_WIDTH);
+    let padding = " ".repeat(usize::from(EXCERPT_WIDTH.saturating_sub(width(&excerpt))));
+
+    let row = format!("{address:<5} {excerpt}{padding}  {cluster_state}");
     Ok(writeln!(out, "{}", row.trim_end())?)
 }
 
-/// The meaning of `--slides`.
+/// The export that `--slides` requests: an SVG file for each slide, and a page for printing.
 pub(super) struct SlideExport<'a> {
     opening: Opening,
     folder: &'a Path,
-    page: &'a str,
+    /// URL of the web playground, for the links on the page.
+    page_url: &'a str,
 }
 
 impl<'a> SlideExport<'a> {
-    pub(super) fn of(start: &RunStartSpec, folder: &'a Path, page: &'a str) -> Result<Self, CliError> {
-        let opening = match start.subject.clone() {
-            _ if !start.is_plain() => None,
-            RunSubject::Slides(name) | RunSubject::Save(name) => Some(Opening::Lecture(name, (1, 1))),
-            RunSubject::Code(code) => Some(Opening::Code(code)),
-            _ => None,
+    /// Fails unless `start` is a lecture, a scene or a share code, without options that change it.
+    pub(super) fn new(start: &RunStartSpec, folder: &'a Path, page_url: &'a str) -> Result<Self, CliError> {
+        let usage_error = || {
+            let problem = "--slides needs a lecture or a scene without other options, as in: \
+                           check thursday.md --slides week-9";
+            CliError::Usage(problem.to_owned())
         };
-        let problem = "--slides needs a lecture or a scene without other options, as in: \
-                       check thursday.md --slides week-9";
-        let opening = opening.ok_or_else(|| CliError::Usage(problem.to_owned()))?;
+        if !start.is_plain() {
+            return Err(usage_error());
+        }
+
+        let first_slide = (1, 1);
+        let opening = match start.subject.clone() {
+            RunSubject::Slides(name) | RunSubject::Save(name) => Opening::Lecture(name, first_slide),
+            RunSubject::Code(code) => Opening::Code(code),
+            _ => return Err(usage_error()),
+        };
         Ok(Self {
             opening,
             folder,
-            page,
+            page_url,
         })
     }
 
-    /// Writes the files. They replace those of an earlier export, but never a page of the user.
-    pub(super) fn write(self, saves: Shelf, out: &mut impl Write) -> Result<(), CliError> {
+    /// Renders the slides, writes the files, and tells the user about them.
+    pub(super) fn write_files(self, save_store: Shelf, out: &mut impl Write) -> Result<(), CliError> {
         let Self {
             opening,
             folder,
-            page,
+            page_url,
         } = self;
-        let handout = handout(opening, blank_desk(saves, HostKind::Inline), page);
-        let handout = handout.map_err(|error| CliError::Usage(error.to_string()))?;
-        let failed = |source| SaveError::Write {
-            path: folder.to_owned(),
-            source,
-        };
+        let handout = handout(opening, blank_desk(save_store, HostKind::Inline), page_url)
+            .map_err(|error| CliError::Usage(error.to_string()))?;
 
-        let picture = |number: usize| folder.join(format!("slide-{number:03}.svg"));
-        let is_ours = std::fs::read_to_string(folder.join(PAGE)).is_ok_and(|page| page.contains(MARK));
-        if !is_ours && (folder.join(PAGE).exists() || picture(1).exists()) {
-            let problem = format!(
-                "{} has other files with these names. Choose an empty folder",
-                folder.display()
-            );
-            return Err(CliError::Usage(problem));
-        }
-
-        std::fs::create_dir_all(folder).map_err(failed)?;
-        write_text(
-            &folder.join(PAGE),
-            &format!("{}{MARK}\n", handout.page()),
-            Overwrite::Replace,
+        write_page_and_pictures(&handout, folder)?;
+        let picture_count = handout.pictures().len();
+        writeln!(
+            out,
+            "{picture_count} pictures and {PAGE_FILE} are in {}.",
+            folder.display()
         )?;
-        for (svg, number) in handout.pictures().iter().zip(1..) {
-            write_text(&picture(number), svg, Overwrite::Replace)?;
-        }
-
-        // An earlier export can have had more slides.
-        let count = handout.pictures().len();
-        for path in (count + 1..)
-            .map(picture)
-            .take_while(|path| is_ours && path.exists())
-        {
-            std::fs::remove_file(path).map_err(failed)?;
-        }
-
-        writeln!(out, "{count} pictures and {PAGE} are in {}.", folder.display())?;
         if handout.describes_pictures {
             writeln!(
                 out,
-                "The SVG files show only the descriptions of your pictures. {PAGE} has the pictures."
+                "The SVG files show only the descriptions of your pictures. {PAGE_FILE} has the pictures."
             )?;
         }
+
         if let Some(source) = &handout.source {
-            write_source(&folder.join(SOURCE), source, out)?;
+            write_markdown_source(&folder.join(SOURCE_FILE), source, out)?;
         }
 
         if handout.has_links() {
             writeln!(
                 out,
-                "The links need the web page at {page}. They lead to the answers and the speaker notes, too."
+                "The links need the web page at {page_url}. They lead to the answers and the speaker notes, too."
             )?;
         } else {
             writeln!(
                 out,
-                "These slides are too large for a link, or need your files. So {PAGE} gives commands instead."
+                "These slides are too large for a link, or need your files. So {PAGE_FILE} gives commands instead."
             )?;
         }
         Ok(())
     }
 }
 
-/// Writes the Markdown. Teachers edit that file, so a later export never replaces it.
-fn write_source(path: &Path, source: &str, out: &mut impl Write) -> Result<(), CliError> {
+/// Writes the page and the SVG files. They replace an earlier export, but never the user's page.
+fn write_page_and_pictures(handout: &LectureHandout, folder: &Path) -> Result<(), CliError> {
+    let page_path = folder.join(PAGE_FILE);
+    let picture_path = |number: usize| folder.join(format!("slide-{number:03}.svg"));
+    let write_error = |source| SaveError::Write {
+        path: folder.to_owned(),
+        source,
+    };
+
+    let has_earlier_export =
+        std::fs::read_to_string(&page_path).is_ok_and(|page| page.contains(EXPORT_MARKER));
+    if !has_earlier_export && (page_path.exists() || picture_path(1).exists()) {
+        let problem = format!(
+            "{} has other files with these names. Choose an empty folder",
+            folder.display()
+        );
+        return Err(CliError::Usage(problem));
+    }
+
+    std::fs::create_dir_all(folder).map_err(write_error)?;
+    let page = format!("{}{EXPORT_MARKER}\n", handout.page());
+    write_text(&page_path, &page, Overwrite::Replace)?;
+    for (svg, number) in handout.pictures().iter().zip(1..) {
+        write_text(&picture_path(number), svg, Overwrite::Replace)?;
+    }
+
+    // The earlier export may have had more slides.
+    if has_earlier_export {
+        let first_unused_number = handout.pictures().len() + 1;
+        let stale_pictures = (first_unused_number..)
+            .map(picture_path)
+            .take_while(|path| path.exists());
+        for path in stale_pictures {
+            std::fs::remove_file(path).map_err(write_error)?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes the Markdown source unless the file exists. Teachers edit it, so it is never replaced.
+fn write_markdown_source(path: &Path, source: &str, out: &mut impl Write) -> Result<(), CliError> {
     if !path.exists() {
         write_text(path, source, Overwrite::Replace)?;
     }
 
     let name = path.display();
-    if read_text(path, LESSON_BYTES_MAX).is_ok_and(|text| text == source) {
+    let matches_slides = read_text(path, LESSON_BYTES_MAX).is_ok_and(|text| text == source);
+    if matches_slides {
         writeln!(
             out,
             "{name} is their source, with the answers and the speaker notes."

@@ -4,8 +4,8 @@ use clap::{ArgMatches, Args, Command, FromArgMatches};
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::language::any_rule_named;
 
-/// The rules to break. `FuzzArgs::rules` declares the option, but its type can't name a part of a rule. So
-/// this reads the same words again.
+/// The rules to break. `FuzzArgs::rules` declares the option, but its type can't represent a part
+/// of a rule. So this type declares no option, and parses the same values a second time.
 #[derive(Clone, Debug)]
 pub(crate) struct RulesToBreak(pub(crate) Vec<AnyRule>);
 
@@ -21,7 +21,7 @@ impl Args for RulesToBreak {
 
 impl FromArgMatches for RulesToBreak {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        // The parser has refused all other names.
+        // The option's value parser has already rejected unknown names, so nothing is dropped here.
         let names = matches.get_raw("rules").into_iter().flatten();
         let rules = names.filter_map(|name| any_rule_named(name.to_str()?).ok());
         Ok(Self(rules.collect()))

@@ -25,25 +25,27 @@ use raft_simulator::playground::{HostKind, TimedCommand, World, WrongStep};
 
 use super::super::FuzzArgs;
 use super::super::start::{self, SceneTexts, WorldSource};
-use super::command_line;
+use super::format_rerun_command;
 use crate::error::CliError;
 use crate::words::shell_word;
 
-const IRREGULAR: &str = "The same seed gave another result the second time. So the state machine uses a clock, \
+const NONDETERMINISM_HINT: &str = "The same seed gave another result the second time. So the state machine uses a clock, \
     randomness, a global variable or the order of a `HashMap`";
 
-/// The time for repeating a failure that does not occur in every run.
-const REPEATING: Duration = Duration::from_secs(1);
+/// How long to keep replaying a failure that does not occur in every run.
+const REPLAY_TIME_LIMIT: Duration = Duration::from_secs(1);
 
-/// Prints a failure, shrinks it, and writes its files. Stops shrinking when `abandoned` is set.
-/// Returns the commands that lead to it.
-pub(super) fn write_down<M: Workload>(
+/// Prints the failure of `run`, shrinks it, and writes the files that reproduce it. Returns the
+/// commands that lead to the failure.
+///
+/// Shrinking stops after `shrink_time`, or when `aborted` is set.
+pub(super) fn report_failure<M: Workload>(
     vtable: &'static MachineVtable,
     args: &FuzzArgs,
     options: &Options,
     run: &Run,
-    patience: Duration,
-    abandoned: &AtomicBool,
+    shrink_time: Duration,
+    aborted: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<Vec<TimedCommand>, CliError> {
     let Some(failure) = &run.failure else {
@@ -56,57 +58,77 @@ pub(super) fn write_down<M: Workload>(
         failure.broken,
         failure.at,
         failure.detail,
-        command_line(vtable, args, options, seed)
+        format_rerun_command(vtable, args, options, seed)
     )?;
-    if vtable.is_custom_machine() && fuzz::run::<M>(seed, options).failure != run.failure {
-        writeln!(out, "  {IRREGULAR}")?;
+
+    // A user's state machine may be nondeterministic. A second run of the seed can show that.
+    if vtable.is_custom_machine() {
+        let second_run = fuzz::run::<M>(seed, options);
+        if second_run.failure != run.failure {
+            writeln!(out, "  {NONDETERMINISM_HINT}")?;
+        }
     }
 
     fs::create_dir_all(&args.out)?;
-    let files = FuzzFailureFiles::of(vtable, args, options, seed);
-    let begun = Instant::now();
-    let go_on = || begun.elapsed() < patience && !abandoned.load(Ordering::Relaxed);
-    let small = (!patience.is_zero())
-        .then(|| shrink::<M>(run, options, &go_on))
-        .flatten();
-    // An interrupted program fails, too, but that is no finding.
-    let small = small.filter(|_| !abandoned.load(Ordering::Relaxed));
-    if let Some(small) = small {
-        write_wrong_steps(&small.wrong_steps, &small.failure.detail, out)?;
-        let seconds = begun.elapsed().as_secs_f64();
-        files.write_small::<M>(&small, seconds, out)?;
-        Ok(small.commands())
+    let files = FuzzFailureFiles::new(vtable, args, options, seed);
+
+    let started_at = Instant::now();
+    let keep_shrinking = || started_at.elapsed() < shrink_time && !aborted.load(Ordering::Relaxed);
+    let shrunk = if shrink_time.is_zero() {
+        None
     } else {
-        write_wrong_steps(&run.wrong_steps, &failure.detail, out)?;
-        files.write_whole::<M>(run, failure, out)?;
-        Ok(run.plan.commands.clone())
+        shrink::<M>(run, options, &keep_shrinking)
+    };
+
+    // An abort kills the user's programs, which fails every run. Discard what was shrunk that way.
+    if let Some(shrunk) = shrunk
+        && !aborted.load(Ordering::Relaxed)
+    {
+        print_wrong_steps(&shrunk.wrong_steps, &shrunk.failure.detail, out)?;
+        let shrink_seconds = started_at.elapsed().as_secs_f64();
+        files.write_shrunk_run::<M>(&shrunk, shrink_seconds, out)?;
+        return Ok(shrunk.commands());
     }
+
+    print_wrong_steps(&run.wrong_steps, &failure.detail, out)?;
+    files.write_full_run::<M>(run, failure, out)?;
+    Ok(run.plan.commands.clone())
 }
 
 /// Maximum number of wrong steps that explain a failure.
 pub(in crate::cli) const EXPLAINED_MAX: usize = 3;
 
-/// Returns the first steps that break a rule of Figure 2, as sentences. They explain a failure. Leaves
-/// out the step that is the failure itself.
-pub(in crate::cli) fn explanation(steps: &[WrongStep], failure: &str) -> impl Iterator<Item = String> {
-    let steps = steps.iter().take(EXPLAINED_MAX);
-    let others = steps.filter(move |step| !failure.starts_with(&step.to_string()));
-    others.map(|step| format!("Wrong at {} s: {step}", step.at))
+/// Explains a failure with the first steps that break a rule of Figure 2. Leaves out a step that
+/// is the failure itself.
+///
+/// Yields e.g. `Wrong at 0.036 s: S3 stays in term 0, but S1's RequestVote has term 1 (§5.1)`.
+pub(in crate::cli) fn explanation(steps: &[WrongStep], failure_detail: &str) -> impl Iterator<Item = String> {
+    steps
+        .iter()
+        .take(EXPLAINED_MAX)
+        .filter(move |step| !failure_detail.starts_with(&step.to_string()))
+        .map(|step| format!("Wrong at {} s: {step}", step.at))
 }
 
-fn write_wrong_steps(steps: &[WrongStep], failure: &str, out: &mut impl Write) -> io::Result<()> {
-    explanation(steps, failure).try_for_each(|sentence| writeln!(out, "  {sentence}"))
+fn print_wrong_steps(steps: &[WrongStep], failure_detail: &str, out: &mut impl Write) -> io::Result<()> {
+    for sentence in explanation(steps, failure_detail) {
+        writeln!(out, "  {sentence}")?;
+    }
+    Ok(())
 }
 
-/// The paths of the files for a failure.
+/// Writes the files that reproduce the failure of one seed.
 struct FuzzFailureFiles {
     machine_vtable: &'static MachineVtable,
-    commands: PathBuf,
-    save: PathBuf,
-    start: PathBuf,
+    /// The script with the commands of the run.
+    script_path: PathBuf,
+    /// The save at the failure, or shortly before it.
+    failure_save_path: PathBuf,
+    /// The save of the initial cluster.
+    start_save_path: PathBuf,
     rules: RuleSet,
     /// The options that name the user's programs, if there are any.
-    programs: Option<String>,
+    program_options: Option<String>,
 }
 
 /// The command lines that repeat a run.
@@ -116,42 +138,52 @@ struct ReproductionCommands {
 }
 
 impl FuzzFailureFiles {
-    fn of(vtable: &'static MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
-        let file = |ending: &str| args.out.join(format!("seed-{seed}{ending}.ron"));
+    fn new(vtable: &'static MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
+        let path_with_suffix = |suffix: &str| args.out.join(format!("seed-{seed}{suffix}.ron"));
         Self {
             machine_vtable: vtable,
-            commands: file(".commands"),
-            save: file(""),
-            start: file(".start"),
+            script_path: path_with_suffix(".commands"),
+            failure_save_path: path_with_suffix(""),
+            start_save_path: path_with_suffix(".start"),
             rules: options.rules,
-            programs: options.programs.as_ref().map(|programs| programs.options()),
+            program_options: options.programs.as_ref().map(|programs| programs.options()),
         }
     }
 
-    /// Writes a script of the whole run. Used if the run could not be shrunk.
-    fn write_whole<M: Workload>(
+    /// Writes the script of a run that was not shrunk, and prints how to replay it.
+    fn write_full_run<M: Workload>(
         &self,
         run: &Run,
         failure: &Failure,
         out: &mut impl Write,
     ) -> Result<(), CliError> {
-        let ReproductionCommands { headless, screen } = self.write_start::<M>(&run.plan)?;
-        let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at));
-        write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
-        writeln!(out, "  step by step: {line}")?;
+        let ReproductionCommands { headless, screen } = self.prepare_reproduction::<M>(&run.plan)?;
+        let duration = format_run_duration(VirtualTime::default(), run.end.at);
+        let command_line = format!("{headless} --for {duration}");
+        write_script(
+            &self.script_path,
+            &command_line,
+            failure,
+            &run.plan.commands,
+            run.end,
+        )?;
+        writeln!(out, "  step by step: {command_line}")?;
+
         if self.machine_vtable.is_custom_machine() {
-            return self.write_end::<M>(&run.plan, run.end, failure, out);
+            return self.write_save_at_failure::<M>(&run.plan, run.end, failure, out);
         }
         writeln!(out, "  on the screen: {screen}")?;
         Ok(())
     }
 
-    /// Saves the start of a run, unless options can describe it.
-    fn write_start<M: Workload>(&self, plan: &Plan) -> Result<ReproductionCommands, CliError> {
-        let programs = self.programs.as_deref().unwrap_or_default();
-        let rest = format!("--commands {}{programs}", shell_word(&self.commands));
+    /// Returns the command lines that replay the script. If `--nodes` and `--seed` can't describe
+    /// the initial cluster, first writes a save of it for these command lines to load.
+    fn prepare_reproduction<M: Workload>(&self, plan: &Plan) -> Result<ReproductionCommands, CliError> {
+        let program_options = self.program_options.as_deref().unwrap_or_default();
+        let script_options = format!("--commands {}{program_options}", shell_word(&self.script_path));
+
         let Some(mut world) = unusual_start::<M>(plan, self.rules) else {
-            let options = format!("--nodes {} --seed {} {rest}", plan.nodes, plan.seed);
+            let options = format!("--nodes {} --seed {} {script_options}", plan.nodes, plan.seed);
             return Ok(ReproductionCommands {
                 headless: format!("{} run {options}", self.machine_vtable.program),
                 screen: format!("raft-play {options}"),
@@ -165,173 +197,225 @@ impl FuzzFailureFiles {
             then: Vec::new(),
             solution: None,
         };
-        save::write(&self.start, &save, Overwrite::Replace)?;
+        save::write(&self.start_save_path, &save, Overwrite::Replace)?;
 
-        let start = shell_word(&self.start);
+        let start_save = shell_word(&self.start_save_path);
         Ok(ReproductionCommands {
-            headless: format!("raft-play run {start} {rest}"),
-            screen: format!("raft-play --load {start} {rest}"),
+            headless: format!("raft-play run {start_save} {script_options}"),
+            screen: format!("raft-play --load {start_save} {script_options}"),
         })
     }
 
-    fn write_small<M: Workload>(
+    /// Writes the script of a shrunk run and, if possible, a save. Prints how to replay them.
+    fn write_shrunk_run<M: Workload>(
         &self,
-        small: &Small,
-        seconds: f64,
+        shrunk: &Small,
+        shrink_seconds: f64,
         out: &mut impl Write,
     ) -> Result<(), CliError> {
         let Small {
             plan, end, failure, ..
-        } = small;
-        let expect = expectation(failure);
-        let ReproductionCommands { headless, screen } = self.write_start::<M>(plan)?;
-        let line = format!(
-            "{headless} --for {}{expect}",
-            length(VirtualTime::default(), end.at),
-        );
-        write_script(&self.commands, &line, failure, (&small.commands(), *end))?;
+        } = shrunk;
+
+        let ReproductionCommands { headless, screen } = self.prepare_reproduction::<M>(plan)?;
+        let duration = format_run_duration(VirtualTime::default(), end.at);
+        let expect_option = format_expect_option(failure);
+        let command_line = format!("{headless} --for {duration}{expect_option}");
+        write_script(
+            &self.script_path,
+            &command_line,
+            failure,
+            &shrunk.commands(),
+            *end,
+        )?;
         writeln!(
             out,
-            "  small, after {seconds:.1} s: {} nodes, {} commands, at {} s: {}\n  step by step: {line}",
+            "  small, after {shrink_seconds:.1} s: {} nodes, {} commands, at {} s: {}\n  step by step: {command_line}",
             plan.nodes,
             plan.commands.len(),
             end.at,
             failure.detail
         )?;
-        if self.programs.is_some() {
-            // A save can't contain programs.
+
+        // A save can't contain programs, so the screen has to replay the script.
+        if self.program_options.is_some() {
             writeln!(out, "  on the screen: {screen}")?;
             return Ok(());
         }
+
         if self.machine_vtable.is_custom_machine() {
             let plan = Plan {
-                commands: small.commands(),
+                commands: shrunk.commands(),
                 ..plan.clone()
             };
-            return self.write_end::<M>(&plan, *end, failure, out);
+            return self.write_save_at_failure::<M>(&plan, *end, failure, out);
         }
-        match brink_under::<M>(small, self.rules) {
-            Some(brink) => self.write_brink(small, brink, out),
-            None => Ok(()),
+
+        if let Some(last_good_state) = brink_under::<M>(shrunk, self.rules) {
+            self.write_save_before_failure(shrunk, last_good_state, out)?;
         }
+        Ok(())
     }
 
-    /// Plays a plan up to its end or a violation. Returns the world, and the commands that it has taken.
-    fn play<M: Workload>(&self, plan: &Plan, end: Moment) -> Result<(World<M>, Vec<TimedCommand>), CliError> {
+    /// Plays a plan up to `end` or the first violation. Returns the world and the executed
+    /// commands.
+    fn replay_plan<M: Workload>(
+        &self,
+        plan: &Plan,
+        end: Moment,
+    ) -> Result<(World<M>, Vec<TimedCommand>), CliError> {
         let source = WorldSource::fresh(plan.nodes, plan.seed);
         let mut world = start::begin::<M>(self.machine_vtable, source, None, HostKind::Inline, None)?.world;
+        let mut player = CommandPlayer::to(end.at, end.after)
+            .after(plan.commands.iter().cloned())
+            .stopping_at_violations(true);
 
-        let mut given = Vec::new();
-        let player = CommandPlayer::to(end.at, end.after).after(plan.commands.iter().cloned());
-        let mut player = player.stopping_at_violations(true);
-        let mut note = |_: &mut _, step: PlayerStep<'_>| {
-            if let PlayerStep::Command(timed) = step {
-                given.push(timed.clone());
+        let mut executed_commands = Vec::new();
+        let mut record_and_continue = |_: &mut _, step: PlayerStep<'_>| {
+            if let PlayerStep::Command(command) = step {
+                executed_commands.push(command.clone());
             }
             true
         };
-        // A shortened plan can have commands that are no longer possible.
-        while let PlayerStopReason::Refused(..) = player.play_while(&mut world, &mut note) {}
-        Ok((world, given))
+
+        // Shrinking can leave commands that the cluster refuses. Continue after each of them.
+        loop {
+            let stop_reason = player.play_while(&mut world, &mut record_and_continue);
+            if !matches!(stop_reason, PlayerStopReason::Refused(..)) {
+                return Ok((world, executed_commands));
+            }
+        }
     }
 
-    /// Saves the moment of the failure. A mistake of a state machine often does not repeat, so a save from
-    /// before it might never show it.
-    fn write_end<M: Workload>(
+    /// Saves the moment of the failure, and prints how to open it. A bug in a user's state machine
+    /// often does not repeat, so a save from before the failure might never show it.
+    fn write_save_at_failure<M: Workload>(
         &self,
         plan: &Plan,
         end: Moment,
         failure: &Failure,
         out: &mut impl Write,
     ) -> Result<(), CliError> {
-        // A mistake that depends on chance can need several runs.
-        let (mut world, mut given) = self.play::<M>(plan, end)?;
-        let begun = Instant::now();
-        while world.violation().is_none()
-            && matches!(failure.broken, Broken::Property(_))
-            && begun.elapsed() < REPEATING
-        {
-            (world, given) = self.play::<M>(plan, end)?;
+        // A violation that depends on chance can take several replays to recur.
+        let expects_violation = matches!(failure.broken, Broken::Property(_));
+        let (mut world, mut commands) = self.replay_plan::<M>(plan, end)?;
+        let started_at = Instant::now();
+        while world.violation().is_none() && expects_violation && started_at.elapsed() < REPLAY_TIME_LIMIT {
+            (world, commands) = self.replay_plan::<M>(plan, end)?;
         }
 
-        let (nodes, seed) = (plan.nodes, plan.seed);
-        let mut past = Past::new(Some(Begun::Fresh { nodes, seed }));
-        past.extend(given, world.now(), world.carried_out());
-        let mut texts = Vec::new();
+        let mut past = Past::new(Some(Begun::Fresh {
+            nodes: plan.nodes,
+            seed: plan.seed,
+        }));
+        past.extend(commands, world.now(), world.carried_out());
+
+        // If the save shows no violation, a note has to say what went wrong.
+        let mut notes = Vec::new();
         if world.violation().is_none() {
-            texts.push(format!("The fuzzer has found this here: {}", failure.detail));
+            notes.push(format!("The fuzzer has found this here: {}", failure.detail).into());
         }
         let scene = SceneTexts {
-            title: Some(format!("Seed {seed}: the failure")),
-            notes: texts.into_iter().map(Into::into).collect(),
+            title: Some(format!("Seed {}: the failure", plan.seed)),
+            notes,
             labels: None,
         };
-        let store = start::shelf(self.machine_vtable, save::BYTES_MAX >> 20);
+
+        let save_limit_mib = save::BYTES_MAX >> 20;
+        let save_store = start::shelf(self.machine_vtable, save_limit_mib);
         start::save(
             &mut world,
             scene,
             (Vec::new(), Some(past), JoinedCommandPositions::new()),
-            (&self.save, &store),
+            (&self.failure_save_path, &save_store),
         )?;
 
         writeln!(
             out,
             "  on the screen: {} --load {}",
             self.machine_vtable.program,
-            shell_word(&self.save)
+            shell_word(&self.failure_save_path)
         )?;
         Ok(())
     }
 
-    fn write_brink(&self, small: &Small, brink: LastGoodState, out: &mut impl Write) -> Result<(), CliError> {
-        let LastGoodState { image, then } = brink;
-        let failure = &small.failure;
-        let mut line = format!(
-            "raft-play run {} --for {}",
-            shell_word(&self.save),
-            length(image.now, small.end.at)
-        );
-        line += &expectation(failure);
+    /// Saves the last good state with notes about the coming failure, and prints how to open it.
+    fn write_save_before_failure(
+        &self,
+        shrunk: &Small,
+        last_good_state: LastGoodState,
+        out: &mut impl Write,
+    ) -> Result<(), CliError> {
+        let LastGoodState {
+            image,
+            then: pending_commands,
+        } = last_good_state;
+        let failure = &shrunk.failure;
+
+        let save_argument = shell_word(&self.failure_save_path);
+        let duration = format_run_duration(image.now, shrunk.end.at);
+        let expect_option = format_expect_option(failure);
+        let command_line = format!("raft-play run {save_argument} --for {duration}{expect_option}");
+
         let mut notes = vec![
             format!("{}: {}.", failure.broken, failure.detail),
-            format!("It happens at {} s. Without a screen: {line}", small.end.at),
+            format!(
+                "It happens at {} s. Without a screen: {command_line}",
+                shrunk.end.at
+            ),
         ];
-        notes.extend(to_come(&then));
-        let title = Some(format!("Seed {}: shortly before the failure", small.plan.seed));
+        if let Some(note) = describe_pending_commands(&pending_commands) {
+            notes.push(note);
+        }
+
         let save = Save {
-            title,
+            title: Some(format!("Seed {}: shortly before the failure", shrunk.plan.seed)),
             notes: notes.into_iter().map(Into::into).collect(),
             image,
-            then,
+            then: pending_commands,
             solution: None,
         };
-        save::write(&self.save, &save, Overwrite::Replace)?;
+        save::write(&self.failure_save_path, &save, Overwrite::Replace)?;
+
         writeln!(
             out,
-            "  shortly before: {line}\n  on the screen: raft-play --load {}",
-            shell_word(&self.save)
+            "  shortly before: {command_line}\n  on the screen: raft-play --load {save_argument}"
         )?;
         Ok(())
     }
 }
 
-/// Lists the commands that follow after the save, for its notes. Returns `None` if there are none.
-fn to_come(then: &[TimedCommand]) -> Option<String> {
+/// Returns a note that lists the commands after a save, or `None` if there are none. It has the
+/// form `Commands that still follow: at TIME, do: COMMAND; at TIME, do: COMMAND.`
+fn describe_pending_commands(commands: &[TimedCommand]) -> Option<String> {
     let script = Script {
-        commands: then.to_vec(),
+        commands: commands.to_vec(),
         ..Script::default()
     };
-    let lines = script.text("");
-    let lines = lines.lines().filter_map(|line| line.trim().strip_prefix("(at: "));
-    let lines: Vec<&str> = lines.map(|line| line.trim_end_matches("),")).collect();
-    (!lines.is_empty()).then(|| format!("Commands that still follow: at {}.", lines.join("; at ")))
+    let script_text = script.text("");
+
+    // The script has a line `(at: TIME, do: COMMAND),` for each command. Keep what follows `at:`.
+    let entries: Vec<&str> = script_text
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("(at: "))
+        .map(|entry| entry.trim_end_matches("),"))
+        .collect();
+    if entries.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "Commands that still follow: at {}.",
+        entries.join("; at ")
+    ))
 }
 
+/// Writes a script that plays `commands` up to `end`. It starts with `command_line` as a comment.
 fn write_script(
     path: &Path,
-    line: &str,
+    command_line: &str,
     failure: &Failure,
-    (commands, end): (&[TimedCommand], Moment),
+    commands: &[TimedCommand],
+    end: Moment,
 ) -> Result<(), CliError> {
     let script = Script {
         // The detail can contain commands, and these can contain any character.
@@ -341,14 +425,17 @@ fn write_script(
         commands: commands.to_vec(),
         ..Script::default()
     };
-    let text = script.text_up_to(line, SCRIPT_BYTES_MAX);
-    let text = text.map_err(|error| SaveError::Unsavable(error.to_string()))?;
+
+    let text = script
+        .text_up_to(command_line, SCRIPT_BYTES_MAX)
+        .map_err(|error| SaveError::Unsavable(error.to_string()))?;
     save::write_text(path, &text, Overwrite::Replace)?;
     Ok(())
 }
 
-/// Returns the option for `raft-play run` that expects this failure.
-fn expectation(failure: &Failure) -> String {
+/// Returns the option for `raft-play run` that expects this failure, with a leading space, e.g.
+/// `--expect violation:LeaderCompleteness`. It is empty unless a safety property was violated.
+fn format_expect_option(failure: &Failure) -> String {
     match failure.broken {
         Broken::Property(property) => format!(" --expect violation:{}", property.name()),
         Broken::Clients
@@ -360,7 +447,7 @@ fn expectation(failure: &Failure) -> String {
     }
 }
 
-/// Returns a duration that ends just after `to`, as an option for `raft-play run`.
-fn length(from: VirtualTime, to: VirtualTime) -> String {
-    format!("{}us", to.since(from).as_micros() + 1)
+/// Returns the value of `--for` that runs from `start` to just past `end`, e.g. `1500001us`.
+fn format_run_duration(start: VirtualTime, end: VirtualTime) -> String {
+    format!("{}us", end.since(start).as_micros() + 1)
 }

@@ -1,4 +1,4 @@
-//! `grade --check`: shows a teacher what solutions without any thought earn in her task.
+//! `grade --check`: shows a teacher how many points an empty or a random solution earns.
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -17,56 +17,73 @@ use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use crate::error::CliError;
 
-const TRIES: u64 = 400;
+const RANDOM_SOLUTION_COUNT: u64 = 400;
+/// Maximum number of commands in a random solution.
 const COMMANDS_MAX: u64 = 5;
 /// The pauses between commands. Many ways around a goal need two commands at the same moment.
 const PAUSES_MS: [u64; 6] = [0, 0, 10, 400, 1_000, 2_500];
+/// How long a random solution keeps running after its last command.
+const SETTLING_TIME: Duration = Duration::from_secs(2);
 
-/// Fails if the empty solution meets all goals.
-pub(super) fn check(
+/// Prints which goals the empty solution meets, and how many random solutions meet each goal.
+///
+/// The exit code is a failure if the empty solution meets all goals.
+pub(super) fn report_effortless_points(
     task: &Task,
-    scale: &TaskPointAllocation,
+    allocation: &TaskPointAllocation,
     out: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
-    let waiting = homework::grade(task, &Script::default())?;
-    let tries: Vec<(Script, Grade)> = (0..TRIES)
+    let empty_grade = homework::grade(task, &Script::default())?;
+    let random_solutions: Vec<(Script, Grade)> = (0..RANDOM_SOLUTION_COUNT)
         .into_par_iter()
-        .filter_map(|seed| attempt(task, seed))
+        .filter_map(|seed| grade_random_solution(task, seed))
         .collect();
 
+    // Print a row for each goal.
     writeln!(
         out,
         "{}: the empty solution, and {} random ones with up to {COMMANDS_MAX} commands\n",
         task.title,
-        tries.len()
+        random_solutions.len()
     )?;
     writeln!(out, "points  empty  random  goal")?;
-    let mut free = PointScore::default();
-    for (place, (goal, &points)) in waiting.goals.iter().zip(&scale.goals).enumerate() {
-        let count = tries
+    let mut free_points = PointScore::default();
+    for (index, (goal, &points)) in empty_grade.goals.iter().zip(&allocation.goals).enumerate() {
+        let empty_result = if goal.is_met { "met" } else { "-" };
+        let random_successes = random_solutions
             .iter()
-            .filter(|(_, grade)| grade.goals[place].is_met)
+            .filter(|(_, grade)| grade.goals[index].is_met)
             .count();
-        let word = if goal.is_met { "met" } else { "-" };
-        writeln!(out, "{points:>6}  {word:>5}  {count:>6}  {}", goal.goal)?;
+        writeln!(
+            out,
+            "{points:>6}  {empty_result:>5}  {random_successes:>6}  {}",
+            goal.goal
+        )?;
         if goal.is_met {
-            free += points;
+            free_points += points;
         }
     }
 
-    if free == PointScore::default() || task.revision.is_some() && is_idle(task, &waiting) {
+    // A task with a revision gives no points to a solution that achieves no more than waiting does.
+    let earns_nothing =
+        free_points == PointScore::default() || (task.revision.is_some() && is_idle(task, &empty_grade));
+    if earns_nothing {
         writeln!(out, "\nThe empty solution earns nothing.")?;
     } else {
         writeln!(
             out,
-            "\nThe empty solution earns {free} of the points. Make its goals stricter, or give them `points: 0`."
+            "\nThe empty solution earns {free_points} of the points. Make its goals stricter, or give them `points: 0`."
         )?;
     }
+    if meets_all_goals(&empty_grade) {
+        return Ok(ExitCode::FAILURE);
+    }
 
-    let meets_all = |grade: &Grade| grade.goals.iter().all(|goal| goal.is_met);
-    let passing = tries.iter().filter(|(_, grade)| meets_all(grade));
-    match passing.min_by_key(|(script, _)| script.commands.len()) {
-        _ if meets_all(&waiting) => return Ok(ExitCode::FAILURE),
+    let shortest_passing = random_solutions
+        .iter()
+        .filter(|(_, grade)| meets_all_goals(grade))
+        .min_by_key(|(script, _)| script.commands.len());
+    match shortest_passing {
         Some((script, _)) => write!(
             out,
             "This one meets all goals. Does it do what the task is about?\n{}",
@@ -77,81 +94,108 @@ pub(super) fn check(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Grades a random solution. Returns `None` if one of its commands was impossible.
-fn attempt(task: &Task, seed: u64) -> Option<(Script, Grade)> {
-    let mut random = Rng::with_seed(seed);
-    let pause = |random: &mut Rng| pick(random, &PAUSES_MS).map(Duration::from_millis);
-    let mut at = task.start.image.now;
-    let mut script = Script::default();
-    for _ in 0..random.u64(1..=COMMANDS_MAX) {
-        at = at.after(pause(&mut random)?);
-        let moves = moves(task, &script, &mut random);
-        let command = pick(&mut random, &moves)?;
-        script.commands.push(TimedCommand {
-            at,
-            after: 0,
-            command,
-        });
-    }
-    script.until = Some(at.after(Duration::from_secs(2)));
+fn meets_all_goals(grade: &Grade) -> bool {
+    grade.goals.iter().all(|goal| goal.is_met)
+}
 
-    let signed = Script {
+/// Generates a random solution and grades it. Returns `None` if one of its commands was impossible.
+fn grade_random_solution(task: &Task, seed: u64) -> Option<(Script, Grade)> {
+    let script = generate_random_script(task, seed)?;
+
+    // Grade it as a student's file, which names the student and the start of the task.
+    let signed_script = Script {
         student: task.variant.student.clone(),
         start: Some(task.start_hash()),
         ..script.clone()
     };
-    let grade = homework::grade(task, &signed).ok()?;
-    grade.faults.is_empty().then_some((script, grade))
+    let grade = homework::grade(task, &signed_script).ok()?;
+    if !grade.faults.is_empty() {
+        return None;
+    }
+    Some((script, grade))
 }
 
-/// Draws the same item on every system, whatever the size of its `usize`.
-fn pick<T: Clone>(random: &mut Rng, items: &[T]) -> Option<T> {
-    let place = random.u64(..).checked_rem(items.len() as u64)?;
-    items.get(usize::try_from(place).ok()?).cloned()
+/// Returns a few random commands at random times, or `None` if the task permits no candidate.
+fn generate_random_script(task: &Task, seed: u64) -> Option<Script> {
+    let mut random = Rng::with_seed(seed);
+    let mut time = task.start.image.now;
+    let mut script = Script::default();
+
+    let command_count = random.u64(1..=COMMANDS_MAX);
+    for _ in 0..command_count {
+        let pause_ms = pick_random(&mut random, &PAUSES_MS)?;
+        time = time.after(Duration::from_millis(pause_ms));
+
+        let candidates = generate_candidate_commands(task, &script, &mut random);
+        let command = pick_random(&mut random, &candidates)?;
+        script.commands.push(TimedCommand {
+            at: time,
+            after: 0,
+            command,
+        });
+    }
+
+    script.until = Some(time.after(SETTLING_TIME));
+    Some(script)
 }
 
-/// Returns the permitted ones of the usual commands, for random servers.
-fn moves(task: &Task, so_far: &Script, random: &mut Rng) -> Vec<Command> {
-    let count = task.start.image.nodes.len() as u64;
-    let all = || (1..=count).map(NodeId::new);
-    let from = NodeId::new(random.u64(1..=count));
-    let to = NodeId::new(random.u64(1..=count));
-    let (few, rest) = all().partition(|id| [from, to].contains(id));
+/// Returns a random item, or `None` if there are none. Draws a `u64`, so that a seed picks the same
+/// item on every system, whatever the size of `usize`.
+fn pick_random<T: Clone>(random: &mut Rng, items: &[T]) -> Option<T> {
+    let index = random.u64(..).checked_rem(items.len() as u64)?;
+    items.get(usize::try_from(index).ok()?).cloned()
+}
 
-    let mut moves = vec![
-        Command::Crash(from),
-        Command::CutPower(from),
-        Command::Freeze(from),
-        Command::FireTimer(from),
-        Command::TieTimers(all().collect()),
-        Command::Partition(vec![few, rest]),
-        Command::Cut { from, to },
+/// Returns the common commands that the task permits, aimed at two random servers.
+fn generate_candidate_commands(task: &Task, script_so_far: &Script, random: &mut Rng) -> Vec<Command> {
+    let node_count = task.start.image.nodes.len() as u64;
+    let all_nodes = || (1..=node_count).map(NodeId::new);
+    let target = NodeId::new(random.u64(1..=node_count));
+    let peer = NodeId::new(random.u64(1..=node_count));
+    let (chosen_nodes, other_nodes) = all_nodes().partition(|id| [target, peer].contains(id));
+
+    let mut candidates = vec![
+        Command::Crash(target),
+        Command::CutPower(target),
+        Command::Freeze(target),
+        Command::FireTimer(target),
+        Command::TieTimers(all_nodes().collect()),
+        Command::Partition(vec![chosen_nodes, other_nodes]),
+        Command::Cut {
+            from: target,
+            to: peer,
+        },
         Command::Heal,
         Command::Join,
-        Command::Remove(from),
-        Command::Transfer(from),
-        Command::Snapshot(from),
+        Command::Remove(target),
+        Command::Transfer(target),
+        Command::Snapshot(target),
     ];
-    moves.extend(task.rules.iter().copied().map(Command::Break));
-    moves.extend(so_far.commands.iter().filter_map(|timed| match timed.command {
-        Command::Crash(id) | Command::CutPower(id) => Some(Command::Restart(id)),
-        Command::Freeze(id) => Some(Command::Thaw(id)),
-        _ => None,
-    }));
+    candidates.extend(task.rules.iter().copied().map(Command::Break));
 
-    let facts = task.goals.iter().flat_map(|goal| goal.aim.condition().facts());
-    let values: Vec<String> = facts.filter_map(value_in).chain(["x=1".to_owned()]).collect();
-    moves.extend(pick(random, &values).map(|value| Command::Propose {
-        to: None,
-        command: value,
-    }));
+    // Offer to undo each earlier crash or freeze.
+    for earlier in &script_so_far.commands {
+        match earlier.command {
+            Command::Crash(id) | Command::CutPower(id) => candidates.push(Command::Restart(id)),
+            Command::Freeze(id) => candidates.push(Command::Thaw(id)),
+            _ => {}
+        }
+    }
 
-    moves.retain(|command| task.permits(command).is_ok());
-    moves
+    // Offer one proposal: a value that a goal mentions, or an arbitrary one.
+    let goal_facts = task.goals.iter().flat_map(|goal| goal.aim.condition().facts());
+    let mut proposals: Vec<String> = goal_facts.filter_map(proposal_for_fact).collect();
+    proposals.push("x=1".to_owned());
+    if let Some(command) = pick_random(random, &proposals) {
+        candidates.push(Command::Propose { to: None, command });
+    }
+
+    candidates.retain(|command| task.permits(command).is_ok());
+    candidates
 }
 
-/// Returns the command that a fact is about.
-fn value_in(fact: &Fact) -> Option<String> {
+/// Returns the client command that a fact is about, e.g. `x=1`.
+fn proposal_for_fact(fact: &Fact) -> Option<String> {
     match fact {
         Fact::Entry(command, _) => Some(command.clone()),
         Fact::Value { key, value, .. } => Some(format!("{key}={value}")),

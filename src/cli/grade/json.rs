@@ -11,11 +11,13 @@ use serde_json::json;
 
 use crate::cli::report::hash_text;
 
-pub(super) fn print(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
+/// Prints a line of JSON for each submission. An unreadable file has only `file` and `error`.
+pub(super) fn print_json_grades(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
     for SubmissionGradeRow { file, result, .. } in rows {
         match result {
             Ok(graded) => {
-                serde_json::to_writer(&mut *out, &GradeReport::of(graded, &graded.decided(), file))?;
+                let grade = graded.decided();
+                serde_json::to_writer(&mut *out, &GradeReport::new(graded, &grade, file))?;
             }
             Err(error) => serde_json::to_writer(&mut *out, &json!({"file": file, "error": error}))?,
         }
@@ -24,7 +26,7 @@ pub(super) fn print(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Re
     Ok(())
 }
 
-/// The JSON output.
+/// The JSON object for one graded solution.
 #[derive(Serialize)]
 struct GradeReport<'a> {
     file: String,
@@ -66,49 +68,46 @@ struct QuestionGradeReport<'a> {
     clippy::cast_precision_loss,
     reason = "JSON has no better number, and 2^53 ns are 104 days"
 )]
-fn seconds(at: raft_consensus::types::VirtualTime) -> f64 {
-    at.nanos() as f64 / 1e9
+fn to_seconds(time: raft_consensus::types::VirtualTime) -> f64 {
+    time.nanos() as f64 / 1e9
 }
 
 impl<'a> GradeReport<'a> {
-    fn of(graded: &'a GradedSolution, grade: &'a Grade, file: &str) -> Self {
-        let GradedSolution { task, alike, .. } = graded;
-        let goals = grade
-            .goals
-            .iter()
-            .zip(&graded.scale.goals)
-            .map(|(goal, points)| GoalGradeReport {
-                goal: &goal.goal,
-                aim: goal.aim,
-                condition: &goal.condition,
-                passed: goal.is_met,
-                at_s: goal.at.map(seconds),
-                points_possible: *points,
-            });
-        let questions = grade
-            .questions
-            .iter()
-            .zip(&graded.scale.questions)
-            .map(|(question, points)| QuestionGradeReport {
-                question: &question.question,
-                answer: &question.answer,
-                expected: question.expected.as_deref(),
-                right: question.is_right,
-                points_possible: *points,
-            });
+    /// `grade` is the result of `graded.decided()`. The caller keeps it, because the report borrows
+    /// it.
+    fn new(graded: &'a GradedSolution, grade: &'a Grade, file: &str) -> Self {
+        let goals_with_points = grade.goals.iter().zip(&graded.scale.goals);
+        let goals = goals_with_points.map(|(goal, points)| GoalGradeReport {
+            goal: &goal.goal,
+            aim: goal.aim,
+            condition: &goal.condition,
+            passed: goal.is_met,
+            at_s: goal.at.map(to_seconds),
+            points_possible: *points,
+        });
+
+        let questions_with_points = grade.questions.iter().zip(&graded.scale.questions);
+        let questions = questions_with_points.map(|(question, points)| QuestionGradeReport {
+            question: &question.question,
+            answer: &question.answer,
+            expected: question.expected.as_deref(),
+            right: question.is_right,
+            points_possible: *points,
+        });
+
         Self {
             file: file.to_owned(),
             points: graded.points(),
-            task: &task.title,
-            student: task.variant.student.as_deref(),
+            task: &graded.task.title,
+            student: graded.task.variant.student.as_deref(),
             passed: grade.verdict(),
             remarks: &graded.remarks,
             faults: &grade.faults,
-            duplicates: alike,
+            duplicates: &graded.alike,
             goals: goals.collect(),
             questions: questions.collect(),
             commands: grade.commands,
-            end_s: seconds(grade.end),
+            end_s: to_seconds(grade.end),
             trace_hash: hash_text(grade.trace_hash),
         }
     }

@@ -4,81 +4,96 @@ use std::io::{self, Write};
 
 use raft_play_files::__private::labels_of_task;
 use raft_play_files::__private::language::condition_with_names;
-use raft_play_files::homework::Grade;
+use raft_play_files::homework::{Grade, Task};
 use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
 use raft_play_grading::__private::grade::line_of;
 
-use super::unanswered;
+use super::count_unanswered_questions;
 use crate::cli::report::hash_text;
 
-pub(super) fn print(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
-    for (place, row) in rows.iter().enumerate() {
-        if place > 0 {
+/// Prints a report for each submission, with blank lines between the reports.
+pub(super) fn print_text_grades(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
+    for (index, row) in rows.iter().enumerate() {
+        if index > 0 {
             writeln!(out)?;
         }
         match &row.result {
-            Ok(graded) => tell(graded, &row.file, out)?,
+            Ok(graded) => print_solution_report(graded, &row.file, out)?,
             Err(error) => writeln!(out, "not graded: {}", line_of(error))?,
         }
     }
     Ok(())
 }
 
-fn tell(graded: &GradedSolution, file: &str, out: &mut impl Write) -> io::Result<()> {
-    let GradedSolution { task, alike, .. } = graded;
+/// Prints the report for one solution: heading, problems, goals, answers, points and verdict.
+fn print_solution_report(graded: &GradedSolution, file: &str, out: &mut impl Write) -> io::Result<()> {
     let grade = &graded.decided();
-    writeln!(
-        out,
-        "{}{}: {}, {} until {}, trace {}",
-        task.title,
-        task.variant
-            .student
-            .as_ref()
-            .map_or_else(String::new, |student| format!(" ({student})")),
-        line_of(file),
-        if grade.commands == 1 {
-            "1 command".to_owned()
-        } else {
-            format!("{} commands", grade.commands)
-        },
-        grade.end,
-        hash_text(grade.trace_hash)
-    )?;
+    print_heading(&graded.task, grade, file, out)?;
+
     for remark in &graded.remarks {
         writeln!(out, "note  {remark}")?;
     }
-    let of_run = |is_well: bool| {
-        if is_well || grade.unrepeatable.is_none() {
-            word(is_well)
-        } else {
-            "?   "
-        }
-    };
     for fault in &grade.faults {
-        writeln!(out, "{}  {}", of_run(false), line_of(fault))?;
+        writeln!(out, "{}  {}", format_run_result(grade, false), line_of(fault))?;
     }
-    for other in alike {
-        writeln!(out, "copy? {}", line_of(other))?;
+    for possible_copy in &graded.alike {
+        writeln!(out, "copy? {}", line_of(possible_copy))?;
     }
-    let names = labels_of_task(task).shown_names();
-    for (goal, written) in grade.goals.iter().zip(&task.goals) {
-        let verdict = of_run(goal.is_met);
-        let when = match (goal.at, goal.is_met) {
-            (Some(at), true) => format!(": at {at}"),
-            (Some(at), false) => format!(": not at {at}"),
-            (None, _) => String::new(),
+
+    print_goals(&graded.task, grade, out)?;
+    print_answers(grade, out)?;
+
+    writeln!(out, "points: {}", graded.points())?;
+    let verdict = grade.verdict().map_or("unknown", format_pass_or_fail);
+    writeln!(out, "{verdict}: {}", summarize_grade(grade))
+}
+
+/// Prints a line of the form `TITLE (STUDENT): FILE, 3 commands until TIME, trace HASH`.
+fn print_heading(task: &Task, grade: &Grade, file: &str, out: &mut impl Write) -> io::Result<()> {
+    let student = match &task.variant.student {
+        Some(name) => format!(" ({name})"),
+        None => String::new(),
+    };
+    let commands = match grade.commands {
+        1 => "1 command".to_owned(),
+        count => format!("{count} commands"),
+    };
+    writeln!(
+        out,
+        "{}{student}: {}, {commands} until {}, trace {}",
+        task.title,
+        line_of(file),
+        grade.end,
+        hash_text(grade.trace_hash)
+    )
+}
+
+/// Prints a line for each goal: whether and when it was met, and its condition.
+fn print_goals(task: &Task, grade: &Grade, out: &mut impl Write) -> io::Result<()> {
+    let server_names = labels_of_task(task).shown_names();
+    for (result, goal) in grade.goals.iter().zip(&task.goals) {
+        let verdict = format_run_result(grade, result.is_met);
+        let when = match result.at {
+            Some(time) if result.is_met => format!(": at {time}"),
+            Some(time) => format!(": not at {time}"),
+            None => String::new(),
         };
+        let condition = condition_with_names(goal.aim.condition(), &server_names);
         writeln!(
             out,
-            "{verdict}  {}{when}   ({}: {})",
-            goal.goal,
-            goal.aim,
-            condition_with_names(written.aim.condition(), &names)
+            "{verdict}  {}{when}   ({}: {condition})",
+            result.goal, result.aim
         )?;
     }
+    Ok(())
+}
+
+/// Prints each question with its verdict, and the student's answer below it.
+fn print_answers(grade: &Grade, out: &mut impl Write) -> io::Result<()> {
     for question in &grade.questions {
         let verdict = match question.is_right {
-            Some(is_right) => word(is_right),
+            Some(is_right) => format_pass_or_fail(is_right),
+            // The teacher has to read this answer.
             None if question.is_answered() => "read",
             None => "FAIL",
         };
@@ -86,30 +101,28 @@ fn tell(graded: &GradedSolution, file: &str, out: &mut impl Write) -> io::Result
             "" => "(no answer)".to_owned(),
             answer => line_of(answer),
         };
-        let expected = question.expected.as_ref();
-        let expected = expected.map_or_else(String::new, |right| format!("   (expected: {right})"));
+        let expected = match &question.expected {
+            Some(right_answer) => format!("   (expected: {right_answer})"),
+            None => String::new(),
+        };
         writeln!(out, "{verdict}  {}\n      {answer}{expected}", question.question)?;
     }
-    writeln!(
-        out,
-        "points: {}\n{}: {}",
-        graded.points(),
-        grade.verdict().map_or("unknown", word),
-        summary(grade)
-    )
+    Ok(())
 }
 
-/// Summarizes the grade, so that the verdict is understandable: `4 of 4 goals met, 0 of 1 answers
-/// right`.
-fn summary(grade: &Grade) -> String {
-    let met = grade.goals.iter().filter(|goal| goal.is_met).count();
-    let judged = || grade.questions.iter().filter_map(|question| question.is_right);
-    let (right, answers) = (judged().filter(|is_right| *is_right).count(), judged().count());
-    let mut parts = vec![format!("{met} of {} goals met", grade.goals.len())];
-    if answers > 0 {
-        parts.push(format!("{right} of {answers} answers right"));
+/// Returns the reasons for the verdict, e.g. `4 of 4 goals met, 0 of 1 answers right`.
+fn summarize_grade(grade: &Grade) -> String {
+    let met_count = grade.goals.iter().filter(|goal| goal.is_met).count();
+    let mut parts = vec![format!("{met_count} of {} goals met", grade.goals.len())];
+
+    let judged_answers = || grade.questions.iter().filter_map(|question| question.is_right);
+    let judged_count = judged_answers().count();
+    if judged_count > 0 {
+        let right_count = judged_answers().filter(|is_right| *is_right).count();
+        parts.push(format!("{right_count} of {judged_count} answers right"));
     }
-    match unanswered(grade) {
+
+    match count_unanswered_questions(grade) {
         0 => {}
         1 => parts.push("1 question without an answer".to_owned()),
         count => parts.push(format!("{count} questions without an answer")),
@@ -122,6 +135,15 @@ fn summary(grade: &Grade) -> String {
     parts.join(", ")
 }
 
-fn word(is_well: bool) -> &'static str {
-    if is_well { "pass" } else { "FAIL" }
+/// Returns `pass` or `FAIL` for a result that depends on the simulated run. A failure becomes `?`
+/// if the graded run may differ from the one that the student saw.
+fn format_run_result(grade: &Grade, has_passed: bool) -> &'static str {
+    if !has_passed && grade.unrepeatable.is_some() {
+        return "?   ";
+    }
+    format_pass_or_fail(has_passed)
+}
+
+fn format_pass_or_fail(has_passed: bool) -> &'static str {
+    if has_passed { "pass" } else { "FAIL" }
 }

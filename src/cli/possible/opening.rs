@@ -20,29 +20,31 @@ pub(super) enum PossibilityQueryCluster {
 
 /// Opens a save, a scene, a share code or a file with typed logs.
 pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQueryCluster, CliError> {
-    let load = |name: &str| Ok(PossibilityQueryCluster::Saved(Box::new(shelf.load_run(name)?)));
+    let load_save = |name: &str| Ok(PossibilityQueryCluster::Saved(Box::new(shelf.load_run(name)?)));
 
-    // No question is about a lecture or a task, so a save with such a name hides nothing here.
+    // Questions are never about lectures or tasks. So if a save has the name of a built-in one, the
+    // user means the save.
     let has_file = shelf.file_of(name).is_some();
     if has_file && means_included(shelf, name) {
         if let Some(warning) = warning_about_save(shelf, name) {
             warn(&warning);
         }
-        return load(name);
+        return load_save(name);
     }
 
-    let options = StartArgs {
+    // Detect the kind of the file. It must describe a state, and not commands that lead to one.
+    let start_args = StartArgs {
         file: Some(name),
         ..StartArgs::default()
     };
-    let start = RunStartSpec::read(shelf, options)??;
+    let start = RunStartSpec::read(shelf, start_args)??;
     if !start.is_plain() {
-        return Err(refuse_run(name));
+        return Err(unplayed_run_error(name));
     }
 
     match start.subject {
         RunSubject::Logs(state) => Ok(PossibilityQueryCluster::Logs(state)),
-        RunSubject::Save(name) => load(&name),
+        RunSubject::Save(name) => load_save(&name),
         RunSubject::Scene(name) => {
             let scene = shipped(&name).expect("the reader of the script has found it")?;
             Ok(PossibilityQueryCluster::Saved(Box::new(scene.into())))
@@ -50,17 +52,20 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQuery
         RunSubject::Loaded(run) => Ok(PossibilityQueryCluster::Saved(run)),
         RunSubject::Code(code) => match Code::parse(&code) {
             Ok(Code::Run(run)) => Ok(PossibilityQueryCluster::Saved(run)),
-            Ok(_) | Err(_) => Err(refuse_run(name)),
+            Ok(_) | Err(_) => Err(unplayed_run_error(name)),
         },
-        RunSubject::Task(_) => Err(refuse_task(name)),
-        // Any name with a comma counts as a list of scenes. The shelf says that no such save exists.
-        RunSubject::Slides(_) if !has_file && lecture_names().all(|lecture| lecture != name) => load(name),
+        RunSubject::Task(_) => Err(task_refusal_error(name)),
+        // Any name with a comma counts as a lecture, because it could be a list of scenes. If no
+        // such lecture exists, loading the name as a save reports that it is missing.
+        RunSubject::Slides(_) if !has_file && lecture_names().all(|lecture| lecture != name) => {
+            load_save(name)
+        }
         RunSubject::Slides(_) => Err(CliError::Usage(format!(
             "{} is read as a lecture, but a question needs a save or typed logs. Put the logs into a file that \
              ends in .txt, or `:save` the slide that you want to ask about",
             neutralised(name)
         ))),
-        RunSubject::New => Err(refuse_run(name)),
+        RunSubject::New => Err(unplayed_run_error(name)),
         RunSubject::Recording(_) => Err(CliError::Usage(format!(
             "{} is a recording of real servers. Type the logs that you want to ask about after --logs",
             neutralised(name)
@@ -68,16 +73,17 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQuery
     }
 }
 
-pub(super) fn refuse_task(name: &str) -> CliError {
+/// Returns the error for a question about a task, which students must solve unaided.
+pub(super) fn task_refusal_error(name: &str) -> CliError {
     let name = neutralised(name);
     CliError::Usage(format!("{name} is a task. Its answers are for you to find"))
 }
 
 /// Returns the error for a file that must be played before it has a state to ask about.
-fn refuse_run(name: &str) -> CliError {
-    let word = neutralised(&shell_word(name));
+fn unplayed_run_error(name: &str) -> CliError {
+    let quoted_name = neutralised(&shell_word(name));
     CliError::Usage(format!(
         "a question needs a save or typed logs. Save the end of this run, and ask about that file: \
-         raft-play run {word} --save FILE.ron"
+         raft-play run {quoted_name} --save FILE.ron"
     ))
 }
