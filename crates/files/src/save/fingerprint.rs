@@ -2,12 +2,13 @@
 
 use std::fmt::Write as _;
 
+use raft_consensus::types::NodeId;
 use raft_simulator::playground::{ClusterView, Condition, RoleView};
 use serde::{Deserialize, Serialize};
 
 use crate::digest::number_below;
 
-/// A hash of 32 bits. It is stored in files, so its input must be the same in every version.
+/// A 32-bit hash. It is stored in files, so the hashed text must be the same in every release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Fingerprint(u64);
@@ -21,8 +22,8 @@ impl Fingerprint {
         self.0
     }
 
-    /// Returns the fingerprint of the visible state: the time, and each server's role, term, vote,
-    /// commit index and log. Unlike the hash of the trace, most changes of the simulator keep it.
+    /// Hashes the visible state: the time, and each server's condition, role, term, vote, commit
+    /// index, voters and log. Unlike the trace hash, it survives most changes to the simulator.
     #[doc(hidden)]
     pub fn of(cluster: &ClusterView) -> Self {
         let mut text = cluster.now.nanos().to_string();
@@ -38,18 +39,21 @@ impl Fingerprint {
                 RoleView::Candidate { .. } => "candidate",
                 RoleView::Leader { .. } => "leader",
             };
-            let (term, commit) = (node.term.number(), node.commit.number());
-            let vote = node.vote.map_or(0, raft_consensus::types::NodeId::number);
-            // Writing to a string can't fail.
+            let term = node.term.number();
+            let vote = node.vote.map_or(0, NodeId::number);
+            let commit = node.commit.number();
+
+            // One line per server. Writing to a string can't fail.
             let _ = write!(text, "\n{condition} {role} {term} {vote} {commit}");
             for voter in &node.log.configuration().voters {
                 let _ = write!(text, " {}", voter.number());
             }
+
             for (index, entry) in node.log.iter() {
-                let command = entry
-                    .payload
-                    .command()
-                    .map_or(&[][..], |command| command.as_ref());
+                let command: &[u8] = match entry.payload.command() {
+                    Some(command) => command.as_ref(),
+                    None => &[],
+                };
                 let _ = write!(
                     text,
                     "\t{} {} {}",
@@ -59,6 +63,7 @@ impl Fingerprint {
                 );
             }
         }
+
         Self::of_text(&text)
     }
 }

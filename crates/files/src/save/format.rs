@@ -1,9 +1,13 @@
-//! The structs of a save's text. A `*File` type exists only if people write the text in another form
-//! than the program's own type has. All other fields have the program's types. Their names are
-//! part of the format, and `tests/project/released.rs` fails if one changes.
+//! The serde types of the save format.
 //!
-//! A missing field has the default that its comment states. Readable fields are first. Fields that
-//! are only necessary for an exact continuation are last, and `disk` is at the very end.
+//! A `*File` type exists only if the text that people write has a different shape from the
+//! program's type. All other fields use the program's types directly. Their field names are part of
+//! the format, and `tests/project/released.rs` fails if one changes.
+//!
+//! A missing field gets the default that its comment states. Human-readable fields come first.
+//! Fields that are only needed to resume a run exactly come last, with `disk` at the very end.
+//!
+//! `docs/reference/scene.md` is generated from the comments of the fields that people write.
 
 mod client;
 mod entry;
@@ -35,14 +39,16 @@ use crate::language::StoredCommand;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::StepFile;
 
-pub(super) const NODES_MOST: usize = 25;
-pub(super) const LINKS_MOST: usize = NODES_MOST * (NODES_MOST - 1);
-pub(super) const ENTRIES_MOST: usize = 1_000_000;
-pub(super) const MANY: usize = 100_000;
-pub(super) const NOTES_MOST: usize = 100;
-pub(super) const PROPERTIES_MOST: usize = 64;
+// Maximum lengths of the lists in a save.
+pub(super) const NODES_MAX: usize = 25;
+pub(super) const LINKS_MAX: usize = NODES_MAX * (NODES_MAX - 1);
+pub(super) const ENTRIES_MAX: usize = 1_000_000;
+pub(super) const NOTES_MAX: usize = 100;
+pub(super) const VIOLATIONS_MAX: usize = 64;
+/// Maximum length of a list that has no more specific limit.
+pub(super) const LIST_LENGTH_MAX: usize = 100_000;
 
-/// The versions, which are checked before the rest is read.
+/// The fields that are read first, so that the version is checked before the rest is parsed.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename = "Save", default)]
 pub(super) struct SaveHeader {
@@ -66,7 +72,7 @@ pub(super) struct SaveFile {
     /// Title on the screen.
     pub(super) title: Option<String>,
     /// Notes, which the screen shows step by step.
-    pub(super) notes: List<StepFile, NOTES_MOST>,
+    pub(super) notes: List<StepFile, NOTES_MAX>,
     /// The names of the servers on the screen, and the number of entries that it leaves out.
     pub(super) labels: Option<LogTableLabels>,
     /// Seed of all random values.
@@ -76,27 +82,27 @@ pub(super) struct SaveFile {
     /// Timeouts, links, disks and extensions.
     pub(super) settings: SettingsFile,
     /// Groups of the partition. A node that is in no group is alone.
-    pub(super) partition: List<List<NodeId, NODES_MOST>, NODES_MOST>,
-    /// Numbers for an exact continuation.
+    pub(super) partition: List<List<NodeId, NODES_MAX>, NODES_MAX>,
+    /// Counters that are needed to resume the run exactly.
     pub(super) counters: WorldCountersFile,
     /// Hash of all events so far.
     pub(super) trace_hash: TraceHash,
-    /// Memory of the clients between their requests.
+    /// State that the clients keep between requests.
     pub(super) clients: ClientsFile,
     /// Violations found so far.
-    pub(super) violations: List<Violation, PROPERTIES_MOST>,
+    pub(super) violations: List<Violation, VIOLATIONS_MAX>,
     /// True if the last violation has stopped time.
     pub(super) stopped: bool,
-    /// Links that are cut, or that have their own settings.
-    pub(super) links: List<LinkFile, LINKS_MOST>,
+    /// Links that are cut, or that override the cluster's settings.
+    pub(super) links: List<LinkFile, LINKS_MAX>,
     /// Messages in flight.
-    pub(super) messages: List<MessageFile, MANY>,
-    /// Number of nodes at the cluster's foundation. By default all nodes.
+    pub(super) messages: List<MessageFile, LIST_LENGTH_MAX>,
+    /// Number of nodes that the cluster started with. By default all nodes.
     pub(super) founders: Option<u64>,
     /// Joining servers: their tokens, and the nodes that they asked.
-    pub(super) joining: List<(JoinToken, NodeId), MANY>,
+    pub(super) joining: List<(JoinToken, NodeId), LIST_LENGTH_MAX>,
     /// Commands to execute later.
-    pub(super) then: List<ScriptLineFile<StoredCommand>, MANY>,
+    pub(super) then: List<ScriptLineFile<StoredCommand>, LIST_LENGTH_MAX>,
     /// The solution of a task, up to this moment.
     pub(super) solution: Option<Box<Script>>,
     /// The number of new nodes, a list of nodes, or their logs as a text.

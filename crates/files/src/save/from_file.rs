@@ -1,5 +1,7 @@
-//! Converts the structs of a save to a world. Fills in defaults, and checks what the world does not
-//! check itself.
+//! Converts a parsed save to a `WorldImage`. Fills in defaults, and validates whatever the
+//! simulator does not validate when it restores the image.
+//!
+//! Throughout this module, the *order* of an event breaks ties between events at the same time.
 
 mod client;
 mod disk;
@@ -14,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::__private::with_plain_figure_2;
-use raft_consensus::types::{NodeId, ProposalId, VirtualTime};
+use raft_consensus::types::{JoinToken, NodeId, ProposalId, VirtualTime};
 use raft_consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet};
 use raft_simulator::check::Violation;
 use raft_simulator::playground::{
@@ -22,19 +24,19 @@ use raft_simulator::playground::{
     WorldImage,
 };
 
-pub(super) use self::entry::{configuration_of, entries_of, highest_id};
+pub(super) use self::entry::{build_configuration, build_entries, highest_node_id};
 use super::format::{
-    DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, NodeFile, NodesFile, SaveFile, SettingsFile,
-    WorldCountersFile,
+    DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, MessageFile, NODES_MAX, NodeFile, NodesFile,
+    SaveFile, SettingsFile, WorldCountersFile,
 };
 use super::locate::SaveProblemLocation;
 use super::scalar::{List, Milliseconds, neutralised};
 
-/// Description of a mistake, in a sentence.
+/// A sentence that tells the user what is wrong with a save.
 #[derive(Debug)]
 pub(super) struct SaveProblem(pub(super) String);
 
-/// A mistake with the part of the save that contains it.
+/// A problem, and the part of the save that causes it.
 #[derive(Debug)]
 pub(super) struct LocatedSaveProblem {
     pub(super) location: Option<SaveProblemLocation>,
@@ -51,80 +53,95 @@ impl From<SaveProblem> for LocatedSaveProblem {
 }
 
 impl SaveProblem {
-    /// Adds the part of the save.
-    fn at(self, location: SaveProblemLocation) -> LocatedSaveProblem {
+    fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
+    }
+
+    fn with_location(self, location: SaveProblemLocation) -> LocatedSaveProblem {
         LocatedSaveProblem {
             location: Some(location),
             problem: self,
         }
     }
-
-    fn new(what: impl Into<String>) -> Self {
-        Self(what.into())
-    }
 }
 
-pub(super) fn ensure(holds: bool, what: impl Into<String>) -> Result<(), SaveProblem> {
-    if holds {
+/// Returns a function for `map_err` that locates a problem in a top-level field of the save.
+fn locate_in_field(field: &'static str) -> impl Fn(SaveProblem) -> LocatedSaveProblem {
+    move |problem| problem.with_location(SaveProblemLocation::Field(field))
+}
+
+/// Fails with `message` unless `condition` is true.
+pub(super) fn ensure(condition: bool, message: impl Into<String>) -> Result<(), SaveProblem> {
+    if condition {
         Ok(())
     } else {
-        Err(SaveProblem::new(what))
+        Err(SaveProblem::new(message))
     }
 }
 
-/// Collects the values, and rejects duplicates.
-fn each_once<T: Ord>(
+/// Collects items into a set. Fails at the first error or duplicate.
+fn collect_unique_set<T: Ord>(
     items: impl Iterator<Item = Result<T, SaveProblem>>,
-    twice: impl Fn(&T) -> String,
+    describe_duplicate: impl Fn(&T) -> String,
 ) -> Result<BTreeSet<T>, SaveProblem> {
-    let mut known = BTreeSet::new();
+    let mut set = BTreeSet::new();
     for item in items {
         let item = item?;
-        ensure(!known.contains(&item), twice(&item))?;
-        known.insert(item);
+        ensure(!set.contains(&item), describe_duplicate(&item))?;
+        set.insert(item);
     }
-    Ok(known)
+    Ok(set)
 }
 
-/// Collects the pairs in a map, and rejects duplicate keys.
-fn each_pair_once<K: Ord, V>(
+/// Collects key-value pairs into a map. Fails at the first error or duplicate key.
+fn collect_unique_map<K: Ord, V>(
     pairs: impl Iterator<Item = Result<(K, V), SaveProblem>>,
-    twice: impl Fn(&K) -> String,
+    describe_duplicate: impl Fn(&K) -> String,
 ) -> Result<BTreeMap<K, V>, SaveProblem> {
-    let mut known = BTreeMap::new();
+    let mut map = BTreeMap::new();
     for pair in pairs {
         let (key, value) = pair?;
-        ensure(!known.contains_key(&key), twice(&key))?;
-        known.insert(key, value);
+        ensure(!map.contains_key(&key), describe_duplicate(&key))?;
+        map.insert(key, value);
     }
-    Ok(known)
+    Ok(map)
 }
 
-fn ensure_to_come(what: &str, due: VirtualTime, now: VirtualTime) -> Result<(), SaveProblem> {
+/// Rejects an event that is scheduled before `now`. `event` starts the error message, e.g.
+/// `it arrives`.
+fn ensure_not_in_past(event: &str, due: VirtualTime, now: VirtualTime) -> Result<(), SaveProblem> {
     ensure(
         due >= now,
-        format!("{what} at {due} s, which is in the past: the save is at {now} s"),
+        format!("{event} at {due} s, which is in the past: the save is at {now} s"),
     )
 }
 
-/// Checks a violation, whose description can come from a person.
-fn violation_of(violation: Violation, members: MemberCount) -> Result<Violation, SaveProblem> {
-    members.check(&violation.nodes)?;
-    let detail = neutralised(&violation.detail);
-    Ok(Violation { detail, ..violation })
+/// Checks that the violations name existing nodes. Also replaces terminal control characters in
+/// their descriptions, which may be hand-written.
+fn sanitize_violations(
+    mut violations: Vec<Violation>,
+    members: MemberCount,
+) -> Result<Vec<Violation>, SaveProblem> {
+    for violation in &mut violations {
+        members.check_ids(&violation.nodes)?;
+        violation.detail = neutralised(&violation.detail);
+    }
+    Ok(violations)
 }
 
-/// Rejects disks that are too large for a save.
+/// Fails if the nodes' disks together are too large for a save.
 pub(super) fn check_size(file: &SaveFile) -> Result<(), String> {
     match &file.nodes {
-        NodesFile::Each(nodes) => disk::check_size(nodes.iter()).map_err(|SaveProblem(what)| what),
+        NodesFile::Each(nodes) => {
+            disk::check_total_size(nodes.iter()).map_err(|SaveProblem(message)| message)
+        }
         NodesFile::Count(_) | NodesFile::Typed(_) => Ok(()),
     }
 }
 
-/// Creates the image of a world from a save.
+/// Validates a parsed save and builds the image from which the simulator restores the world.
 pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem> {
-    let at = |field| move |problem: SaveProblem| problem.at(SaveProblemLocation::Field(field));
+    // The ignored fields are not part of the world's state.
     let SaveFile {
         version: _,
         trace: _,
@@ -150,33 +167,25 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem>
         past: _,
         nodes,
     } = file;
-    let next = clients.next;
     if matches!(&nodes, NodesFile::Typed(logs) if logs.is_figure_2) {
         settings.figure_2 = Switch::On;
     }
-    let nodes = numbered(nodes).map_err(at("nodes"))?;
-    let members = MemberCount(nodes.len() as u64);
-    let founders = founders.unwrap_or(members.0);
-    ensure(
-        (1..=members.0).contains(&founders),
-        format!(
-            "`founders` is how many of the nodes the cluster began with: 1 to {}",
-            members.0
-        ),
-    )
-    .map_err(at("founders"))?;
+
+    let node_files = index_nodes_by_id(nodes).map_err(locate_in_field("nodes"))?;
+    let members = MemberCount(node_files.len() as u64);
+    let founders = resolve_founder_count(founders, members).map_err(locate_in_field("founders"))?;
+    let saved_next_request = clients.next;
+
+    // Start with an incomplete image. The defaults for nodes and messages depend on its seed, time,
+    // settings and links.
     let mut image = WorldImage {
         seed,
         now: now.instant(),
-        settings: Settings::try_from(settings).map_err(at("settings"))?,
+        settings: Settings::try_from(settings).map_err(locate_in_field("settings"))?,
         next_ordinal: counters.records,
         trace_hash: trace_hash.0,
         delivered: counters.delivered,
-        violations: violations
-            .into_iter()
-            .map(|violation| violation_of(violation, members))
-            .collect::<Result<_, _>>()
-            .map_err(at("violations"))?,
+        violations: sanitize_violations(violations.0, members).map_err(locate_in_field("violations"))?,
         is_halted: stopped,
         next_order: 0,
         next_proposal: ProposalId::default(),
@@ -184,52 +193,93 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem>
             next: None,
             asked: clients.times,
         },
-        clients: client::clients_of(clients),
-        joining: each_pair_once(
-            joining
-                .iter()
-                .map(|(token, seed)| Ok((*token, members.node(*seed)?))),
-            |token| format!("two new servers join with the token {token}"),
-        )
-        .map_err(at("joining"))?,
+        clients: client::build_clients(clients),
+        joining: build_joining_servers(&joining, members).map_err(locate_in_field("joining"))?,
         next_message: MessageId(0),
-        links: links_of(links, members).map_err(at("links"))?,
-        partition: partition_of(&partition, members).map_err(at("partition"))?,
+        links: build_links(links, members).map_err(locate_in_field("links"))?,
+        partition: build_partition(&partition, members).map_err(locate_in_field("partition"))?,
         messages: Vec::new(),
         founders,
-        nodes: nodes.iter().map(|(id, node)| blank(*id, node)).collect(),
+        nodes: node_files
+            .iter()
+            .map(|(id, file)| build_placeholder_node(*id, file))
+            .collect(),
     };
-    disk::check_size(nodes.values())?;
-    let mut orders = EventOrderCounter::after(&counters, next, &messages, &nodes);
-    image.asking.next = client::next_of(next, &image, &mut orders).map_err(at("clients"))?;
+    disk::check_total_size(node_files.values())?;
+
+    // Fill in the parts with scheduled events: the workload, the messages and the nodes.
+    let mut order_counter =
+        EventOrderCounter::after_saved_orders(&counters, saved_next_request, &messages, &node_files);
+    image.asking.next = client::schedule_next_request(saved_next_request, &image, &mut order_counter)
+        .map_err(locate_in_field("clients"))?;
+
     let context = message::MessageRestoreContext {
         image: &image,
         members,
-        terms: nodes
+        terms: node_files
             .iter()
-            .map(|(id, node)| (*id, node::term_of(node)))
+            .map(|(id, file)| (*id, node::resolve_current_term(file)))
             .collect(),
-        waiting: node::waiting_messages(&nodes),
+        backlogged_messages: node::collect_backlogged_messages(&node_files),
     };
-    let messages = message::in_flight(messages, &context, &mut orders)?;
-    let nodes = nodes.into_iter().map(|(id, node)| {
-        let read = node::node_of(id, node, &image, members, &mut orders);
-        read.map_err(|SaveProblem(what)| {
-            SaveProblem(format!("{id}: {what}")).at(SaveProblemLocation::Node(id))
-        })
-    });
-    let nodes = nodes.collect::<Result<_, LocatedSaveProblem>>()?;
-    (image.messages, image.nodes) = (messages, nodes);
-    count_on(&mut image, &counters, &orders);
+    image.messages = message::build_in_flight_messages(messages, &context, &mut order_counter)?;
+    image.nodes = build_nodes(node_files, &image, members, &mut order_counter)?;
+
+    set_next_ids(&mut image, &counters, &order_counter);
     Ok(image)
 }
 
-/// The number of existing nodes, which are S1 up to this number.
+/// Returns the number of nodes that the cluster started with. By default that is all of them.
+fn resolve_founder_count(founders: Option<u64>, members: MemberCount) -> Result<u64, SaveProblem> {
+    let MemberCount(node_count) = members;
+    let founders = founders.unwrap_or(node_count);
+    ensure(
+        (1..=node_count).contains(&founders),
+        format!("`founders` is how many of the nodes the cluster began with: 1 to {node_count}"),
+    )?;
+    Ok(founders)
+}
+
+/// Maps the token of each joining server to the existing node that it asked.
+fn build_joining_servers(
+    joining: &[(JoinToken, NodeId)],
+    members: MemberCount,
+) -> Result<BTreeMap<JoinToken, NodeId>, SaveProblem> {
+    let checked_pairs = joining
+        .iter()
+        .map(|&(token, contact)| Ok((token, members.check_id(contact)?)));
+    collect_unique_map(checked_pairs, |token| {
+        format!("two new servers join with the token {token}")
+    })
+}
+
+/// Converts all nodes. An error message starts with the node's name, e.g. `S2: `.
+fn build_nodes(
+    files: BTreeMap<NodeId, NodeFile>,
+    image: &WorldImage,
+    members: MemberCount,
+    order_counter: &mut EventOrderCounter,
+) -> Result<Vec<NodeImage>, LocatedSaveProblem> {
+    let mut nodes = Vec::new();
+    for (id, file) in files {
+        match node::build_node(id, file, image, members, order_counter) {
+            Ok(node) => nodes.push(node),
+            Err(SaveProblem(message)) => {
+                let problem = SaveProblem(format!("{id}: {message}"));
+                return Err(problem.with_location(SaveProblemLocation::Node(id)));
+            }
+        }
+    }
+    Ok(nodes)
+}
+
+/// The number of nodes in the save. Their IDs run from S1 to this number.
 #[derive(Clone, Copy, Debug)]
 struct MemberCount(u64);
 
 impl MemberCount {
-    fn node(self, id: NodeId) -> Result<NodeId, SaveProblem> {
+    /// Returns `id` if that node exists.
+    fn check_id(self, id: NodeId) -> Result<NodeId, SaveProblem> {
         let Self(count) = self;
         ensure(
             (1..=count).contains(&id.number()),
@@ -239,111 +289,142 @@ impl MemberCount {
     }
 
     /// Checks that all these nodes exist.
-    fn check<'a>(self, ids: impl IntoIterator<Item = &'a NodeId>) -> Result<(), SaveProblem> {
-        ids.into_iter().try_for_each(|id| self.node(*id).map(drop))
+    fn check_ids<'a>(self, ids: impl IntoIterator<Item = &'a NodeId>) -> Result<(), SaveProblem> {
+        for &id in ids {
+            self.check_id(id)?;
+        }
+        Ok(())
     }
 
-    /// Returns the node with this ID. It can be a future node, because a joining server gets its ID
-    /// before it starts.
-    fn possible(id: NodeId) -> Result<NodeId, SaveProblem> {
-        let most = super::format::NODES_MOST as u64;
+    /// Returns `id` if it is within the maximum cluster size. The node need not exist yet, because
+    /// a joining server gets its ID before it starts.
+    fn check_possible_id(id: NodeId) -> Result<NodeId, SaveProblem> {
+        let highest_id = NODES_MAX as u64;
         ensure(
-            (1..=most).contains(&id.number()),
-            format!("members are S1 to S{most}, not {id}"),
+            (1..=highest_id).contains(&id.number()),
+            format!("members are S1 to S{highest_id}, not {id}"),
         )?;
         Ok(id)
     }
 
-    fn all(self) -> impl Iterator<Item = NodeId> {
+    fn all_ids(self) -> impl Iterator<Item = NodeId> {
         (1..=self.0).map(NodeId::new)
     }
 }
 
-/// Assigns the order of scheduled events. Events with an order in the save keep it, and the others
-/// come later.
+/// Assigns scheduled events their order, which breaks ties between events at the same time.
+/// Events with an order in the save keep it, and the others come after all of those.
 #[derive(Debug)]
 struct EventOrderCounter {
     next: u64,
 }
 
 impl EventOrderCounter {
-    fn after(
+    /// Creates a counter that starts above every order in the save, and at least at
+    /// `counters.order`.
+    fn after_saved_orders(
         counters: &WorldCountersFile,
-        of_clients: Option<(VirtualTime, u64)>,
-        messages: &[super::format::MessageFile],
+        next_client_request: Option<(VirtualTime, u64)>,
+        messages: &[MessageFile],
         nodes: &BTreeMap<NodeId, NodeFile>,
     ) -> Self {
-        let of_messages = messages.iter().filter_map(|message| message.order);
-        let of_nodes = nodes.values().flat_map(|node| {
-            let writes = node.writes.iter().filter_map(|(_, write)| write.due);
-            let due = writes
-                .chain(node.gossip)
-                .chain(node.waits_due)
-                .chain(node.taking_due);
-            due.map(|(_, order)| order).chain(node.timer_order)
-        });
-        let of_clients = of_clients.map(|(_, order)| order);
-        let named = of_messages.chain(of_nodes).chain(of_clients);
-        Self {
-            next: named.map(|order| order + 1).fold(counters.order, u64::max),
+        let mut counter = Self { next: counters.order };
+
+        if let Some((_, order)) = next_client_request {
+            counter.advance_past(order);
         }
+        for order in messages.iter().filter_map(|message| message.order) {
+            counter.advance_past(order);
+        }
+
+        for node in nodes.values() {
+            let write_events = node.writes.iter().map(|(_, write)| write.due);
+            let other_events = [node.gossip, node.waits_due, node.taking_due];
+            for (_, order) in write_events.chain(other_events).flatten() {
+                counter.advance_past(order);
+            }
+            if let Some(order) = node.timer_order {
+                counter.advance_past(order);
+            }
+        }
+        counter
     }
 
-    fn place(&mut self, named: Option<u64>) -> u64 {
-        named.unwrap_or_else(|| {
-            self.next += 1;
-            self.next - 1
-        })
+    fn advance_past(&mut self, used_order: u64) {
+        self.next = self.next.max(used_order + 1);
+    }
+
+    /// Returns the event's saved order, or allocates the next free one if it has none.
+    fn assign(&mut self, saved_order: Option<u64>) -> u64 {
+        if let Some(order) = saved_order {
+            return order;
+        }
+
+        let order = self.next;
+        self.next += 1;
+        order
     }
 }
 
-/// Sets every counter to continue after the largest number in the save.
-fn count_on(image: &mut WorldImage, counters: &WorldCountersFile, orders: &EventOrderCounter) {
-    image.next_order = orders.next;
-    let messages = image.messages.iter().map(|message| message.id.0 + 1);
-    image.next_message = MessageId(messages.fold(counters.message, u64::max));
-    let proposals = image
-        .nodes
-        .iter()
-        .flat_map(node::proposals_of)
-        .chain(image.clients.asked.keys().copied())
-        .map(|id| id.number() + 1);
-    let tokens = image.joining.keys().map(|token| token.number() + 1);
-    let proposals = proposals.chain(tokens);
-    image.next_proposal = ProposalId::new(proposals.fold(counters.proposal.number().max(1), u64::max));
+/// Sets the image's next event order, message ID and proposal ID, so that none of them collides
+/// with a number in the save. The saved `counters` are lower bounds.
+fn set_next_ids(image: &mut WorldImage, counters: &WorldCountersFile, order_counter: &EventOrderCounter) {
+    image.next_order = order_counter.next;
+
+    let mut next_message = counters.message;
+    for message in &image.messages {
+        next_message = next_message.max(message.id.0 + 1);
+    }
+    image.next_message = MessageId(next_message);
+
+    // Proposal IDs start at 1. The simulator draws join tokens from the same counter.
+    let mut next_proposal = counters.proposal.number().max(1);
+    let node_requests = image.nodes.iter().flat_map(node::collect_request_ids);
+    let session_requests = image.clients.asked.keys().copied();
+    for id in node_requests.chain(session_requests) {
+        next_proposal = next_proposal.max(id.number() + 1);
+    }
+    for token in image.joining.keys() {
+        next_proposal = next_proposal.max(token.number() + 1);
+    }
+    image.next_proposal = ProposalId::new(next_proposal);
 }
 
-/// Returns the nodes by ID. A node without an ID gets its position in the list.
-fn numbered(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, SaveProblem> {
-    let most = super::format::NODES_MOST;
-    let wrong_count = |count| SaveProblem(format!("a cluster has 1 to {most} servers, not {count}"));
+/// Expands any form of `nodes` to one `NodeFile` per ID. A node without an ID gets its position in
+/// the list. The IDs must run from 1 to the number of nodes, without duplicates.
+fn index_nodes_by_id(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, SaveProblem> {
+    let wrong_count_problem =
+        |count| SaveProblem(format!("a cluster has 1 to {NODES_MAX} servers, not {count}"));
     let nodes = match nodes {
-        NodesFile::Count(count) => {
-            let few = usize::try_from(count).ok().filter(|few| *few <= most);
-            vec![NodeFile::default(); few.ok_or_else(|| wrong_count(count))?]
-        }
+        NodesFile::Count(count) => match usize::try_from(count) {
+            Ok(length) if length <= NODES_MAX => vec![NodeFile::default(); length],
+            _ => return Err(wrong_count_problem(count)),
+        },
         NodesFile::Each(nodes) => nodes.0,
-        NodesFile::Typed(logs) => node::of_board(&logs),
+        NodesFile::Typed(logs) => node::typed_logs_to_node_files(&logs),
     };
     if nodes.is_empty() {
-        return Err(wrong_count(0));
+        return Err(wrong_count_problem(0));
     }
+
     let count = nodes.len() as u64;
-    let mut numbered = BTreeMap::new();
-    for (place, node) in (1..).zip(nodes) {
-        let id = node.id.map_or(place, NodeId::number);
+    let mut nodes_by_id = BTreeMap::new();
+    for (position, node) in (1..).zip(nodes) {
+        let id = node.id.map_or(position, NodeId::number);
         ensure(
             (1..=count).contains(&id),
             format!("{count} servers are S1 to S{count}, but there is a server {id}"),
         )?;
-        let before = numbered.insert(NodeId::new(id), node);
-        ensure(before.is_none(), format!("two servers are S{id}"))?;
+
+        let duplicate = nodes_by_id.insert(NodeId::new(id), node);
+        ensure(duplicate.is_none(), format!("two servers are S{id}"))?;
     }
-    Ok(numbered)
+    Ok(nodes_by_id)
 }
 
-/// Returns a placeholder with the node's address. Other parts need the number of nodes.
-fn blank(id: NodeId, file: &NodeFile) -> NodeImage {
+/// Returns a node image with only the ID and the number of address changes set. The default routes
+/// of each node need these for all nodes, including those that are not converted yet.
+fn build_placeholder_node(id: NodeId, file: &NodeFile) -> NodeImage {
     NodeImage {
         moves: file.moves,
         routes: raft_server::node::Routes::default(),
@@ -363,50 +444,54 @@ fn blank(id: NodeId, file: &NodeFile) -> NodeImage {
     }
 }
 
-fn links_of<const MOST: usize>(
-    links: List<LinkFile, MOST>,
+/// Converts the links, keyed by sender and receiver. Rejects self-links and duplicates.
+fn build_links<const LIMIT: usize>(
+    links: List<LinkFile, LIMIT>,
     members: MemberCount,
 ) -> Result<BTreeMap<(NodeId, NodeId), LinkImage>, SaveProblem> {
     let mut images = BTreeMap::new();
     for link in links {
-        let (from, to) = (members.node(link.from)?, members.node(link.to)?);
+        let from = members.check_id(link.from)?;
+        let to = members.check_id(link.to)?;
         ensure(from != to, format!("{from} has no link to itself"))?;
+
         let image = LinkImage {
             is_cut: link.cut,
             settings: link.settings.map(LinkSettings::try_from).transpose()?,
             last_due: link.last_due,
             sent: link.sent,
         };
-        let before = images.insert((from, to), image);
+        let duplicate = images.insert((from, to), image);
         ensure(
-            before.is_none(),
+            duplicate.is_none(),
             format!("the link from {from} to {to} is named twice"),
         )?;
     }
     Ok(images)
 }
 
-/// Returns the groups of the partition. Nodes that are in no group are alone.
-fn partition_of<const GROUPS: usize, const NODES: usize>(
-    groups: &List<List<NodeId, NODES>, GROUPS>,
+/// Converts the groups of the network partition. Each unlisted node gets a group to itself.
+fn build_partition<const GROUPS: usize, const NODES: usize>(
+    listed_groups: &List<List<NodeId, NODES>, GROUPS>,
     members: MemberCount,
 ) -> Result<Vec<BTreeSet<NodeId>>, SaveProblem> {
-    let mut named = BTreeSet::new();
-    let mut parts = Vec::new();
-    for group in groups.iter().filter(|group| !group.is_empty()) {
-        let mut part = BTreeSet::new();
-        for &number in group.iter() {
-            let id = members.node(number)?;
-            ensure(named.insert(id), format!("{id} is twice in the partition"))?;
-            part.insert(id);
+    let mut listed_nodes = BTreeSet::new();
+    let mut groups = Vec::new();
+    for group in listed_groups.iter().filter(|group| !group.is_empty()) {
+        for &id in group.iter() {
+            members.check_id(id)?;
+            let is_new = listed_nodes.insert(id);
+            ensure(is_new, format!("{id} is twice in the partition"))?;
         }
-        parts.push(part);
+        groups.push(group.iter().copied().collect());
     }
-    if !parts.is_empty() {
-        let alone = members.all().filter(|id| !named.contains(id));
-        parts.extend(alone.map(|id| BTreeSet::from([id])));
+
+    // Without any group, the network is not partitioned, so no node is isolated.
+    if !groups.is_empty() {
+        let unlisted_nodes = members.all_ids().filter(|id| !listed_nodes.contains(id));
+        groups.extend(unlisted_nodes.map(|id| BTreeSet::from([id])));
     }
-    Ok(parts)
+    Ok(groups)
 }
 
 impl TryFrom<SettingsFile> for Settings {
@@ -434,9 +519,14 @@ impl TryFrom<SettingsFile> for Settings {
             (Duration::from_micros(1)..=Span::LONGEST).contains(&heartbeat),
             "heartbeat_ms goes from a microsecond to an hour",
         )?;
-        let whole = with_plain_figure_2(RuleSet::sound(), figure_2.is_on());
+
+        let mut rules = with_plain_figure_2(RuleSet::sound(), figure_2.is_on());
+        for broken_rule in broken {
+            rules = broken_rule.0.removed_from(rules);
+        }
+
         let settings = Self {
-            election_timeout: span("election_timeout_ms", election_timeout_ms)?,
+            election_timeout: build_span("election_timeout_ms", election_timeout_ms)?,
             heartbeat,
             link: link.try_into()?,
             disk: disk.try_into()?,
@@ -451,21 +541,21 @@ impl TryFrom<SettingsFile> for Settings {
             gossip: gossip.is_on(),
             manual: manual.is_on(),
             load,
-            rules: broken
-                .iter()
-                .fold(whole, |rules, rule| rule.0.removed_from(rules)),
+            rules,
         };
         settings.check().map_err(SaveProblem::new)?;
         Ok(settings)
     }
 }
 
-fn span(
-    field: &str,
-    (Milliseconds(min), Milliseconds(max)): (Milliseconds, Milliseconds),
-) -> Result<Span, SaveProblem> {
-    let sentence = || SaveProblem(format!("{field} is a range up to an hour, the shortest first"));
-    Span::new(min, max).ok_or_else(sentence)
+/// Converts a range of milliseconds, e.g. `(150, 300)`. `field_name` is for the error message.
+fn build_span(field_name: &str, range: (Milliseconds, Milliseconds)) -> Result<Span, SaveProblem> {
+    let (Milliseconds(min), Milliseconds(max)) = range;
+    Span::new(min, max).ok_or_else(|| {
+        SaveProblem(format!(
+            "{field_name} is a range up to an hour, the shortest first"
+        ))
+    })
 }
 
 impl TryFrom<LinkSettingsFile> for LinkSettings {
@@ -473,7 +563,7 @@ impl TryFrom<LinkSettingsFile> for LinkSettings {
 
     fn try_from(file: LinkSettingsFile) -> Result<Self, SaveProblem> {
         let settings = Self {
-            latency: span("a link's latency_ms", file.latency_ms)?,
+            latency: build_span("a link's latency_ms", file.latency_ms)?,
             loss_ppm: file.loss_ppm,
             duplication_ppm: file.duplication_ppm,
             reordering_ppm: file.reordering_ppm,
@@ -492,19 +582,19 @@ impl TryFrom<DiskSettingsFile> for DiskSettings {
 
     fn try_from(file: DiskSettingsFile) -> Result<Self, SaveProblem> {
         Ok(Self {
-            latency: span("a disk's latency_ms", file.latency_ms)?,
+            latency: build_span("a disk's latency_ms", file.latency_ms)?,
         })
     }
 }
 
 impl From<LimitsFile> for Limits {
     fn from(file: LimitsFile) -> Self {
-        let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
+        let saturating_usize = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
         Self {
-            entries_per_request: size(file.entries),
+            entries_per_request: saturating_usize(file.entries),
             weight_per_request: file.bytes,
             in_flight: InFlightLimit {
-                requests: size(file.in_flight),
+                requests: saturating_usize(file.in_flight),
                 weight: file.in_flight_bytes,
             },
             uncommitted_weight: file.uncommitted_bytes,

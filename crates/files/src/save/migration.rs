@@ -1,6 +1,6 @@
-//! Readers for what earlier releases stored. The rest of the code knows only today's formats.
+//! Reads the files of earlier releases. The rest of the code handles only the current formats.
 //!
-//! A migration turns text into text. So it does not change when the program's types do.
+//! A migration rewrites text as text, so it is not affected by changes to the program's types.
 
 pub(super) mod last_task;
 pub(super) mod save_1;

@@ -1,5 +1,5 @@
-//! Writes the text of a save. Each link, each message and each field of a node has its own line. So
-//! people can read it, and a comparison of two saves shows the changes.
+//! Renders a save as RON text. Each link, each message and each field of a node gets a separate
+//! line, so that people can read a save and diff two of them.
 
 use ron::ser::PrettyConfig;
 use serde::Serialize;
@@ -7,17 +7,24 @@ use serde::Serialize;
 use super::format::SaveFile;
 use super::ron_options;
 use super::scalar::is_default;
-use super::script::line_of;
+use super::script::{Script, line_of};
 
 const HEADER: &str = "// A save of raft-play: open it with `raft-play --load` and this file's name.\n";
-const ADVICE: &str = "\
+const EDITING_ADVICE: &str = "\
 This comment only describes the save, so changing it has no effect. The data follow.
 Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
 (term, \"command\"). If you change a node's term, vote or log, delete its `disk`, `writes` and `held`.";
 const INDENT: &str = "    ";
 
-/// Returns the text of a save. Without an overview, it has no comments. Fails if a part exceeds the limits
-/// that the reader checks.
+// Numbers of nesting levels that `append_field` expands to one line per item.
+const LINE_PER_ITEM: usize = 1;
+/// The list of nodes, and each node.
+const LINE_PER_NODE_FIELD: usize = 2;
+/// The past, its list of branches, each branch, and its list of commands.
+const LINE_PER_PAST_COMMAND: usize = 4;
+
+/// Renders a save, with `overview` as a comment after the title. Without an overview, the text has
+/// no comments at all. Fails if a field exceeds the limits that the parser enforces.
 pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String, String> {
     let SaveFile {
         version,
@@ -44,38 +51,46 @@ pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String,
         nodes,
         past,
     } = file;
-    let mut text = format!("{}(\n", overview.map_or("", |_| HEADER));
-    push(&mut text, "title", title, 0)?;
+
+    let header = if overview.is_some() { HEADER } else { "" };
+    let mut text = format!("{header}(\n");
+    append_inline_field(&mut text, "title", title)?;
     if let Some(overview) = overview {
-        for line in overview.lines().chain([""]).chain(ADVICE.lines()) {
-            text.extend([INDENT, format!("// {line}").trim_end(), "\n"]);
-        }
+        append_overview_comment(&mut text, overview);
     }
-    push(&mut text, "version", version, 0)?;
-    push(&mut text, "trace", trace, 0)?;
-    push(&mut text, "machine", machine, 0)?;
-    push(&mut text, "notes", notes, 1)?;
-    push(&mut text, "labels", labels, 0)?;
-    push(&mut text, "seed", seed, 0)?;
-    push(&mut text, "now", now, 0)?;
-    // A save without a trace is an outline, which leaves out default values.
+
+    append_inline_field(&mut text, "version", version)?;
+    append_inline_field(&mut text, "trace", trace)?;
+    append_inline_field(&mut text, "machine", machine)?;
+    append_field(&mut text, "notes", notes, LINE_PER_ITEM)?;
+    append_inline_field(&mut text, "labels", labels)?;
+    append_inline_field(&mut text, "seed", seed)?;
+    append_inline_field(&mut text, "now", now)?;
+
+    // A save without a trace is an outline. It omits default settings, the counters and the hash.
     let is_exact = trace.is_some();
-    push(
+    let needs_settings = is_exact || !is_default(settings);
+    append_field(
         &mut text,
         "settings",
-        &(is_exact || !is_default(settings)).then_some(settings),
-        1,
+        &needs_settings.then_some(settings),
+        LINE_PER_ITEM,
     )?;
-    push(&mut text, "partition", partition, 0)?;
-    push(&mut text, "counters", &is_exact.then_some(counters), 0)?;
-    push(&mut text, "trace_hash", &is_exact.then_some(trace_hash), 0)?;
-    push(&mut text, "clients", clients, 1)?;
-    push(&mut text, "violations", violations, 1)?;
-    push(&mut text, "stopped", &stopped.then_some(true), 0)?;
-    push(&mut text, "links", links, 1)?;
-    push(&mut text, "messages", messages, 1)?;
-    push(&mut text, "founders", founders, 0)?;
-    push(&mut text, "joining", joining, 0)?;
+    append_inline_field(&mut text, "partition", partition)?;
+    append_inline_field(&mut text, "counters", &is_exact.then_some(counters))?;
+    append_inline_field(&mut text, "trace_hash", &is_exact.then_some(trace_hash))?;
+
+    append_field(&mut text, "clients", clients, LINE_PER_ITEM)?;
+    append_field(&mut text, "violations", violations, LINE_PER_ITEM)?;
+    if *stopped {
+        append_inline_field(&mut text, "stopped", stopped)?;
+    }
+    append_field(&mut text, "links", links, LINE_PER_ITEM)?;
+    append_field(&mut text, "messages", messages, LINE_PER_ITEM)?;
+    append_inline_field(&mut text, "founders", founders)?;
+    append_inline_field(&mut text, "joining", joining)?;
+
+    // Scheduled commands and the solution are formatted like scripts.
     then.check()?;
     if !then.is_empty() {
         let options = ron_options();
@@ -83,51 +98,92 @@ pub(super) fn text_of(file: &SaveFile, overview: Option<&str>) -> Result<String,
         text.extend([INDENT, "then: [\n", &lines, INDENT, "],\n"]);
     }
     if let Some(solution) = solution {
-        solution.check().map_err(|error| error.to_string())?;
-        let value = solution.ron(None, &ron_options());
-        let value = value.trim_end().replace('\n', &format!("\n{INDENT}"));
-        text.extend([INDENT, "solution: ", &value, ",\n"]);
+        append_solution(&mut text, solution)?;
     }
-    push(&mut text, "nodes", nodes, 2)?;
+
+    append_field(&mut text, "nodes", nodes, LINE_PER_NODE_FIELD)?;
     if let Some(past) = past {
-        push(&mut text, "past", past, 4)?;
+        append_field(&mut text, "past", past, LINE_PER_PAST_COMMAND)?;
     }
     text.push_str(")\n");
     Ok(text)
 }
 
-/// Adds a field unless it is empty. The outer `levels` of its value have their own lines.
-fn push(text: &mut String, name: &str, value: &impl Serialize, levels: usize) -> Result<(), String> {
-    let value = pretty(value, levels).map_err(|problem| format!("`{name}`: {problem}"))?;
-    let value = value.replace('\n', &format!("\n{INDENT}"));
-    if !["None", "[]", "()"].contains(&value.as_str()) {
-        text.extend([INDENT, name, ": ", &value, ",\n"]);
+/// Appends the overview, an empty line and the editing advice, all as `//` comments.
+fn append_overview_comment(text: &mut String, overview: &str) {
+    for line in overview.lines().chain([""]).chain(EDITING_ADVICE.lines()) {
+        let comment = format!("// {line}");
+        text.extend([INDENT, comment.trim_end(), "\n"]);
+    }
+}
+
+/// Appends the `solution` field. Fails if the script exceeds the format's limits.
+fn append_solution(text: &mut String, solution: &Script) -> Result<(), String> {
+    solution.check().map_err(|error| error.to_string())?;
+
+    let script_text = solution.ron(None, &ron_options());
+    let indented_script = indent_continuation_lines(script_text.trim_end());
+    text.extend([INDENT, "solution: ", &indented_script, ",\n"]);
+    Ok(())
+}
+
+/// Appends a field on a single line, e.g. `seed: 7,`, unless its value is empty.
+fn append_inline_field(text: &mut String, name: &str, value: &impl Serialize) -> Result<(), String> {
+    append_field(text, name, value, 0)
+}
+
+/// Appends a field unless its value is empty. The outer `expanded_levels` nesting levels of the
+/// value get one line per item.
+fn append_field(
+    text: &mut String,
+    name: &str,
+    value: &impl Serialize,
+    expanded_levels: usize,
+) -> Result<(), String> {
+    let value_text =
+        format_value(value, expanded_levels).map_err(|problem| format!("`{name}`: {problem}"))?;
+
+    let is_empty = matches!(value_text.as_str(), "None" | "[]" | "()");
+    if !is_empty {
+        let indented_value = indent_continuation_lines(&value_text);
+        text.extend([INDENT, name, ": ", &indented_value, ",\n"]);
     }
     Ok(())
 }
 
-/// Formats a value. Its outer `levels` have their own lines.
-fn pretty(value: &impl Serialize, levels: usize) -> Result<String, String> {
-    let config = PrettyConfig::new()
-        .depth_limit(levels)
-        .new_line("\n")
-        .compact_arrays(false);
-    let text = super::ron_options().to_string_pretty(value, config);
-    let text = text.map_err(|error| error.to_string())?;
-    Ok(without_needless_escapes(&text))
+/// Indents every line but the first by one level.
+fn indent_continuation_lines(text: &str) -> String {
+    text.replace('\n', &format!("\n{INDENT}"))
 }
 
-/// Removes escapes before apostrophes, which are unnecessary in quotation marks.
-fn without_needless_escapes(text: &str) -> String {
-    let mut kept = String::with_capacity(text.len());
-    let mut rest = text.chars();
-    while let Some(character) = rest.next() {
-        let escaped = if character == '\\' { rest.next() } else { None };
-        match escaped {
-            Some('\'') => kept.push('\''),
-            Some(escaped) => kept.extend([character, escaped]),
-            None => kept.push(character),
+/// Serializes a value as RON. Its outer `expanded_levels` nesting levels get one line per item.
+fn format_value(value: &impl Serialize, expanded_levels: usize) -> Result<String, String> {
+    let config = PrettyConfig::new()
+        .depth_limit(expanded_levels)
+        .new_line("\n")
+        .compact_arrays(false);
+    let text = ron_options()
+        .to_string_pretty(value, config)
+        .map_err(|error| error.to_string())?;
+    Ok(unescape_apostrophes(&text))
+}
+
+/// Replaces `\'` with `'`, because an apostrophe needs no escape in a double-quoted string.
+fn unescape_apostrophes(text: &str) -> String {
+    let mut output = String::with_capacity(text.len());
+    let mut characters = text.chars();
+    while let Some(character) = characters.next() {
+        if character != '\\' {
+            output.push(character);
+            continue;
+        }
+
+        // Consume the escaped character too, so that `\\'` keeps both of its backslashes.
+        match characters.next() {
+            Some('\'') => output.push('\''),
+            Some(escaped) => output.extend(['\\', escaped]),
+            None => output.push('\\'),
         }
     }
-    kept
+    output
 }

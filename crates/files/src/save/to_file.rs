@@ -1,5 +1,5 @@
-//! Converts a world to the structs of a save. Writes all fields whose defaults can change in a
-//! later version.
+//! Converts a world to the serde types of the save format. A field whose default may change in a
+//! later release is always written.
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
@@ -19,12 +19,12 @@ use super::format::{
     NodeCountersFile, NodeFile, NodesFile, ProposalFile, ReplicationStateFile, SaveFile, SessionCommandFile,
     SettingsFile, SnapshotFile, WorldCountersFile,
 };
-use super::from_file::highest_id;
+use super::from_file::highest_node_id;
 use super::scalar::{Milliseconds, Seconds, TextOrBytes, TraceHash};
 use super::script::ScriptLineFile;
 use crate::lesson;
 
-/// Converts a save.
+/// Converts a save to its serializable form. The caller adds the past and the labels, if any.
 pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
     let image = &save.image;
     let counters = WorldCountersFile {
@@ -34,10 +34,16 @@ pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
         proposal: image.next_proposal,
         order: image.next_order,
     };
-    let groups = image.partition.iter();
-    let joining = image.joining.iter();
+    let partition = image
+        .partition
+        .iter()
+        .map(|group| group.iter().copied().collect())
+        .collect();
+    // `founders` defaults to the number of nodes, so it is only written if nodes have been added.
+    let has_added_nodes = image.founders != image.nodes.len() as u64;
+
     SaveFile {
-        version: Some(version_of(save, vtable)),
+        version: Some(required_save_version(save, vtable)),
         trace: Some(u64::from(TRACE_VERSION)),
         machine: vtable.name.map(str::to_owned),
         title: save.title.clone(),
@@ -46,24 +52,32 @@ pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
         seed: image.seed,
         now: Seconds::at(image.now),
         settings: SettingsFile::from(&image.settings),
-        partition: groups.map(|group| group.iter().copied().collect()).collect(),
+        partition,
         counters,
         trace_hash: TraceHash(image.trace_hash),
-        clients: clients_of(&image.clients, &image.asking),
+        clients: to_clients_file(&image.clients, &image.asking),
         violations: image.violations.iter().cloned().collect(),
         stopped: image.is_halted,
-        links: image.links.iter().map(link_of).collect(),
-        messages: image.messages.iter().map(message_of).collect(),
-        founders: (image.founders != image.nodes.len() as u64).then_some(image.founders),
-        joining: joining.map(|(token, seed)| (*token, *seed)).collect(),
+        links: image
+            .links
+            .iter()
+            .map(|(&(from, to), link)| to_link_file(from, to, link))
+            .collect(),
+        messages: image.messages.iter().map(to_message_file).collect(),
+        founders: has_added_nodes.then_some(image.founders),
+        joining: image
+            .joining
+            .iter()
+            .map(|(token, contact)| (*token, *contact))
+            .collect(),
         then: save.then.iter().cloned().map(ScriptLineFile::from).collect(),
         solution: save.solution.clone(),
         past: None,
-        nodes: NodesFile::Each(image.nodes.iter().map(|node| node_of(node, image)).collect()),
+        nodes: NodesFile::Each(image.nodes.iter().map(|node| to_node_file(node, image)).collect()),
     }
 }
 
-fn clients_of(clients: &Clients, asking: &AskingImage) -> ClientsFile {
+fn to_clients_file(clients: &Clients, workload: &AskingImage) -> ClientsFile {
     ClientsFile {
         last: clients.last.as_ref().map(|last| LastCommandFile {
             command: TextOrBytes(last.command.clone()),
@@ -71,15 +85,15 @@ fn clients_of(clients: &Clients, asking: &AskingImage) -> ClientsFile {
         }),
         sessions: clients.sessions.clone(),
         asked: clients.asked.clone(),
-        next: asking.next,
-        times: asking.asked,
+        next: workload.next,
+        times: workload.asked,
     }
 }
 
 impl From<&Settings> for SettingsFile {
     fn from(settings: &Settings) -> Self {
         Self {
-            election_timeout_ms: range(settings.election_timeout),
+            election_timeout_ms: span_to_milliseconds(settings.election_timeout),
             heartbeat_ms: Milliseconds(settings.heartbeat),
             link: settings.link.into(),
             disk: settings.disk.into(),
@@ -98,14 +112,14 @@ impl From<&Settings> for SettingsFile {
     }
 }
 
-fn range(span: Span) -> (Milliseconds, Milliseconds) {
+fn span_to_milliseconds(span: Span) -> (Milliseconds, Milliseconds) {
     (Milliseconds(span.min()), Milliseconds(span.max()))
 }
 
 impl From<LinkSettings> for LinkSettingsFile {
     fn from(settings: LinkSettings) -> Self {
         Self {
-            latency_ms: range(settings.latency),
+            latency_ms: span_to_milliseconds(settings.latency),
             loss_ppm: settings.loss_ppm,
             duplication_ppm: settings.duplication_ppm,
             reordering_ppm: settings.reordering_ppm,
@@ -117,7 +131,7 @@ impl From<LinkSettings> for LinkSettingsFile {
 impl From<DiskSettings> for DiskSettingsFile {
     fn from(settings: DiskSettings) -> Self {
         Self {
-            latency_ms: range(settings.latency),
+            latency_ms: span_to_milliseconds(settings.latency),
         }
     }
 }
@@ -138,10 +152,10 @@ impl From<Limits> for LimitsFile {
     }
 }
 
-fn link_of(((from, to), link): (&(NodeId, NodeId), &LinkImage)) -> LinkFile {
+fn to_link_file(from: NodeId, to: NodeId, link: &LinkImage) -> LinkFile {
     LinkFile {
-        from: *from,
-        to: *to,
+        from,
+        to,
         cut: link.is_cut,
         settings: link.settings.map(LinkSettingsFile::from),
         last_due: link.last_due,
@@ -149,8 +163,9 @@ fn link_of(((from, to), link): (&(NodeId, NodeId), &LinkImage)) -> LinkFile {
     }
 }
 
-fn message_of(message: &MessageImage) -> MessageFile {
+fn to_message_file(message: &MessageImage) -> MessageFile {
     let envelope = &message.envelope;
+    let is_from_other_cluster = message.cluster != CLUSTER;
     MessageFile {
         id: Some(message.id.0),
         from: envelope.from,
@@ -160,18 +175,18 @@ fn message_of(message: &MessageImage) -> MessageFile {
         due: Some(Seconds::at(message.due)),
         order: message.order,
         held: message.held.map(Seconds::at),
-        cluster: (message.cluster != CLUSTER).then_some(message.cluster),
+        cluster: is_from_other_cluster.then_some(message.cluster),
         says: (&envelope.message).into(),
     }
 }
 
 impl From<&SessionCommand> for SessionCommandFile {
-    fn from(guarded: &SessionCommand) -> Self {
+    fn from(command: &SessionCommand) -> Self {
         Self {
-            session: guarded.session,
-            serial: guarded.serial,
-            acknowledged: Some(guarded.acknowledged),
-            command: TextOrBytes(guarded.command.clone()),
+            session: command.session,
+            serial: command.serial,
+            acknowledged: Some(command.acknowledged),
+            command: TextOrBytes(command.command.clone()),
         }
     }
 }
@@ -179,21 +194,25 @@ impl From<&SessionCommand> for SessionCommandFile {
 impl From<&Configuration> for ConfigurationFile {
     fn from(configuration: &Configuration) -> Self {
         let outgoing = configuration.outgoing.as_ref();
-        let joined = configuration.joined.iter();
+        // `last_id` defaults to the highest ID in use, so it is only written if it differs.
+        let needs_last_id = configuration.last_id != highest_node_id(configuration);
+
         Self {
             voters: configuration.voters.iter().copied().collect(),
-            outgoing: outgoing.map(|outgoing| outgoing.iter().copied().collect()),
+            outgoing: outgoing.map(|voters| voters.iter().copied().collect()),
             learners: configuration.learners.iter().copied().collect(),
-            last_id: (highest_id(configuration) != configuration.last_id).then_some(configuration.last_id),
-            joined: joined.map(|(token, id)| (*token, *id)).collect(),
+            last_id: needs_last_id.then_some(configuration.last_id),
+            joined: configuration
+                .joined
+                .iter()
+                .map(|(token, id)| (*token, *id))
+                .collect(),
         }
     }
 }
 
-fn node_of(node: &NodeImage, image: &WorldImage) -> NodeFile {
-    let usual = image.usual_routes(node.id, node.incarnation);
-    let (version, known) = (node.routes.own().version, node.routes.known());
-    let is_known = known == usual.known();
+/// Converts a node with its disk and, unless it is down, its in-memory state.
+fn to_node_file(node: &NodeImage, image: &WorldImage) -> NodeFile {
     let mut file = NodeFile {
         id: Some(node.id),
         failure: node.failure.clone(),
@@ -207,33 +226,56 @@ fn node_of(node: &NodeImage, image: &WorldImage) -> NodeFile {
             ..NodeCountersFile::default()
         },
         moves: node.moves,
-        route_version: (version != usual.own().version).then_some(version),
-        routes: (!is_known).then(|| known.iter().map(|(id, route)| (*id, route.clone())).collect()),
         gossip: node.gossip,
         clock: node.clock,
         disk_settings: node.disk_settings.map(DiskSettingsFile::from),
         disk: Some(node.disk.clone()),
         ..NodeFile::default()
     };
+
+    fill_route_fields(&mut file, node, image);
     match &node.process {
-        None => describe_stopped(&mut file, node, image),
-        Some(process) => describe_process(&mut file, process),
+        None => fill_stopped_node_fields(&mut file, node, image),
+        Some(process) => fill_process_fields(&mut file, process),
     }
     file
 }
 
-/// Describes a stopped node by the contents of its disk. If the disk is unreadable, only the disk
-/// itself is saved.
-fn describe_stopped(file: &mut NodeFile, node: &NodeImage, image: &WorldImage) {
-    file.state = Condition::Down;
-    let settings = image.node_settings(node.id, node.incarnation);
-    let disk = SimulatedDisk::restore(node.disk.clone()).ok();
-    if let Some(found) = disk.and_then(|disk| node::inspect(&settings, &disk).ok()) {
-        describe_persistent(file, &node::recovered_state(&settings, found));
+/// Sets a node's route version and its routes to other nodes, if they differ from the defaults.
+fn fill_route_fields(file: &mut NodeFile, node: &NodeImage, image: &WorldImage) {
+    let default_routes = image.usual_routes(node.id, node.incarnation);
+
+    let version = node.routes.own().version;
+    if version != default_routes.own().version {
+        file.route_version = Some(version);
+    }
+
+    let peer_routes = node.routes.known();
+    if peer_routes != default_routes.known() {
+        file.routes = Some(
+            peer_routes
+                .iter()
+                .map(|(id, route)| (*id, route.clone()))
+                .collect(),
+        );
     }
 }
 
-fn describe_persistent(file: &mut NodeFile, persistent: &Persistent) {
+/// Marks the node as down, and recovers its term, vote, snapshot and log from its disk. If the disk
+/// is unreadable, these fields stay empty, and only the disk itself is saved.
+fn fill_stopped_node_fields(file: &mut NodeFile, node: &NodeImage, image: &WorldImage) {
+    file.state = Condition::Down;
+
+    let settings = image.node_settings(node.id, node.incarnation);
+    if let Ok(disk) = SimulatedDisk::restore(node.disk.clone())
+        && let Ok(recovered) = node::inspect(&settings, &disk)
+    {
+        fill_persistent_fields(file, &node::recovered_state(&settings, recovered));
+    }
+}
+
+/// Sets a node's term, vote, snapshot and log.
+fn fill_persistent_fields(file: &mut NodeFile, persistent: &Persistent) {
     let Persistent {
         metadata,
         log,
@@ -247,14 +289,19 @@ fn describe_persistent(file: &mut NodeFile, persistent: &Persistent) {
         data: snapshot.data.read_all().ok().map(TextOrBytes),
         state: None,
     });
-    let last = snapshot
+
+    // `base` defaults to the end of the snapshot, so it is only written if it differs.
+    let snapshot_end = snapshot
         .as_ref()
         .map_or(LogPosition::GENESIS, |snapshot| snapshot.last);
-    file.base = (log.base() != last).then(|| log.base());
+    if log.base() != snapshot_end {
+        file.base = Some(log.base());
+    }
     file.log = log.iter().map(|(_, entry)| EntryFile::from(entry)).collect();
 }
 
-fn describe_process(file: &mut NodeFile, process: &ProcessImage) {
+/// Sets the fields of a running or frozen node: its Raft state, its timer and its pending work.
+fn fill_process_fields(file: &mut NodeFile, process: &ProcessImage) {
     let ProcessImage {
         memory,
         writes,
@@ -263,65 +310,93 @@ fn describe_process(file: &mut NodeFile, process: &ProcessImage) {
         waits_due,
         frozen,
     } = process;
-    describe_state(file, &memory.state);
-    file.counters.synced_bytes = memory.wal.synced;
-    (file.taking, file.taking_due) = (memory.taking, *snapshot_due);
-    (file.waiting_since, file.waits_due) = (memory.waiting_since, *waits_due);
-    file.repeated.clone_from(&memory.repeated);
+    fill_raft_state_fields(file, &memory.state);
+
     if let Some(timer) = timer {
         file.timer = Some(Seconds::at(timer.deadline));
         file.timer_set_for = Some(Seconds::of(timer.duration));
         file.timer_order = Some(timer.order);
     }
-    let through = memory.state.volatile.durability.under_way.iter();
-    let writes = writes.iter().zip(through);
-    file.writes = writes
-        .map(|(write, (_, through))| (*through, write.clone()))
-        .collect();
-    let held = memory.held.iter().map(|(write, envelope)| HeldMessageFile {
+    if let Some(backlog) = frozen {
+        file.state = Condition::Frozen;
+        file.backlog = backlog.iter().cloned().collect();
+    }
+
+    // Disk activity. Each pending write is saved with the last log index that it makes durable.
+    file.counters.synced_bytes = memory.wal.synced;
+    file.taking = memory.taking;
+    file.taking_due = *snapshot_due;
+    let pending_indices = memory
+        .state
+        .volatile
+        .durability
+        .under_way
+        .iter()
+        .map(|(_, index)| *index);
+    file.writes = pending_indices.zip(writes.iter().cloned()).collect();
+    let held_messages = memory.held.iter().map(|(write, envelope)| HeldMessageFile {
         write: *write,
         to: envelope.to,
         term: envelope.term,
         says: (&envelope.message).into(),
     });
-    file.held = held.collect();
-    if let Some(backlog) = frozen {
-        file.state = Condition::Frozen;
-        file.backlog = backlog.iter().cloned().collect();
-    }
-    let proposals = memory.proposals.iter();
-    file.proposals = proposals
+    file.held = held_messages.collect();
+
+    // Client requests.
+    file.proposals = memory
+        .proposals
+        .iter()
         .map(|&(index, term, id)| ProposalFile { id, index, term })
         .collect();
-    file.executed_again = memory.executed_again.iter().copied().collect();
     file.reads = memory.reads.iter().cloned().collect();
+    file.executed_again = memory.executed_again.iter().copied().collect();
+    file.repeated.clone_from(&memory.repeated);
+    file.waiting_since = memory.waiting_since;
+    file.waits_due = *waits_due;
 }
 
-fn describe_state(file: &mut NodeFile, state: &State) {
+/// Sets the fields for a node's persistent state, its volatile state and its role.
+fn fill_raft_state_fields(file: &mut NodeFile, state: &State) {
     let State {
         persistent,
         volatile,
         role,
     } = state;
-    describe_persistent(file, persistent);
-    file.role = role.name();
-    file.commit = volatile.commit;
-    file.applied = (volatile.applied != volatile.commit).then_some(volatile.applied);
+    fill_persistent_fields(file, persistent);
+
+    // `applied` and `durable` are only written if they differ from their defaults.
     let durability = &volatile.durability;
-    let is_all_durable = durability.through == persistent.log.last_index();
-    file.durable = (!is_all_durable).then_some(durability.through);
+    file.commit = volatile.commit;
+    if volatile.applied != volatile.commit {
+        file.applied = Some(volatile.applied);
+    }
+    if durability.through != persistent.log.last_index() {
+        file.durable = Some(durability.through);
+    }
+
     file.counters.writes = durability.flushed;
     file.counters.term_write = durability.metadata;
     file.counters.snapshot_write = durability.installed;
+
     file.heard = volatile.heard;
     file.contact = volatile.contact;
     file.passed_on = volatile.passed_on.iter().cloned().collect();
-    file.led = (volatile.led > Term::default()).then_some(volatile.led);
     file.served = volatile.served.iter().collect();
+    if volatile.led > Term::default() {
+        file.led = Some(volatile.led);
+    }
+
+    // This comes last, because a leader overwrites `served` and `led`.
+    fill_role_fields(file, role);
+}
+
+/// Sets a node's role and the fields that belong to it, such as a candidate's votes.
+fn fill_role_fields(file: &mut NodeFile, role: &Role) {
+    file.role = role.name();
     match role {
         Role::Follower(follower) => {
             file.leader = follower.leader;
-            file.incoming = follower.incoming.as_ref().map(incoming_of);
+            file.incoming = follower.incoming.as_ref().map(to_incoming_snapshot_file);
         }
         Role::PreCandidate(candidate) => {
             file.granted = Some(candidate.granted.clone());
@@ -332,17 +407,22 @@ fn describe_state(file: &mut NodeFile, state: &State) {
             file.refused.clone_from(&candidate.refused);
         }
         Role::Leader(leader) => {
-            file.peers = leader.peers.iter().map(|peer| peer_of(peer, leader)).collect();
+            file.peers = leader
+                .peers
+                .iter()
+                .map(|(id, progress)| to_follower_progress_file(*id, progress, leader))
+                .collect();
             file.transfer = leader.transfer;
             file.reading = Some(leader.reading.clone());
             file.served = leader.served.iter().collect();
             file.stamped = leader.stamped;
+            // Only former leaders need `led`. For a leader, it is the current term.
             file.led = None;
         }
     }
 }
 
-fn incoming_of(incoming: &Incoming) -> IncomingSnapshotFile {
+fn to_incoming_snapshot_file(incoming: &Incoming) -> IncomingSnapshotFile {
     IncomingSnapshotFile {
         last: incoming.last,
         members: (&*incoming.configuration).into(),
@@ -351,40 +431,44 @@ fn incoming_of(incoming: &Incoming) -> IncomingSnapshotFile {
     }
 }
 
-fn peer_of((id, progress): (&NodeId, &Progress), leader: &Leader) -> FollowerProgressFile {
+/// Converts a follower's replication progress. `leader` supplies its catch-up round, if any.
+fn to_follower_progress_file(id: NodeId, progress: &Progress, leader: &Leader) -> FollowerProgressFile {
     FollowerProgressFile {
-        node: *id,
+        node: id,
         matched: progress.matched,
         next: Some(progress.next),
-        flow: match &progress.flow {
-            ReplicationState::Probe(Probe::Ready) => ReplicationStateFile::Probe,
-            ReplicationState::Probe(Probe::Awaiting) => ReplicationStateFile::Awaiting,
-            ReplicationState::Snapshot(sending) => ReplicationStateFile::Snapshot(*sending),
-            ReplicationState::Replicate { in_flight } => {
-                let in_flight = in_flight.iter();
-                ReplicationStateFile::Replicate(
-                    in_flight.map(|request| (request.last, request.weight)).collect(),
-                )
-            }
-        },
+        flow: to_replication_state_file(&progress.flow),
         heard: Some(progress.heard),
         answered: progress.round,
         doubted: progress.doubted,
         lost: progress.lost.map(|lost| (lost.acknowledged, lost.since)),
-        round: leader.catching_up.get(id).copied(),
+        round: leader.catching_up.get(&id).copied(),
     }
 }
 
-/// Returns the lowest version of the format that can express a save without its past.
-pub(super) fn version_of(save: &Save, vtable: &MachineVtable) -> u64 {
-    if save
-        .notes
-        .iter()
-        .flat_map(lesson::Step::conditions)
-        .any(lesson::Condition::has_signs)
-    {
+fn to_replication_state_file(state: &ReplicationState) -> ReplicationStateFile {
+    match state {
+        ReplicationState::Probe(Probe::Ready) => ReplicationStateFile::Probe,
+        ReplicationState::Probe(Probe::Awaiting) => ReplicationStateFile::Awaiting,
+        ReplicationState::Snapshot(sending) => ReplicationStateFile::Snapshot(*sending),
+        ReplicationState::Replicate { in_flight } => {
+            let requests = in_flight.iter().map(|request| (request.last, request.weight));
+            ReplicationStateFile::Replicate(requests.collect())
+        }
+    }
+}
+
+/// Returns the lowest format version that can express a save without its past, so that as many
+/// earlier releases as possible can read it.
+pub(super) fn required_save_version(save: &Save, vtable: &MachineVtable) -> u64 {
+    // Only the latest version lets a note wait for a condition such as `logs match`.
+    let mut conditions = save.notes.iter().flat_map(lesson::Step::conditions);
+    let has_extended_condition = conditions.any(lesson::Condition::has_signs);
+
+    if has_extended_condition {
         super::SAVE_VERSION
     } else if is_plain_figure_2(save.image.settings.rules) || vtable.is_custom_machine() {
+        // The version that added labels also added these two features.
         super::LABELS_VERSION
     } else {
         super::STATE_VERSION

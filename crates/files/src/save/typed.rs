@@ -1,131 +1,198 @@
-//! Typed commands and typed logs in a save.
+//! Resolves the parts of a save that are written as a user would type them.
+//!
+//! A typed command such as `"isolate leader"` depends on the state of the cluster. It is resolved
+//! to concrete commands by simulating the run up to that point.
 
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World, WorldImage};
+use raft_simulator::playground::{Command, HostKind, ImageError, TimedCommand, World, WorldImage};
 use ron::error::SpannedError;
 
 use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{Save, SaveError, from_ron};
 use crate::language::{
-    ServerNameResolver, StoredCommandError, TimedStoredCommand, command_in, locate_orders,
+    ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, command_in, locate_orders,
 };
 use crate::lesson::{ConditionError, Step, StepFile};
 use crate::rehearsal::Rehearsal;
 
 impl Rehearsal {
-    /// Begins with a save.
+    /// Starts a rehearsal from a save's cluster, with the save's scheduled commands.
     pub fn of(save: &Save) -> Result<Self, ImageError> {
         let world = World::restore(save.image.clone(), HostKind::Inline, None)?;
         Ok(Self::new(world, &save.then))
     }
 }
 
-/// Reads the structure of a save, and checks the spelling of its commands.
+/// Deserializes a save, e.g. `(nodes: 5)`. Also checks the syntax of its commands, and records
+/// their line numbers for error messages.
 pub(super) fn read(text: &str) -> Result<SaveFile, SpannedError> {
     let mut file: SaveFile = from_ron(text)?;
-    let of_notes = file.notes.iter_mut().flat_map(|note| &mut note.orders);
-    let scheduled = file.then.iter_mut().map(|line| &mut line.command);
-    locate_orders(of_notes.chain(scheduled), text)?;
+
+    let note_commands = file.notes.iter_mut().flat_map(|note| &mut note.orders);
+    let scheduled_commands = file.then.iter_mut().map(|line| &mut line.command);
+    locate_orders(note_commands.chain(scheduled_commands), text)?;
     Ok(file)
 }
 
-/// The parts of a save that can have typed commands.
+/// The notes and scheduled commands of a save, before their typed commands are resolved.
 pub(super) struct UnresolvedSaveParts {
     notes: Vec<StepFile>,
-    then: Vec<TimedStoredCommand>,
-    names: ServerNames,
+    /// The save's `then` field, sorted by time.
+    scheduled_commands: Vec<TimedStoredCommand>,
+    server_names: ServerNames,
 }
 
 impl UnresolvedSaveParts {
+    /// Copies the notes, the scheduled commands and the server names out of a parsed save.
     pub(super) fn of(file: &SaveFile) -> Self {
-        let mut then: Vec<TimedStoredCommand> =
+        let mut scheduled_commands: Vec<TimedStoredCommand> =
             file.then.iter().cloned().map(TimedStoredCommand::from).collect();
         // The sort is stable, so commands of the same moment keep their order.
-        then.sort_by_key(|timed| (timed.at, timed.after));
+        scheduled_commands.sort_by_key(|command| (command.at, command.after));
 
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
         Self {
             notes: file.notes.to_vec(),
-            then,
-            names: labels.unwrap_or_default().names,
+            scheduled_commands,
+            server_names: labels.unwrap_or_default().names,
         }
     }
 
-    /// Reads the conditions that have own names. An error comes with the position of its note, from 0.
+    /// Resolves custom server names in the notes' conditions. An error includes its note's index.
     pub(super) fn name_servers(&mut self) -> Result<(), (usize, ConditionError)> {
-        let names = ServerNameResolver::in_file(&self.names);
-        let mut notes = self.notes.iter_mut().enumerate();
-        notes.try_for_each(|(place, note)| note.name_servers(names).map_err(|error| (place, error)))
+        let resolver = ServerNameResolver::in_file(&self.server_names);
+        for (index, note) in self.notes.iter_mut().enumerate() {
+            note.name_servers(resolver).map_err(|error| (index, error))?;
+        }
+        Ok(())
     }
 
+    /// Returns true if a note or the schedule has a typed command, such as `"isolate leader"`.
     pub(super) fn is_typed(&self) -> bool {
-        self.notes.iter().any(StepFile::is_typed) || self.then.iter().any(|timed| timed.released().is_none())
+        // `released` returns `None` for a command whose meaning depends on the cluster.
+        self.notes.iter().any(StepFile::is_typed)
+            || self
+                .scheduled_commands
+                .iter()
+                .any(|command| command.released().is_none())
     }
 
-    /// Returns the notes and the scheduled commands. A world must have been created from `image` before.
+    /// Returns the notes and the scheduled commands, with all typed commands resolved.
+    ///
+    /// The caller must have checked that a world can be restored from `image`.
     pub(super) fn resolve(
         self,
         image: &WorldImage,
     ) -> Result<(Vec<Step>, Vec<TimedCommand>), StoredCommandError> {
-        let begin = |scheduled: &[TimedCommand]| {
-            let world = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None);
-            Rehearsal::new(world.expect("the image was restored before"), scheduled).named(self.names.clone())
-        };
+        let schedule = self.resolve_schedule(image)?;
+        let notes = self.resolve_notes(image, &schedule)?;
+        Ok((notes, schedule))
+    }
 
-        let then = match self.then.iter().map(TimedStoredCommand::released).collect() {
-            Some(then) => then,
-            None => begin(&[]).resolve(&self.then)?,
-        };
+    /// Returns the scheduled commands. Simulates the run only if one of them is typed.
+    fn resolve_schedule(&self, image: &WorldImage) -> Result<Vec<TimedCommand>, StoredCommandError> {
+        let concrete_commands: Option<Vec<TimedCommand>> = self
+            .scheduled_commands
+            .iter()
+            .map(TimedStoredCommand::released)
+            .collect();
+        match concrete_commands {
+            Some(commands) => Ok(commands),
+            None => self.start_rehearsal(image, &[]).resolve(&self.scheduled_commands),
+        }
+    }
 
-        let mut notes: Vec<Step> = self
+    /// Returns the notes, with terminal control characters replaced and typed commands resolved.
+    /// Plays the notes as a lecture would, up to the last one that has a typed command.
+    fn resolve_notes(
+        &self,
+        image: &WorldImage,
+        schedule: &[TimedCommand],
+    ) -> Result<Vec<Step>, StoredCommandError> {
+        let mut steps: Vec<Step> = self
             .notes
             .iter()
             .map(|note| note.step.reworded(neutralised))
             .collect();
-        let Some(last_typed) = self.notes.iter().rposition(StepFile::is_typed) else {
-            return Ok((notes, then));
+        let Some(last_typed_index) = self.notes.iter().rposition(StepFile::is_typed) else {
+            return Ok(steps);
         };
 
-        let mut rehearsal = begin(&then);
-        for (step, file) in notes.iter_mut().zip(&self.notes[..=last_typed]) {
+        let mut rehearsal = self.start_rehearsal(image, schedule);
+        for (step, step_file) in steps.iter_mut().zip(&self.notes[..=last_typed_index]) {
             let Some(note) = &mut step.lecture else { continue };
             if note.again {
-                rehearsal = begin(&then).up_to(rehearsal.budget());
+                // The scene restarts, but the event budget carries over.
+                let remaining_budget = rehearsal.budget();
+                rehearsal = self.start_rehearsal(image, schedule).up_to(remaining_budget);
             }
 
-            // A lecture goes on after a refusal or a goal that is not met, and `check` reports both.
+            // A lecture continues if a note's goal is not met, so the outcome is ignored here.
+            // `raft-play check` reports it.
             let mut commands = Vec::new();
-            drop(rehearsal.play_note(note, |rehearsal| {
-                for order in &file.orders {
-                    for command in rehearsal.meaning(order)? {
-                        drop(rehearsal.give(command.clone()));
-                        commands.push(command);
-                    }
-                }
+            let outcome = rehearsal.play_note(note, |rehearsal| {
+                commands = resolve_and_execute(rehearsal, &step_file.orders)?;
                 Ok(())
-            })?);
+            })?;
+            drop(outcome);
             note.commands = commands;
         }
-        Ok((notes, then))
+        Ok(steps)
+    }
+
+    /// Starts a simulation of the saved cluster that knows the save's server names.
+    fn start_rehearsal(&self, image: &WorldImage, schedule: &[TimedCommand]) -> Rehearsal {
+        let world = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None)
+            .expect("the image was restored before");
+        Rehearsal::new(world, schedule).named(self.server_names.clone())
     }
 }
 
-/// Returns the text of a save for a start such as `1 1 2 / 1`, `logs 1 1 2 / 1` or `nodes 5`. Returns `None`
-/// for a text that can be the name of a scene.
-pub(super) fn start_of(text: &str) -> Option<String> {
-    let text = text.trim().trim_start_matches(':');
-    let is_logs =
-        text.contains(['/', '\n']) && text.contains(|letter: char| letter.is_ascii_digit() || letter == '-');
-    match command_in(text) {
-        ("nodes", count) => Some(format!("(nodes: {})", count.trim().parse::<u64>().ok()?)),
+/// Resolves and executes stored commands one by one, so that each sees the effects of the previous
+/// ones. Returns the concrete commands, including those that the cluster refused.
+fn resolve_and_execute(
+    rehearsal: &mut Rehearsal,
+    stored_commands: &[StoredCommand],
+) -> Result<Vec<Command>, StoredCommandError> {
+    let mut commands = Vec::new();
+    for stored_command in stored_commands {
+        for command in rehearsal.meaning(stored_command)? {
+            // A lecture continues after a refused command, and `raft-play check` reports it.
+            drop(rehearsal.give(command.clone()));
+            commands.push(command);
+        }
+    }
+    Ok(commands)
+}
+
+/// Expands a shorthand for a starting state, such as `1 1 2 / 1`, `logs 1 1 2 / 1` or `nodes 5`, to
+/// the text of a save, e.g. `(nodes: 5)`. Returns `None` if the text may be the name of a scene.
+pub(super) fn start_of(shorthand: &str) -> Option<String> {
+    let shorthand = shorthand.trim().trim_start_matches(':');
+    match command_in(shorthand) {
+        ("nodes", argument) => {
+            let count: u64 = argument.trim().parse().ok()?;
+            Some(format!("(nodes: {count})"))
+        }
         ("logs", logs) => Some(format!("(nodes: {logs:?})")),
-        _ => is_logs.then(|| format!("(nodes: {text:?})")),
+        _ if looks_like_typed_logs(shorthand) => Some(format!("(nodes: {shorthand:?})")),
+        _ => None,
     }
 }
 
-/// Moves an error in the result of [`start_of`] to the place of the start.
+/// Returns true if the text has several rows, and a term or a `-` for an empty log, e.g. `1 2 / -`.
+fn looks_like_typed_logs(text: &str) -> bool {
+    let has_several_rows = text.contains(['/', '\n']);
+    let has_log = text.contains(|character: char| character.is_ascii_digit() || character == '-');
+    has_several_rows && has_log
+}
+
+/// Replaces an error's position with `place`, e.g. `line 3, column 5: `.
+///
+/// Used for errors in a save text that was generated from a `start` field, because positions in
+/// that text mean nothing to the user.
 pub(super) fn at_start(error: SaveError, place: String) -> SaveError {
     match error {
         SaveError::Syntax(super::SyntaxError { name, problem, .. })

@@ -1,4 +1,4 @@
-//! Memory of the clients.
+//! Client state in a save.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::save::scalar::{TextOrBytes, is_default};
 
-/// Memory of the clients between their requests.
+/// State that the clients keep between requests.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Clients", deny_unknown_fields, default)]
 pub(in crate::save) struct ClientsFile {
@@ -24,7 +24,7 @@ pub(in crate::save) struct ClientsFile {
     /// Time and order of the next request of the workload. By default after a random pause.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) next: Option<(VirtualTime, u64)>,
-    /// Number of requests of the workload that were scheduled.
+    /// Number of workload requests scheduled so far.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) times: u64,
 }

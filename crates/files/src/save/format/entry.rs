@@ -4,23 +4,23 @@
 use std::fmt;
 
 use raft_consensus::types::{
-    ClusterTime, Entry, JoinToken, NodeId, Payload, SerialNumber, SessionCommand, SessionId, Term,
-    VirtualTime,
+    ClusterTime, Entry, JoinToken, NodeId, Payload, SerialNumber, SessionId, Term, VirtualTime,
 };
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::super::scalar::{List, Seconds, TextOrBytes, is_default};
-use super::{MANY, NODES_MOST};
+use super::{LIST_LENGTH_MAX, NODES_MAX};
 
+/// A log entry, in any of the three notations above.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::save) struct EntryFile {
     pub(in crate::save) term: Term,
     pub(in crate::save) payload: PayloadFile,
 }
 
-/// Content of an entry. A configuration is checked later, when the position of its node is known.
+/// Payload of an entry. A configuration is validated later, so that an error can name its node.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::save) enum PayloadFile {
     Members(ConfigurationFile),
@@ -47,19 +47,19 @@ pub(in crate::save) struct SessionCommandFile {
 #[serde(rename = "Members", deny_unknown_fields)]
 pub(in crate::save) struct ConfigurationFile {
     /// The voters.
-    pub(in crate::save) voters: List<NodeId, NODES_MOST>,
+    pub(in crate::save) voters: List<NodeId, NODES_MAX>,
     /// Voters before the change, in a joint configuration.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) outgoing: Option<List<NodeId, NODES_MOST>>,
+    pub(in crate::save) outgoing: Option<List<NodeId, NODES_MAX>>,
     /// The learners.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) learners: List<NodeId, NODES_MOST>,
+    pub(in crate::save) learners: List<NodeId, NODES_MAX>,
     /// Highest ID ever assigned. By default the highest in the configuration.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) last_id: Option<NodeId>,
     /// Tokens of joined servers, with their IDs.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) joined: List<(JoinToken, NodeId), MANY>,
+    pub(in crate::save) joined: List<(JoinToken, NodeId), LIST_LENGTH_MAX>,
 }
 
 /// An entry that is written with field names.
@@ -86,25 +86,31 @@ struct EntryFields {
 }
 
 impl EntryFields {
-    /// Returns the content. Returns `None` unless exactly one kind of content is given.
-    fn payload(self) -> Option<PayloadFile> {
-        let opened = self.open_session.map(|timeout| Payload::OpenSession {
+    /// Returns the entry's payload, or `None` unless exactly one payload field is set.
+    fn into_payload(self) -> Option<PayloadFile> {
+        let open_session = self.open_session.map(|timeout| Payload::OpenSession {
             timeout: timeout.duration(),
         });
-        let time = self
+        let close_session = self.close_session.map(Payload::CloseSession);
+        let session_command = self
+            .guarded
+            .map(|command| Payload::SessionCommand(command.into()));
+        let cluster_time = self
             .time
-            .map(|time| ClusterTime::from_nanos(time.instant().nanos()));
-        let guarded = self.guarded.map(SessionCommand::from);
-        let others = [
-            opened,
-            self.close_session.map(Payload::CloseSession),
-            guarded.map(Payload::SessionCommand),
-            time.map(Payload::ClusterTime),
+            .map(|time| Payload::ClusterTime(ClusterTime::from_nanos(time.instant().nanos())));
+
+        let payload_fields = [
+            open_session.map(PayloadFile::Other),
+            close_session.map(PayloadFile::Other),
+            session_command.map(PayloadFile::Other),
+            cluster_time.map(PayloadFile::Other),
+            self.members.map(PayloadFile::Members),
         ];
-        let others = others.into_iter().flatten().map(PayloadFile::Other);
-        let mut carried = others.chain(self.members.map(PayloadFile::Members));
-        let first = carried.next();
-        first.filter(|_| carried.next().is_none())
+        let mut payloads = payload_fields.into_iter().flatten();
+        match (payloads.next(), payloads.next()) {
+            (Some(only_payload), None) => Some(only_payload),
+            _ => None,
+        }
     }
 }
 
@@ -116,6 +122,7 @@ impl From<&Entry> for EntryFile {
 }
 
 impl Serialize for EntryFile {
+    /// Writes a no-op as `3`, a command as `(3, "x=1")`, and any other entry with named fields.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut fields = EntryFields {
             term: self.term,
@@ -131,7 +138,7 @@ impl Serialize for EntryFile {
                 Payload::Configuration(configuration) => fields.members = Some((&**configuration).into()),
                 Payload::OpenSession { timeout } => fields.open_session = Some(Seconds::of(*timeout)),
                 Payload::CloseSession(session) => fields.close_session = Some(*session),
-                Payload::SessionCommand(guarded) => fields.guarded = Some(guarded.into()),
+                Payload::SessionCommand(command) => fields.guarded = Some(command.into()),
                 Payload::ClusterTime(time) => {
                     fields.time = Some(Seconds::at(VirtualTime::from_nanos(time.nanos())));
                 }
@@ -158,26 +165,29 @@ impl<'de> Visitor<'de> for EntryVisitor {
         )
     }
 
+    /// Parses a no-op, e.g. `3`.
     fn visit_u64<E>(self, number: u64) -> Result<EntryFile, E> {
         let term = Term::new(number);
         let payload = PayloadFile::Other(Payload::Noop);
         Ok(EntryFile { term, payload })
     }
 
+    /// Parses a command, e.g. `(3, "x=1")`.
     fn visit_seq<A: SeqAccess<'de>>(self, sequence: A) -> Result<EntryFile, A::Error> {
         let (term, TextOrBytes(command)) = Deserialize::deserialize(SeqAccessDeserializer::new(sequence))?;
         let payload = PayloadFile::Other(Payload::Command(command));
         Ok(EntryFile { term, payload })
     }
 
+    /// Parses an entry with named fields, e.g. `(term: 3, members: (voters: [1, 2]))`.
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<EntryFile, A::Error> {
         let fields = EntryFields::deserialize(MapAccessDeserializer::new(map))?;
         let term = fields.term;
-        let one_thing =
-            "besides its term an entry has one of members, open_session, close_session, guarded, time";
-        let payload = fields
-            .payload()
-            .ok_or_else(|| serde::de::Error::custom(one_thing))?;
+        let Some(payload) = fields.into_payload() else {
+            return Err(serde::de::Error::custom(
+                "besides its term an entry has one of members, open_session, close_session, guarded, time",
+            ));
+        };
         Ok(EntryFile { term, payload })
     }
 }

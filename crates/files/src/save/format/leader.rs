@@ -4,7 +4,7 @@ use raft_consensus::types::{LocalTime, LogIndex, NodeId, Round};
 use raft_consensus::{CatchUp, Sending};
 use serde::{Deserialize, Serialize};
 
-use super::MANY;
+use super::LIST_LENGTH_MAX;
 use crate::save::scalar::{List, is_default};
 
 /// Replication progress of a follower.
@@ -42,8 +42,8 @@ pub(in crate::save) struct FollowerProgressFile {
 }
 
 impl FollowerProgressFile {
-    /// Returns a follower of which only the indices are known.
-    pub(in crate::save) fn at(node: NodeId, matched: LogIndex, next: Option<LogIndex>) -> Self {
+    /// Creates a follower's progress from its match index and next index, with defaults otherwise.
+    pub(in crate::save) fn from_indices(node: NodeId, matched: LogIndex, next: Option<LogIndex>) -> Self {
         Self {
             node,
             matched,
@@ -67,9 +67,8 @@ pub(in crate::save) enum ReplicationStateFile {
     Probe,
     /// The leader waits for the response to a probe.
     Awaiting,
-    /// The leader sends requests without waiting. Each unacknowledged one has its last index and
-    /// its size.
-    Replicate(List<(LogIndex, u64), MANY>),
+    /// The leader pipelines requests. Holds the last index and size of each unacknowledged request.
+    Replicate(List<(LogIndex, u64), LIST_LENGTH_MAX>),
     /// The follower needs a snapshot first.
     Snapshot(Sending),
 }

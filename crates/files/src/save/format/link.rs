@@ -19,10 +19,10 @@ pub(in crate::save) struct LinkFile {
     /// True if the link loses all messages.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) cut: bool,
-    /// By default those of the cluster.
+    /// Settings of this link. By default the cluster's link settings.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) settings: Option<LinkSettingsFile>,
-    /// Time of arrival of the last message.
+    /// Arrival time of the last message.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) last_due: VirtualTime,
     /// Number of messages sent, by kind.

@@ -7,14 +7,15 @@ use raft_consensus::types::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{ConfigurationFile, ENTRIES_MOST, EntryFile, MANY};
-use crate::save::from_file::{SaveProblem, configuration_of, ensure, entries_of};
+use super::{ConfigurationFile, ENTRIES_MAX, EntryFile, LIST_LENGTH_MAX};
+use crate::save::from_file::{SaveProblem, build_configuration, build_entries, ensure};
 use crate::save::scalar::{List, Seconds, TextOrBytes, is_default, plain};
 
+/// A message in flight, with its sender, receiver and timing.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Message", deny_unknown_fields)]
 pub(in crate::save) struct MessageFile {
-    /// By default the next number.
+    /// Message ID. By default the next unused one.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) id: Option<u64>,
     /// The sender.
@@ -34,10 +35,10 @@ pub(in crate::save) struct MessageFile {
     /// Order among the events of that time. By default last.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) order: Option<u64>,
-    /// Time since when the message is held. A held message is not scheduled.
+    /// Time at which the message was put on hold. A held message is not scheduled.
     #[serde(default, skip_serializing_if = "is_default", serialize_with = "plain")]
     pub(in crate::save) held: Option<Seconds>,
-    /// The sender's cluster, if it is another one.
+    /// The sender's cluster ID, if it is not the simulated cluster's.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) cluster: Option<ClusterId>,
     /// Kind and content of the message.
@@ -82,7 +83,7 @@ pub(in crate::save) enum MessageContentFile {
         #[serde(default, skip_serializing, rename = "prevLogTerm")]
         previous_term: Option<Term>,
         #[serde(default, skip_serializing_if = "is_default")]
-        entries: List<EntryFile, ENTRIES_MOST>,
+        entries: List<EntryFile, ENTRIES_MAX>,
         #[serde(default, alias = "leaderCommit")]
         commit: LogIndex,
         /// The leader's latest round of heartbeats.
@@ -112,9 +113,9 @@ pub(in crate::save) enum MessageContentFile {
     Forward(Forward),
     ForwardReply(ForwardResponse),
     /// Addresses of the sender and of other nodes.
-    Gossip(List<RouteNews, MANY>),
+    Gossip(List<RouteNews, LIST_LENGTH_MAX>),
     /// Addresses that the receiver did not know.
-    GossipReply(List<RouteNews, MANY>),
+    GossipReply(List<RouteNews, LIST_LENGTH_MAX>),
     Piece {
         last: LogPosition,
         members: ConfigurationFile,
@@ -195,8 +196,8 @@ impl From<&Message> for MessageContentFile {
 }
 
 impl MessageContentFile {
-    /// Returns the content of a message that was sent in `term`.
-    pub(in crate::save) fn message(self, term: Term) -> Result<Message, SaveProblem> {
+    /// Validates the content and converts it to a Raft message that was sent in `term`.
+    pub(in crate::save) fn into_message(self, term: Term) -> Result<Message, SaveProblem> {
         Ok(match self {
             Self::VoteRequest {
                 last,
@@ -204,14 +205,13 @@ impl MessageContentFile {
                 last_term,
                 transfer,
             } => {
-                let last = position_of(
-                    last,
-                    last_index,
-                    last_term,
-                    "`last`, or lastLogIndex and lastLogTerm",
-                )?;
-                let origins = [ElectionOrigin::Timeout, ElectionOrigin::Transfer];
-                let origin = origins[usize::from(transfer)];
+                let field_names = "`last`, or lastLogIndex and lastLogTerm";
+                let last = resolve_log_position(last, last_index, last_term, field_names)?;
+                let origin = if transfer {
+                    ElectionOrigin::Transfer
+                } else {
+                    ElectionOrigin::Timeout
+                };
                 Message::RequestVote(RequestVote { last, origin })
             }
             Self::VoteGranted | Self::RequestVoteReply { is_granted: true } => {
@@ -234,11 +234,11 @@ impl MessageContentFile {
                 commit,
                 round,
             } => {
-                let forms = "`previous`, or prevLogIndex and prevLogTerm";
-                let previous = position_of(previous, previous_index, previous_term, forms)?;
+                let field_names = "`previous`, or prevLogIndex and prevLogTerm";
+                let previous = resolve_log_position(previous, previous_index, previous_term, field_names)?;
                 Message::AppendEntries(AppendEntries {
                     previous,
-                    entries: entries_up_to(term, entries, previous)?,
+                    entries: build_message_entries(term, entries, previous)?,
                     commit,
                     round,
                 })
@@ -247,7 +247,7 @@ impl MessageContentFile {
                 success,
                 previous,
                 sent,
-            } => append_reply(success, previous, sent),
+            } => build_figure_2_append_response(success, previous, sent),
             Self::Matched { through, round } => {
                 Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, round })
             }
@@ -270,7 +270,7 @@ impl MessageContentFile {
                 round,
             } => Message::InstallSnapshot(InstallSnapshot {
                 last,
-                configuration: configuration_of(&members)?.into(),
+                configuration: build_configuration(&members)?.into(),
                 offset,
                 total,
                 data,
@@ -288,47 +288,53 @@ impl MessageContentFile {
     }
 }
 
-/// Returns a position that is written either as one field or as two. `forms` names these.
-fn position_of(
-    whole: Option<LogPosition>,
+/// Returns a log position that is written either as one field, or as separate index and term
+/// fields. `field_names` describes both notations for the error message.
+fn resolve_log_position(
+    position: Option<LogPosition>,
     index: Option<LogIndex>,
     term: Option<Term>,
-    forms: &str,
+    field_names: &str,
 ) -> Result<LogPosition, SaveProblem> {
-    match (whole, index, term) {
+    match (position, index, term) {
         (Some(position), None, None) => Ok(position),
         (None, Some(index), Some(term)) => Ok(LogPosition { term, index }),
-        _ => Err(SaveProblem(format!("it needs either {forms}"))),
+        _ => Err(SaveProblem(format!("it needs either {field_names}"))),
     }
 }
 
-/// Returns the entries of a message that was sent in `term`.
-fn entries_up_to(
-    term: Term,
-    entries: List<EntryFile, ENTRIES_MOST>,
+/// Converts the entries of an AppendEntries request. None may be from a later term than the
+/// request.
+fn build_message_entries(
+    message_term: Term,
+    files: List<EntryFile, ENTRIES_MAX>,
     previous: LogPosition,
 ) -> Result<Entries, SaveProblem> {
-    let entries = entries_of(entries, previous)?;
-    let last = entries.last_position().unwrap_or(previous).term;
+    let entries = build_entries(files, previous)?;
+
+    // Terms never decrease within a log, so checking the last entry is enough.
+    let last_term = entries.last_position().unwrap_or(previous).term;
     ensure(
-        last <= term,
-        format!("it carries an entry of term {last}, later than its own"),
+        last_term <= message_term,
+        format!("it carries an entry of term {last_term}, later than its own"),
     )?;
     Ok(entries)
 }
 
-/// Returns the reply of Figure 2 to a request with `sent` entries after the index `previous`.
-fn append_reply(is_success: bool, previous: u64, sent: u64) -> Message {
+/// Converts Figure 2's `success` flag to a full AppendEntries response. The request had
+/// `entry_count` entries after `previous_index`.
+fn build_figure_2_append_response(is_success: bool, previous_index: u64, entry_count: u64) -> Message {
     let round = Round::default();
-    Message::AppendEntriesResponse(if is_success {
-        let through = LogIndex::new(previous.saturating_add(sent));
+    let response = if is_success {
+        let through = LogIndex::new(previous_index.saturating_add(entry_count));
         AppendEntriesResponse::Matched { through, round }
     } else {
-        // Such a reply has no hint, and all logs agree before their first entry.
+        // Figure 2 has no hint. Genesis is always a valid one, because all logs agree there.
         AppendEntriesResponse::Diverged {
-            rejected: LogIndex::new(previous),
+            rejected: LogIndex::new(previous_index),
             hint: LogPosition::GENESIS,
             round,
         }
-    })
+    };
+    Message::AppendEntriesResponse(response)
 }

@@ -17,8 +17,8 @@ use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{
-    DiskSettingsFile, ENTRIES_MOST, EntryFile, FollowerProgressFile, IncomingSnapshotFile, MANY,
-    MessageContentFile, NODES_MOST, SnapshotFile,
+    DiskSettingsFile, ENTRIES_MAX, EntryFile, FollowerProgressFile, IncomingSnapshotFile, LIST_LENGTH_MAX,
+    MessageContentFile, NODES_MAX, SnapshotFile,
 };
 use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels, TypedLogs};
 use crate::save::scalar::{List, Seconds, is_default, plain};
@@ -26,13 +26,16 @@ use crate::save::scalar::{List, Seconds, is_default, plain};
 /// The number of new nodes, a list of nodes, or their logs as a text.
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::save) enum NodesFile {
+    /// A number of new nodes, e.g. `5`.
     Count(u64),
-    Each(List<NodeFile, NODES_MOST>),
-    /// Only people write this form.
+    /// The state of each node, e.g. `[(role: Leader, log: [1]), (term: 1)]`.
+    Each(List<NodeFile, NODES_MAX>),
+    /// Logs in typed notation, e.g. `"1 1 2 / 1"`. The program reads this form but never writes it.
     Typed(TypedLogs),
 }
 
 impl NodesFile {
+    /// Returns the labels of typed logs, such as server names. The other forms have none.
     pub(in crate::save) fn labels(&self) -> Option<LogTableLabels> {
         match self {
             Self::Typed(logs) => Some(logs.labels.clone()),
@@ -72,17 +75,18 @@ impl<'de> Visitor<'de> for NodesVisitor {
         formatter.write_str("a number of nodes, a list of them, or their logs as a text")
     }
 
+    /// Parses typed logs, e.g. `"1 1 2 / 1"`.
     fn visit_str<E: Error>(self, text: &str) -> Result<NodesFile, E> {
         let logs: TypedLogs = text.parse().map_err(E::custom)?;
 
-        // A file has no place to tell its reader of a doubt.
-        if let Some(ambiguity) = logs
-            .ambiguities
-            .iter()
-            .find(|ambiguity| **ambiguity != LogNotationAmbiguity::ReadAsIndices)
-        {
-            return Err(E::custom(ambiguity));
+        // Loading a file can't show warnings, so ambiguous notation is an error. The exception is a
+        // row that counts up, which is accepted as the indices.
+        for ambiguity in &logs.ambiguities {
+            if *ambiguity != LogNotationAmbiguity::ReadAsIndices {
+                return Err(E::custom(ambiguity));
+            }
         }
+
         if logs.rows.iter().any(|row| row.is_unknown) {
             return Err(E::custom(
                 "a save has no unknown logs. Write `-` for an empty one",
@@ -107,7 +111,7 @@ impl<'de> Visitor<'de> for NodesVisitor {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Node", deny_unknown_fields, default)]
 pub(in crate::save) struct NodeFile {
-    /// By default the position in the list, from 1.
+    /// Node ID. By default the position in the list, counted from 1.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) id: Option<NodeId>,
     /// `Up`, `Frozen` or `Down`.
@@ -140,13 +144,13 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) refused: BTreeSet<NodeId>,
     /// A leader's replication progress. By default nothing is known of a follower.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) peers: List<FollowerProgressFile, NODES_MOST>,
+    pub(in crate::save) peers: List<FollowerProgressFile, NODES_MAX>,
     /// Instead of `peers`: the next index of each other server, in their order.
     #[serde(skip_serializing, alias = "nextIndex", alias = "next_index")]
-    pub(in crate::save) next: Option<List<LogIndex, NODES_MOST>>,
+    pub(in crate::save) next: Option<List<LogIndex, NODES_MAX>>,
     /// Instead of `peers`: the match index of each other server, in their order.
     #[serde(skip_serializing, alias = "matchIndex", alias = "match_index")]
-    pub(in crate::save) matched: Option<List<LogIndex, NODES_MOST>>,
+    pub(in crate::save) matched: Option<List<LogIndex, NODES_MAX>>,
     /// A leader's current transfer.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) transfer: Option<Transfer>,
@@ -156,20 +160,20 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) reading: Option<Reading>,
     /// Reads without an answer: request ID, query, and the index that they wait for, if it is known.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) reads: List<(ProposalId, Bytes, Option<LogIndex>), MANY>,
-    /// Entries that were executed although their serial numbers had been executed before. Requires
-    /// a broken rule.
+    pub(in crate::save) reads: List<(ProposalId, Bytes, Option<LogIndex>), LIST_LENGTH_MAX>,
+    /// Entries that were executed although their serial numbers had been executed before. This only
+    /// happens if a rule is broken on purpose.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) executed_again: List<LogIndex, MANY>,
+    pub(in crate::save) executed_again: List<LogIndex, LIST_LENGTH_MAX>,
     /// Latest cluster time that the leader appended, and its clock reading at that moment.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) stamped: Option<(ClusterTime, LocalTime)>,
     /// Requests that the node forwarded to a leader and that have no response yet, oldest first.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) passed_on: List<ForwardedRequest, MANY>,
-    /// Requests that others forwarded to a leader, or to a server that led, with their outcomes.
+    pub(in crate::save) passed_on: List<ForwardedRequest, LIST_LENGTH_MAX>,
+    /// Requests that were forwarded to this current or former leader, with their outcomes.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) served: List<(RemoteCaller, Option<ProposalOutcome>), MANY>,
+    pub(in crate::save) served: List<(RemoteCaller, Option<ProposalOutcome>), LIST_LENGTH_MAX>,
     /// Term of its last leadership, if it is no longer the leader.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) led: Option<Term>,
@@ -179,7 +183,7 @@ pub(in crate::save) struct NodeFile {
     /// Time at which the node last had proof that it can reach a majority.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) contact: Option<LocalTime>,
-    /// Time since when client requests wait without progress of the log.
+    /// Time since which client requests have been waiting without the log making progress.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) waiting_since: Option<LocalTime>,
     /// Requests that two leaders could have accepted.
@@ -196,7 +200,7 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) base: Option<LogPosition>,
     /// Entries after that.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) log: List<EntryFile, ENTRIES_MOST>,
+    pub(in crate::save) log: List<EntryFile, ENTRIES_MAX>,
     /// Commit index.
     #[serde(skip_serializing_if = "is_default")]
     #[serde(alias = "commitIndex", alias = "commit_index")]
@@ -226,14 +230,15 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) route_version: Option<RouteVersion>,
     /// Known routes. By default those to all nodes.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) routes: Option<List<(NodeId, KnownRoute), MANY>>,
+    pub(in crate::save) routes: Option<List<(NodeId, KnownRoute), LIST_LENGTH_MAX>>,
     /// Time and order of the next round of gossip. By default after a random pause.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) gossip: Option<(VirtualTime, u64)>,
     /// Last entry of the snapshot that the node is taking.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) taking: Option<LogIndex>,
-    /// Time and order of its completion. Left out if it is complete and the node is frozen.
+    /// Time and order of that snapshot's completion. Omitted if it completed while the node was
+    /// frozen.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) taking_due: Option<(VirtualTime, u64)>,
     /// The received part of a snapshot from the leader.
@@ -241,17 +246,17 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) incoming: Option<IncomingSnapshotFile>,
     /// Pending writes, each with the last index that it makes durable.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) writes: List<(LogIndex, WriteImage), MANY>,
+    pub(in crate::save) writes: List<(LogIndex, WriteImage), LIST_LENGTH_MAX>,
     /// Messages that wait for one of these writes.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) held: List<HeldMessageFile, MANY>,
+    pub(in crate::save) held: List<HeldMessageFile, LIST_LENGTH_MAX>,
     /// Events that wait for a frozen node.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) backlog: List<BacklogImage, MANY>,
+    pub(in crate::save) backlog: List<BacklogImage, LIST_LENGTH_MAX>,
     /// Client requests without a known outcome.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) proposals: List<ProposalFile, MANY>,
-    /// Numbers for an exact continuation.
+    pub(in crate::save) proposals: List<ProposalFile, LIST_LENGTH_MAX>,
+    /// Counters that are needed to resume the run exactly.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) counters: NodeCountersFile,
     /// Local clock. By default without drift.
@@ -266,7 +271,8 @@ pub(in crate::save) struct NodeFile {
 }
 
 impl NodeFile {
-    /// The fields that people write, as in `docs/reference/scene.md`. The program writes the others.
+    /// The fields that people write by hand (see `docs/reference/scene.md`). The program writes the
+    /// others.
     pub(in crate::save) const WRITTEN_BY_HAND: &[&str] = &[
         "role", "term", "vote", "leader", "log", "commit", "timer", "state", "snapshot",
     ];

@@ -1,4 +1,6 @@
-//! The field `past` of a save.
+//! The `past` field of a save: the run's start and commands, from which it can be replayed.
+
+use std::collections::BTreeSet;
 
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Moment, TimedCommand};
@@ -9,26 +11,27 @@ use super::super::joined::fits;
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::ScriptLineFile;
-use super::super::to_file::version_of;
+use super::super::to_file::required_save_version;
 use super::super::{
     Fingerprint, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError, bare_text, file_of, save_of,
 };
-use super::MANY;
+use super::LIST_LENGTH_MAX;
 
-/// The screen keeps up to 50 branches, and more only while other branches begin in them.
-const BRANCHES_MOST: usize = 10_000;
+/// The screen keeps up to 50 branches, plus any that other branches fork from.
+const BRANCHES_MAX: usize = 10_000;
 
+/// The stored form of a [`Past`] and its [`Pose`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Past", deny_unknown_fields)]
 pub(in crate::save) struct PastFile {
-    branches: List<BranchFile, BRANCHES_MOST>,
-    /// By default the end of the last branch.
+    branches: List<BranchFile, BRANCHES_MAX>,
+    /// The position on the screen. By default the end of the last branch.
     #[serde(default, skip_serializing_if = "is_default")]
     shown: Option<PositionFile>,
     #[serde(default, skip_serializing_if = "is_default")]
     undone: bool,
     #[serde(default, skip_serializing_if = "is_default")]
-    bookmarks: List<(String, PositionFile), MANY>,
+    bookmarks: List<(String, PositionFile), LIST_LENGTH_MAX>,
     #[serde(default, skip_serializing_if = "is_default")]
     note: usize,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -36,10 +39,11 @@ pub(in crate::save) struct PastFile {
     #[serde(default, skip_serializing_if = "is_default")]
     running: bool,
     #[serde(default, skip_serializing_if = "is_default")]
-    redo: List<PositionFile, MANY>,
-    /// The commands that continue a line: their branch, and the number of commands before them.
+    redo: List<PositionFile, LIST_LENGTH_MAX>,
+    /// Commands that were typed on the same line as the previous command. Each is identified by its
+    /// branch and by the number of commands before it.
     #[serde(default, skip_serializing_if = "is_default")]
-    joined: List<(usize, usize), MANY>,
+    joined: List<(usize, usize), LIST_LENGTH_MAX>,
     start: StartFile,
 }
 
@@ -57,7 +61,7 @@ enum StartFile {
 struct BranchFile {
     #[serde(default, skip_serializing_if = "is_default")]
     from: Option<PositionFile>,
-    commands: List<ScriptLineFile, MANY>,
+    commands: List<ScriptLineFile, LIST_LENGTH_MAX>,
     until: Seconds,
     #[serde(default, skip_serializing_if = "is_default")]
     after: u32,
@@ -88,20 +92,17 @@ impl From<Position> for PositionFile {
 }
 
 impl PositionFile {
-    fn within(self, branches: &[PastBranch]) -> Result<Position, String> {
-        let Self {
-            branch,
-            at,
-            after,
-            commands,
-        } = self;
+    /// Converts to a [`Position`]. Fails if the branch doesn't exist or ends before this moment.
+    fn to_position(self, branches: &[PastBranch]) -> Result<Position, String> {
+        let branch = self.branch;
         let moment = Moment {
-            at: at.instant(),
-            after,
-            commands,
+            at: self.at.instant(),
+            after: self.after,
+            commands: self.commands,
         };
+
         match branches.get(branch) {
-            Some(PastBranch { end, .. }) if moment <= *end && commands <= end.commands => {
+            Some(PastBranch { end, .. }) if moment <= *end && moment.commands <= end.commands => {
                 Ok(Position { branch, moment })
             }
             Some(_) | None => Err(format!("branch {branch} has no such moment at {} s", moment.at)),
@@ -109,16 +110,17 @@ impl PositionFile {
     }
 }
 
-fn last_position(branches: &[PastBranch]) -> Option<Position> {
-    branches.last().map(|last| Position {
+fn end_of_last_branch(branches: &[PastBranch]) -> Option<Position> {
+    let last_branch = branches.last()?;
+    Some(Position {
         branch: branches.len() - 1,
-        moment: last.end,
+        moment: last_branch.end,
     })
 }
 
-impl PastFile {
-    pub(in crate::save) fn of(past: &Past, pose: &Pose, vtable: &MachineVtable) -> Result<Self, SaveError> {
-        let branch = |branch: &PastBranch| BranchFile {
+impl BranchFile {
+    fn from_branch(branch: &PastBranch) -> Self {
+        Self {
             from: branch.from.map(PositionFile::from),
             commands: branch
                 .commands
@@ -129,53 +131,123 @@ impl PastFile {
             until: Seconds::at(branch.end.at),
             after: branch.end.after,
             reached: branch.reached,
+        }
+    }
+
+    /// Converts to a [`PastBranch`]. Every branch but the first must fork from an earlier one.
+    fn into_branch(self, earlier_branches: &[PastBranch]) -> Result<PastBranch, String> {
+        let fork_point = match self.from {
+            Some(position) => Some(position.to_position(earlier_branches)?),
+            None if earlier_branches.is_empty() => None,
+            None => return Err(format!("branch {} has no `from`", earlier_branches.len())),
         };
-        let start = match &past.start {
-            None => StartFile::Task,
-            &Some(Begun::Fresh { nodes, seed }) => StartFile::New { nodes, seed },
+
+        // A moment counts commands from the start of the run, not from the fork.
+        let commands: Vec<TimedCommand> = self.commands.into_iter().map(TimedCommand::from).collect();
+        let commands_before_fork = fork_point.map_or(0, |position| position.moment.commands);
+        let end = Moment {
+            at: self.until.instant(),
+            after: self.after,
+            commands: commands_before_fork + commands.len(),
+        };
+
+        Ok(PastBranch {
+            from: fork_point,
+            commands,
+            end,
+            reached: self.reached,
+        })
+    }
+}
+
+impl StartFile {
+    /// Converts the starting point of a run. `None` stands for the start of the task being solved.
+    fn from_start(start: Option<&Begun>, vtable: &MachineVtable) -> Result<Self, SaveError> {
+        Ok(match start {
+            None => Self::Task,
+            Some(&Begun::Fresh { nodes, seed }) => Self::New { nodes, seed },
             Some(Begun::Shipped(name)) => {
                 let (name, revision) = SCENES.split(name);
-                StartFile::Scene {
+                Self::Scene {
                     name: name.to_owned(),
                     revision,
                 }
             }
             Some(Begun::Save(save)) => {
-                let state = RawValue::from_boxed_ron(bare_text(save, u64::MAX, vtable)?.into());
-                StartFile::Save {
-                    state: state
-                        .map_err(|error| SaveError::Unsavable(error.to_string()))?
-                        .trim_boxed(),
+                let text = bare_text(save, u64::MAX, vtable)?;
+                let state = RawValue::from_boxed_ron(text.into())
+                    .map_err(|error| SaveError::Unsavable(error.to_string()))?;
+                Self::Save {
+                    state: state.trim_boxed(),
                 }
             }
+        })
+    }
+
+    /// Converts to the starting point of a run, parsing the embedded save if there is one.
+    /// Returns `None` for the start of the task being solved.
+    fn into_start(self, vtable: &MachineVtable) -> Result<Option<Begun>, SaveError> {
+        Ok(match self {
+            Self::Task => None,
+            Self::New { nodes, seed } => Some(Begun::Fresh { nodes, seed }),
+            Self::Scene { name, revision } => {
+                Some(Begun::Shipped(SCENES.name_of(&neutralised(&name), revision)))
+            }
+            Self::Save { state } => {
+                let text = state.get_ron();
+                let name_in_errors = "its start";
+                let file = file_of(text, name_in_errors)?;
+                let save = save_of(file, text, name_in_errors, vtable)?;
+                Some(Begun::Save(Box::new(save)))
+            }
+        })
+    }
+}
+
+impl PastFile {
+    /// Converts a run's past and the screen's pose. Fails if the run started from a save that
+    /// exceeds the format's limits.
+    pub(in crate::save) fn of(past: &Past, pose: &Pose, vtable: &MachineVtable) -> Result<Self, SaveError> {
+        let start = StartFile::from_start(past.start.as_ref(), vtable)?;
+
+        let is_showing_end = Some(past.shown) == end_of_last_branch(&past.branches);
+        let shown = if is_showing_end {
+            None
+        } else {
+            Some(past.shown.into())
         };
+        let bookmarks = past
+            .bookmarks
+            .iter()
+            .map(|(name, position)| (name.clone(), PositionFile::from(*position)))
+            .collect();
+
+        // A program can replace a run's past but keep its pose, so drop commands that don't exist.
+        let joined = pose
+            .joined
+            .iter()
+            .copied()
+            .filter(|command| fits(*command, past))
+            .collect();
+
         Ok(Self {
-            branches: past.branches.iter().map(branch).collect(),
-            shown: (Some(past.shown) != last_position(&past.branches)).then(|| past.shown.into()),
+            branches: past.branches.iter().map(BranchFile::from_branch).collect(),
+            shown,
             undone: past.is_undone,
-            bookmarks: past
-                .bookmarks
-                .iter()
-                .map(|(name, position)| (name.clone(), (*position).into()))
-                .collect(),
+            bookmarks,
             note: past.note,
             answered: past.is_answered,
             running: pose.is_running,
             redo: pose.redo.iter().copied().map(PositionFile::from).collect(),
-            // A program can replace the past of a run, and keep its pose.
-            joined: pose
-                .joined
-                .iter()
-                .copied()
-                .filter(|place| fits(*place, past))
-                .collect(),
+            joined,
             start,
         })
     }
 
-    /// Returns the lowest version of the format that can express it. It must have been written from `past`.
+    /// Returns the lowest format version that can express this past. `self` must have been created
+    /// from `past`.
     pub(in crate::save) fn version(&self, past: &Past) -> u64 {
-        let own = if !self.joined.is_empty() {
+        let version = if !self.joined.is_empty() {
             SAVE_VERSION
         } else if self.running || !self.redo.is_empty() {
             POSE_VERSION
@@ -183,77 +255,61 @@ impl PastFile {
             PAST_VERSION
         };
 
+        // A save that is embedded as the start may need a later version.
         match &past.start {
-            Some(Begun::Save(start)) => own.max(version_of(start, MachineVtable::key_value())),
-            Some(Begun::Fresh { .. } | Begun::Shipped(_)) | None => own,
+            Some(Begun::Save(start)) => version.max(required_save_version(start, MachineVtable::key_value())),
+            Some(Begun::Fresh { .. } | Begun::Shipped(_)) | None => version,
         }
     }
 
-    /// Checks the invariant of [`Past`].
+    /// Converts to a [`Past`] and a [`Pose`]. Fails unless there is a first branch, every other
+    /// branch forks from an earlier one, and every position lies within its branch.
     pub(in crate::save) fn into_past(self, vtable: &MachineVtable) -> Result<(Past, Pose), String> {
         let mut branches = Vec::new();
-        for file in self.branches {
-            let from = file.from.map(|from| from.within(&branches)).transpose()?;
-            if from.is_none() && !branches.is_empty() {
-                return Err(format!("branch {} has no `from`", branches.len()));
-            }
-            let commands: Vec<TimedCommand> = file.commands.into_iter().map(TimedCommand::from).collect();
-            let before = from.map_or(0, |from| from.moment.commands);
-            let end = Moment {
-                at: file.until.instant(),
-                after: file.after,
-                commands: before + commands.len(),
-            };
-            branches.push(PastBranch {
-                from,
-                commands,
-                end,
-                reached: file.reached,
-            });
+        for branch_file in self.branches {
+            let branch = branch_file.into_branch(&branches)?;
+            branches.push(branch);
         }
-        let start = match self.start {
-            StartFile::Task => None,
-            StartFile::New { nodes, seed } => Some(Begun::Fresh { nodes, seed }),
-            StartFile::Scene { name, revision } => {
-                Some(Begun::Shipped(SCENES.name_of(&neutralised(&name), revision)))
-            }
-            StartFile::Save { state } => {
-                let (text, name) = (state.get_ron(), "its start");
-                let save = file_of(text, name).and_then(|file| save_of(file, text, name, vtable));
-                Some(Begun::Save(Box::new(save.map_err(|error| error.to_string())?)))
-            }
+        let start = self.start.into_start(vtable).map_err(|error| error.to_string())?;
+
+        // Check every position against the branches.
+        let shown_position = match self.shown {
+            Some(position) => Some(position.to_position(&branches)?),
+            None => end_of_last_branch(&branches),
         };
-        let shown = self.shown.map(|shown| shown.within(&branches)).transpose()?;
-        let bookmark =
-            |(name, position): &(String, PositionFile)| Ok((neutralised(name), position.within(&branches)?));
-        let redo = self.redo.iter().map(|position| position.within(&branches));
-        let pose = Pose {
-            is_running: self.running,
-            redo: redo.collect::<Result<_, _>>()?,
-            joined: self.joined.iter().copied().collect(),
-            ..Pose::default()
-        };
+        let mut redo = Vec::new();
+        for position in self.redo {
+            redo.push(position.to_position(&branches)?);
+        }
+        let shown = shown_position.ok_or("it has no branch")?;
+        let mut bookmarks = Vec::new();
+        for (name, position) in self.bookmarks {
+            bookmarks.push((neutralised(&name), position.to_position(&branches)?));
+        }
+
         let past = Past {
             start,
-            shown: shown
-                .or_else(|| last_position(&branches))
-                .ok_or("it has no branch")?,
+            branches,
+            shown,
             is_undone: self.undone,
-            bookmarks: self
-                .bookmarks
-                .iter()
-                .map(bookmark)
-                .collect::<Result<_, String>>()?,
+            bookmarks,
             note: self.note,
             is_answered: self.answered,
-            branches,
         };
 
-        match pose.joined.iter().find(|place| !fits(**place, &past)) {
-            Some(place) => Err(format!(
-                "`joined` has {place:?}, which is no command that continues a line"
-            )),
-            None => Ok((past, pose)),
+        let joined: BTreeSet<(usize, usize)> = self.joined.into_iter().collect();
+        if let Some(command) = joined.iter().find(|command| !fits(**command, &past)) {
+            return Err(format!(
+                "`joined` has {command:?}, which is no command that continues a line"
+            ));
         }
+
+        let pose = Pose {
+            is_running: self.running,
+            redo,
+            joined,
+            ..Pose::default()
+        };
+        Ok((past, pose))
     }
 }

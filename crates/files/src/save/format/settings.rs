@@ -1,11 +1,16 @@
 //! Settings of a world.
 
+use std::sync::LazyLock;
+
 use raft_consensus::__private::AnyRule;
 use raft_simulator::playground::{DiskSettings, LinkSettings, Load, Settings, Switch};
 use serde::{Deserialize, Serialize};
 
 use crate::save::scalar::{List, Milliseconds, is_default};
 
+const BROKEN_RULES_MAX: usize = 64;
+
+/// The `settings` field of a save.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Settings", deny_unknown_fields, default)]
 pub(in crate::save) struct SettingsFile {
@@ -48,10 +53,11 @@ pub(in crate::save) struct SettingsFile {
     pub(in crate::save) figure_2: Switch,
     /// Rules of Raft that are broken on purpose.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) broken: List<RuleName, 64>,
+    pub(in crate::save) broken: List<RuleName, BROKEN_RULES_MAX>,
 }
 
-/// A rule, written as if all rules were the variants of one enum.
+/// A rule, serialized as a bare identifier such as `UpToDateCheck`. `AnyRule` wraps two enums, but
+/// a save names their variants as if there were only one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::save) struct RuleName(pub(in crate::save) AnyRule);
 
@@ -63,25 +69,29 @@ impl Serialize for RuleName {
 
 impl<'de> Deserialize<'de> for RuleName {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        static NAMES: std::sync::LazyLock<Vec<&str>> =
-            std::sync::LazyLock::new(|| AnyRule::all().map(AnyRule::name).collect());
+        deserializer.deserialize_identifier(RuleNameVisitor)
+    }
+}
 
-        struct Identifier;
+struct RuleNameVisitor;
 
-        impl serde::de::Visitor<'_> for Identifier {
-            type Value = RuleName;
+impl serde::de::Visitor<'_> for RuleNameVisitor {
+    type Value = RuleName;
 
-            fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                formatter.write_str("the name of a rule")
-            }
+    fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("the name of a rule")
+    }
 
-            fn visit_str<E: serde::de::Error>(self, name: &str) -> Result<RuleName, E> {
-                let rule = AnyRule::all().find(|rule| rule.name() == name);
-                rule.map(RuleName).ok_or_else(|| E::unknown_variant(name, &NAMES))
-            }
+    /// Looks up a rule by its name, e.g. `UpToDateCheck`.
+    fn visit_str<E: serde::de::Error>(self, name: &str) -> Result<RuleName, E> {
+        // Serde's `unknown_variant` needs a `'static` list of the valid names.
+        static RULE_NAMES: LazyLock<Vec<&str>> =
+            LazyLock::new(|| AnyRule::all().map(AnyRule::name).collect());
+
+        match AnyRule::all().find(|rule| rule.name() == name) {
+            Some(rule) => Ok(RuleName(rule)),
+            None => Err(E::unknown_variant(name, &RULE_NAMES)),
         }
-
-        deserializer.deserialize_identifier(Identifier)
     }
 }
 
@@ -132,8 +142,7 @@ impl Default for DiskSettingsFile {
     }
 }
 
-/// Limits of what a leader sends to a follower: entries and bytes per request, requests and bytes
-/// in flight.
+/// Limits on what a leader sends to a follower, and the thresholds for taking snapshots.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Limits", deny_unknown_fields, default)]
 pub(in crate::save) struct LimitsFile {

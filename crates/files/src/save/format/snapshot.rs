@@ -6,8 +6,9 @@ use raft_consensus::types::LogPosition;
 use serde::{Deserialize, Serialize};
 
 use super::super::scalar::{BoundedMap, TextOrBytes, is_default};
-use super::{ConfigurationFile, MANY};
+use super::{ConfigurationFile, LIST_LENGTH_MAX};
 
+/// A node's current snapshot.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Snapshot", deny_unknown_fields)]
 pub(in crate::save) struct SnapshotFile {
@@ -21,7 +22,7 @@ pub(in crate::save) struct SnapshotFile {
     pub(in crate::save) data: Option<TextOrBytes>,
     /// Keys and values of the key-value store, instead of the data.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) state: Option<BoundedMap<MANY>>,
+    pub(in crate::save) state: Option<BoundedMap<LIST_LENGTH_MAX>>,
 }
 
 /// The received part of a snapshot from the leader.

@@ -1,36 +1,37 @@
-//! Converts the memory of the clients.
+//! Converts the clients' state.
 
 use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::{Clients, LastProposal, WorldImage};
 
-use super::{EventOrderCounter, SaveProblem, ensure_to_come};
-use crate::save::format::{ClientsFile, LastCommandFile};
-use crate::save::scalar::TextOrBytes;
+use super::{EventOrderCounter, SaveProblem, ensure_not_in_past};
+use crate::save::format::ClientsFile;
 
-/// Returns the time of the next request, if there is a workload.
-pub(super) fn next_of(
-    next: Option<(VirtualTime, u64)>,
+/// Returns the time and order of the workload's next request, or `None` if there is no workload.
+/// If the save has no such event, the request follows after a random pause.
+pub(super) fn schedule_next_request(
+    saved_event: Option<(VirtualTime, u64)>,
     image: &WorldImage,
-    orders: &mut EventOrderCounter,
+    order_counter: &mut EventOrderCounter,
 ) -> Result<Option<(VirtualTime, u64)>, SaveProblem> {
     let Some(load) = image.settings.load else {
         return Ok(None);
     };
-    let (at, order) = next.unwrap_or_else(|| {
-        let at = image.now.after(image.client_pause(load));
-        (at, orders.place(None))
+
+    let (due, order) = saved_event.unwrap_or_else(|| {
+        let pause = image.client_pause(load);
+        (image.now.after(pause), order_counter.assign(None))
     });
-    ensure_to_come("the next client asks", at, image.now)?;
-    Ok(Some((at, order)))
+    ensure_not_in_past("the next client asks", due, image.now)?;
+    Ok(Some((due, order)))
 }
 
-pub(super) fn clients_of(file: ClientsFile) -> Clients {
-    let last = |LastCommandFile {
-                    command: TextOrBytes(command),
-                    place,
-                }| LastProposal { command, place };
+pub(super) fn build_clients(file: ClientsFile) -> Clients {
+    let last_proposal = file.last.map(|last| LastProposal {
+        command: last.command.0,
+        place: last.place,
+    });
     Clients {
-        last: file.last.map(last),
+        last: last_proposal,
         sessions: file.sessions,
         asked: file.asked,
     }

@@ -11,77 +11,100 @@ use raft_simulator::playground::{Condition, WorldImage};
 use super::{SaveProblem, ensure};
 use crate::save::format::NodeFile;
 
-/// Maximum size of all disks together. It is larger than a save can contain, and small enough for
-/// the memory.
-const DISKS_MOST: u64 = 64 << 20;
+/// Maximum size of all disks together. It is more than a save can contain, but fits in memory.
+const TOTAL_DISK_BYTES_MAX: u64 = 64 << 20;
 
-/// Rejects disks that would need much more memory than the save has bytes.
-pub(super) fn check_size<'a>(nodes: impl Iterator<Item = &'a NodeFile>) -> Result<(), SaveProblem> {
-    let files = nodes
-        .filter_map(|node| node.disk.as_ref())
-        .flat_map(|disk| disk.files.iter());
-    let total = files.map(longest).fold(0, u64::saturating_add);
+/// A node's disk, and how much of its write-ahead log is durable.
+pub(super) struct NodeDisk {
+    pub(super) image: DiskImage,
+    /// Durable length of the log's last file.
+    pub(super) synced_bytes: u64,
+}
+
+/// Rejects disks that would need too much memory. A pending write or resize takes only a few bytes
+/// in the save, but can make a file arbitrarily long.
+pub(super) fn check_total_size<'a>(nodes: impl Iterator<Item = &'a NodeFile>) -> Result<(), SaveProblem> {
+    let disks = nodes.filter_map(|node| node.disk.as_ref());
+    let files = disks.flat_map(|disk| disk.files.iter());
+    let total_bytes = files.map(max_file_length).fold(0, u64::saturating_add);
     ensure(
-        total <= DISKS_MOST,
-        format!("the disks hold more than {} MiB", DISKS_MOST >> 20),
+        total_bytes <= TOTAL_DISK_BYTES_MAX,
+        format!("the disks hold more than {} MiB", TOTAL_DISK_BYTES_MAX >> 20),
     )
 }
 
-fn longest(file: &FileImage) -> u64 {
-    let ends = file.unsynced.iter().map(|change| match &change.op {
-        FileOp::Write { offset, bytes } => offset.saturating_add(bytes.len() as u64),
-        FileOp::SetLen(len) => *len,
-    });
-    ends.fold(file.durable.len() as u64, u64::max)
-}
-
-/// Returns a node's disk, and the durable length of the log's last file. If the save contains a
-/// disk, it must have the same term, vote, snapshot and log as the save. Otherwise a disk is created
-/// from them.
-pub(super) fn disk_of(
-    state: Condition,
-    (disk, synced): (Option<DiskImage>, u64),
-    persistent: &Persistent,
-    id: NodeId,
-    image: &WorldImage,
-) -> Result<(DiskImage, u64), SaveProblem> {
-    let Some(disk) = disk else {
-        let made = image.prepared_disk(id, persistent.clone());
-        return match made {
-            Ok((disk, wal)) => Ok((disk, wal.synced)),
-            Err(error) => Err(SaveProblem(format!("no disk can be made from its log: {error}"))),
+/// Returns the greatest length that a file reaches while its unsynced changes are applied.
+fn max_file_length(file: &FileImage) -> u64 {
+    let mut max_length = file.durable.len() as u64;
+    for change in &file.unsynced {
+        let end = match &change.op {
+            FileOp::Write { offset, bytes } => offset.saturating_add(bytes.len() as u64),
+            FileOp::SetLen(length) => *length,
         };
-    };
-    let settings = image.node_settings(id, Incarnation::default());
-    let restored = SimulatedDisk::restore(disk.clone())
-        .map_err(|error| SaveProblem(format!("its disk can't be: {error}")))?;
-    match node::inspect(&settings, &restored) {
-        Ok(found) if is_same(&found, persistent) => {}
-        Ok(_) => {
-            let what = "its disk does not hold this term, vote, snapshot and log; \
-                        delete its `disk:` to have one made from them";
-            return Err(SaveProblem::new(what));
-        }
-        // A stopped node can have a disk from which it can't start.
-        Err(_) if state == Condition::Down && is_nothing(persistent) => {}
-        Err(error) => {
-            let what =
-                format!("its disk can't be read ({error}); delete its `disk:` to have one made from its log");
-            return Err(SaveProblem::new(what));
-        }
+        max_length = max_length.max(end);
     }
-    Ok((disk, synced))
+    max_length
 }
 
-fn is_same(found: &Recovered, persistent: &Persistent) -> bool {
-    let log = &persistent.log;
-    found.metadata == persistent.metadata
-        && found.snapshot == persistent.snapshot
-        && found.base == log.base()
-        && found.entries.iter().eq(log.iter())
+/// Takes the node's disk out of `file` and checks that it holds `persistent`. If the save has no
+/// disk, creates one from `persistent`.
+pub(super) fn take_or_create_disk(
+    id: NodeId,
+    file: &mut NodeFile,
+    persistent: &Persistent,
+    world: &WorldImage,
+) -> Result<NodeDisk, SaveProblem> {
+    if let Some(image) = file.disk.take() {
+        check_disk_contents(id, &image, file.state, persistent, world)?;
+        return Ok(NodeDisk {
+            image,
+            synced_bytes: file.counters.synced_bytes,
+        });
+    }
+
+    match world.prepared_disk(id, persistent.clone()) {
+        Ok((image, wal)) => Ok(NodeDisk {
+            image,
+            synced_bytes: wal.synced,
+        }),
+        Err(error) => Err(SaveProblem(format!("no disk can be made from its log: {error}"))),
+    }
 }
 
-fn is_nothing(persistent: &Persistent) -> bool {
-    let is_new = persistent.metadata == Metadata::default();
-    is_new && persistent.log.is_empty() && persistent.snapshot.is_none()
+/// Checks that recovering from `disk` yields the term, vote, snapshot and log that the save states.
+fn check_disk_contents(
+    id: NodeId,
+    disk: &DiskImage,
+    condition: Condition,
+    expected: &Persistent,
+    world: &WorldImage,
+) -> Result<(), SaveProblem> {
+    let settings = world.node_settings(id, Incarnation::default());
+    let restored_disk = SimulatedDisk::restore(disk.clone())
+        .map_err(|error| SaveProblem(format!("its disk can't be: {error}")))?;
+
+    match node::inspect(&settings, &restored_disk) {
+        Ok(recovered) => ensure(
+            matches_persistent_state(&recovered, expected),
+            "its disk does not hold this term, vote, snapshot and log; \
+             delete its `disk:` to have one made from them",
+        ),
+        // A stopped node may have an unreadable disk. The save then has no term, vote or log.
+        Err(_) if condition == Condition::Down && is_empty_state(expected) => Ok(()),
+        Err(error) => Err(SaveProblem(format!(
+            "its disk can't be read ({error}); delete its `disk:` to have one made from its log"
+        ))),
+    }
+}
+
+fn matches_persistent_state(recovered: &Recovered, persistent: &Persistent) -> bool {
+    recovered.metadata == persistent.metadata
+        && recovered.snapshot == persistent.snapshot
+        && recovered.base == persistent.log.base()
+        && recovered.entries.iter().eq(persistent.log.iter())
+}
+
+/// Returns true if the node is in term 0, and has no vote, log or snapshot.
+fn is_empty_state(persistent: &Persistent) -> bool {
+    persistent.metadata == Metadata::default() && persistent.log.is_empty() && persistent.snapshot.is_none()
 }

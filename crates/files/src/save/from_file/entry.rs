@@ -6,39 +6,40 @@ use raft_consensus::types::{
     Configuration, Entries, Entry, LogPosition, NodeId, Payload, SerialNumber, SessionCommand, Term,
 };
 
-use super::{MemberCount, SaveProblem, each_once, each_pair_once, ensure};
+use super::{MemberCount, SaveProblem, collect_unique_map, collect_unique_set, ensure};
 use crate::save::format::{ConfigurationFile, EntryFile, PayloadFile, SessionCommandFile};
 use crate::save::scalar::List;
 
-/// Converts the entries after a position. Terms must be at least 1 and must not decrease.
-pub(in crate::save) fn entries_of<const MOST: usize>(
-    files: List<EntryFile, MOST>,
-    previous: LogPosition,
+/// Converts the entries that follow `base` in a log. Terms must be at least 1, and never decrease.
+pub(in crate::save) fn build_entries<const LIMIT: usize>(
+    files: List<EntryFile, LIMIT>,
+    base: LogPosition,
 ) -> Result<Entries, SaveProblem> {
-    let first = previous.index.next();
-    let mut before = previous;
+    let first_index = base.index.next();
+    let mut previous = base;
     let mut entries = Vec::new();
     for EntryFile { term, payload } in files {
-        let here = LogPosition::new(before.index.next(), term);
+        let index = previous.index.next();
         ensure(
-            here.term >= before.term,
+            term >= previous.term,
             format!(
-                "terms in a log never go down, but entry {} is of term {} and entry {} of term {}",
-                before.index, before.term, here.index, here.term
+                "terms in a log never go down, but entry {} is of term {} and entry {index} of term {term}",
+                previous.index, previous.term
             ),
         )?;
         ensure(
-            here.term > Term::default(),
-            format!("entry {} is of term 0, and terms begin with 1", here.index),
+            term > Term::default(),
+            format!("entry {index} is of term 0, and terms begin with 1"),
         )?;
+
         let payload = match payload {
-            PayloadFile::Members(members) => Payload::Configuration(configuration_of(&members)?.into()),
+            PayloadFile::Members(members) => Payload::Configuration(build_configuration(&members)?.into()),
             PayloadFile::Other(payload) => payload,
         };
         entries.push(Entry { term, payload });
-        before = here;
+        previous = LogPosition::new(index, term);
     }
-    Ok(Entries::new(first, entries))
+    Ok(Entries::new(first_index, entries))
 }
 
 impl From<SessionCommandFile> for SessionCommand {
@@ -52,46 +53,58 @@ impl From<SessionCommandFile> for SessionCommand {
     }
 }
 
-/// Converts a configuration. Each server must be possible, and must be listed once.
-pub(in crate::save) fn configuration_of(file: &ConfigurationFile) -> Result<Configuration, SaveProblem> {
-    let ids = |ids: &[NodeId]| -> Result<BTreeSet<NodeId>, SaveProblem> {
-        let ids = ids.iter().copied().map(MemberCount::possible);
-        each_once(ids, |id| format!("{id} is twice in a configuration"))
+/// Validates and converts a configuration, e.g. `(voters: [1, 2, 3], learners: [4])`.
+pub(in crate::save) fn build_configuration(file: &ConfigurationFile) -> Result<Configuration, SaveProblem> {
+    let voters = build_member_set(&file.voters)?;
+    let outgoing = match &file.outgoing {
+        Some(ids) => Some(build_member_set(ids)?),
+        None => None,
     };
-    let joined = file.joined.iter();
-    let joined = joined.map(|(token, id)| Ok((*token, MemberCount::possible(*id)?)));
-    let mut configuration = Configuration {
-        voters: ids(&file.voters)?,
-        outgoing: file.outgoing.as_ref().map(|outgoing| ids(outgoing)).transpose()?,
-        learners: ids(&file.learners)?,
-        last_id: NodeId::default(),
-        joined: each_pair_once(joined, |token| {
-            format!("two servers joined with the token {token}")
-        })?,
-    };
+    let learners = build_member_set(&file.learners)?;
+    let joined_pairs = file
+        .joined
+        .iter()
+        .map(|&(token, id)| Ok((token, MemberCount::check_possible_id(id)?)));
+    let joined = collect_unique_map(joined_pairs, |token| {
+        format!("two servers joined with the token {token}")
+    })?;
+
+    ensure(!voters.is_empty(), "a configuration needs at least one voter")?;
     ensure(
-        !configuration.voters.is_empty(),
-        "a configuration needs at least one voter",
-    )?;
-    ensure(
-        configuration.voters.is_disjoint(&configuration.learners),
+        voters.is_disjoint(&learners),
         "in a configuration a server is a voter or a learner, not both",
     )?;
-    let highest = highest_id(&configuration);
-    configuration.last_id = file.last_id.unwrap_or(highest);
+
+    // `last_id` is set afterwards, because its default and its minimum depend on the other fields.
+    let mut configuration = Configuration {
+        voters,
+        outgoing,
+        learners,
+        last_id: NodeId::default(),
+        joined,
+    };
+    let highest_id = highest_node_id(&configuration);
+    configuration.last_id = file.last_id.unwrap_or(highest_id);
     ensure(
-        configuration.last_id >= highest,
+        configuration.last_id >= highest_id,
         format!(
             "`last_id` is the highest id ever given: {} at least",
-            highest.number()
+            highest_id.number()
         ),
     )?;
     Ok(configuration)
 }
 
-/// Returns the highest ID in a configuration.
-pub(in crate::save) fn highest_id(configuration: &Configuration) -> NodeId {
-    let joined = configuration.joined.values().copied();
-    let named = configuration.members().into_iter().chain(joined);
-    named.max().unwrap_or_default()
+/// Collects the voters or the learners of a configuration. Rejects duplicates, and IDs beyond the
+/// maximum cluster size.
+fn build_member_set(ids: &[NodeId]) -> Result<BTreeSet<NodeId>, SaveProblem> {
+    let checked_ids = ids.iter().copied().map(MemberCount::check_possible_id);
+    collect_unique_set(checked_ids, |id| format!("{id} is twice in a configuration"))
+}
+
+/// Returns the highest ID among a configuration's members and the servers that have joined.
+pub(in crate::save) fn highest_node_id(configuration: &Configuration) -> NodeId {
+    let member_ids = configuration.members().into_iter();
+    let joined_ids = configuration.joined.values().copied();
+    member_ids.chain(joined_ids).max().unwrap_or_default()
 }

@@ -8,243 +8,298 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, Payload, ProposalId, 
 use raft_consensus::{Log, Persistent, RoleName};
 use raft_simulator::playground::{BacklogImage, Condition, DiskSettings, MessageId, NodeImage, WorldImage};
 
-use super::disk::disk_of;
-use super::entry::entries_of;
+use super::disk::take_or_create_disk;
+use super::entry::build_entries;
 use super::process::NodeProcessImageBuilder;
-use super::route::{gossip_of, routes_of};
-use super::snapshot::snapshot_of;
+use super::route::{build_routes, schedule_next_gossip};
+use super::snapshot::build_snapshot;
 use super::{EventOrderCounter, MemberCount, SaveProblem, ensure};
 use crate::language::typed_logs::{TypedLogEntry, TypedLogRow, TypedLogs};
 use crate::save::format::{EntryFile, NodeFile, PayloadFile};
 use crate::save::scalar::neutralised;
 
-/// Returns a node's term. By default it is that of the last entry, but at least 1 for candidates
-/// and leaders.
-pub(super) fn term_of(file: &NodeFile) -> Term {
-    let least = match file.role {
+/// Returns a node's current term. It defaults to the term of the last entry in the log or snapshot,
+/// but to at least 1 for candidates and leaders.
+pub(super) fn resolve_current_term(file: &NodeFile) -> Term {
+    if let Some(term) = file.term {
+        return term;
+    }
+
+    let last_entry_term = match (file.log.last(), &file.snapshot) {
+        (Some(entry), _) => entry.term,
+        (None, Some(snapshot)) => snapshot.last.term,
+        (None, None) => Term::default(),
+    };
+    let min_term = match file.role {
         RoleName::Follower | RoleName::PreCandidate => Term::default(),
         RoleName::Candidate | RoleName::Leader => Term::new(1),
     };
-    let snapshot = file.snapshot.as_ref();
-    let of_snapshot = snapshot.map_or(Term::default(), |snapshot| snapshot.last.term);
-    let of_log = file.log.last().map_or(of_snapshot, |entry| entry.term);
-    file.term.unwrap_or(of_log.max(least))
+    last_entry_term.max(min_term)
 }
 
-/// Returns the nodes of typed logs. As in exams, a server without a term is in the last one that had a leader.
-pub(super) fn of_board(logs: &TypedLogs) -> Vec<NodeFile> {
-    let led = |row: &TypedLogRow| row.last().0.max(row.term.filter(|_| row.leads).unwrap_or(0));
-    let last_term = logs.rows.iter().map(led).max().unwrap_or(0);
+/// Converts typed logs, e.g. `1 1 2 / 1`, to one node per row. As in exam questions, a server
+/// without a stated term is in the latest term that had a leader.
+pub(super) fn typed_logs_to_node_files(logs: &TypedLogs) -> Vec<NodeFile> {
+    let default_term = latest_term_with_leader(logs);
+    logs.rows
+        .iter()
+        .map(|row| typed_row_to_node_file(row, default_term))
+        .collect()
+}
 
-    let node = |row: &TypedLogRow| {
-        let entry = |entry: &TypedLogEntry| EntryFile {
-            term: Term::new(entry.term),
-            payload: PayloadFile::Other(match &entry.command {
-                Some(command) => Payload::Command(command.clone().into()),
-                None => Payload::Noop,
-            }),
-        };
-        NodeFile {
-            state: if row.is_down {
-                Condition::Down
-            } else {
-                Condition::Up
-            },
-            term: Some(Term::new(row.term.unwrap_or(last_term))),
-            role: if row.leads {
-                RoleName::Leader
-            } else {
-                RoleName::Follower
-            },
-            log: row.entries.iter().map(entry).collect(),
-            commit: LogIndex::new(row.commit.filter(|_| !row.is_down).unwrap_or(0)),
-            ..NodeFile::default()
+/// Returns the latest term that is known to have had a leader: either a log ends with an entry of
+/// that term, or a row is marked as its leader.
+fn latest_term_with_leader(logs: &TypedLogs) -> u64 {
+    let mut latest_term = 0;
+    for row in &logs.rows {
+        let (last_entry_term, _) = row.last();
+        latest_term = latest_term.max(last_entry_term);
+
+        if row.leads
+            && let Some(leader_term) = row.term
+        {
+            latest_term = latest_term.max(leader_term);
         }
+    }
+    latest_term
+}
+
+fn typed_row_to_node_file(row: &TypedLogRow, default_term: u64) -> NodeFile {
+    let state = if row.is_down {
+        Condition::Down
+    } else {
+        Condition::Up
     };
-    logs.rows.iter().map(node).collect()
+    let role = if row.leads {
+        RoleName::Leader
+    } else {
+        RoleName::Follower
+    };
+    // The commit index is volatile, so a node that is down has lost it.
+    let commit = if row.is_down { 0 } else { row.commit.unwrap_or(0) };
+
+    NodeFile {
+        state,
+        term: Some(Term::new(row.term.unwrap_or(default_term))),
+        role,
+        log: row.entries.iter().map(typed_entry_to_entry_file).collect(),
+        commit: LogIndex::new(commit),
+        ..NodeFile::default()
+    }
 }
 
-/// Returns the messages that wait for frozen nodes.
-pub(super) fn waiting_messages(nodes: &BTreeMap<NodeId, NodeFile>) -> BTreeSet<MessageId> {
-    let backlogs = nodes.values().flat_map(|node| node.backlog.iter());
-    let messages = backlogs.filter_map(|waiting| match waiting {
-        BacklogImage::Message(id) => Some(*id),
-        _ => None,
-    });
-    messages.collect()
+/// Converts an entry of typed logs. An entry without a command is a no-op.
+fn typed_entry_to_entry_file(entry: &TypedLogEntry) -> EntryFile {
+    let payload = match &entry.command {
+        Some(command) => Payload::Command(command.clone().into()),
+        None => Payload::Noop,
+    };
+    EntryFile {
+        term: Term::new(entry.term),
+        payload: PayloadFile::Other(payload),
+    }
 }
 
-/// Returns the IDs of all client requests that a node knows.
-pub(super) fn proposals_of(node: &NodeImage) -> Vec<ProposalId> {
+/// Returns the IDs of the messages that wait in the backlog of a frozen node.
+pub(super) fn collect_backlogged_messages(nodes: &BTreeMap<NodeId, NodeFile>) -> BTreeSet<MessageId> {
+    let mut message_ids = BTreeSet::new();
+    for event in nodes.values().flat_map(|node| node.backlog.iter()) {
+        if let BacklogImage::Message(id) = event {
+            message_ids.insert(*id);
+        }
+    }
+    message_ids
+}
+
+/// Returns the IDs of a node's pending client requests: its proposals, its reads, the requests that
+/// it forwarded, and the proposals in its backlog.
+pub(super) fn collect_request_ids(node: &NodeImage) -> Vec<ProposalId> {
     let Some(process) = &node.process else {
         return Vec::new();
     };
-    let open = process.memory.proposals.iter().map(|(_, _, id)| *id);
-    let reads = process.memory.reads.iter().map(|(id, _, _)| *id);
-    let backlog = process.frozen.iter().flatten();
-    let waiting = backlog.filter_map(|waiting| match waiting {
-        BacklogImage::Proposal(id, _) => Some(*id),
-        _ => None,
-    });
-    let passed_on = process
-        .memory
-        .state
-        .volatile
-        .passed_on
-        .iter()
-        .map(|passed_on| passed_on.id);
-    open.chain(reads).chain(passed_on).chain(waiting).collect()
+    let memory = &process.memory;
+
+    let mut request_ids = Vec::new();
+    request_ids.extend(memory.proposals.iter().map(|(_, _, id)| *id));
+    request_ids.extend(memory.reads.iter().map(|(id, _, _)| *id));
+    request_ids.extend(memory.state.volatile.passed_on.iter().map(|request| request.id));
+
+    if let Some(backlog) = &process.frozen {
+        for event in backlog {
+            if let BacklogImage::Proposal(id, _) = event {
+                request_ids.push(*id);
+            }
+        }
+    }
+    request_ids
 }
 
-/// Converts a node. The rest of the world must be complete, except the nodes.
-pub(super) fn node_of(
+/// Validates and converts a node. `image` supplies the defaults, and may have placeholder nodes.
+pub(super) fn build_node(
     id: NodeId,
     mut file: NodeFile,
     image: &WorldImage,
     members: MemberCount,
-    orders: &mut EventOrderCounter,
+    order_counter: &mut EventOrderCounter,
 ) -> Result<NodeImage, SaveProblem> {
-    check_role(&file)?;
-    let metadata = metadata_of(id, &file, members)?;
-    let persistent = persistent_of(metadata, &mut file, image)?;
-    check_term(metadata.term, persistent.log.last_position())?;
-    let (routes, gossip) = (routes_of(id, &file, image)?, gossip_of(id, &file, image, orders)?);
-    let (moves, clock, counters, failure) = (file.moves, file.clock, file.counters, file.failure.take());
-    let disk = (file.disk.take(), counters.synced_bytes);
-    let (disk, synced) = disk_of(file.state, disk, &persistent, id, image)?;
+    check_fields_fit_role_and_state(&file)?;
+
+    let metadata = resolve_term_and_vote(id, &file, members)?;
+    let persistent = take_persistent_state(metadata, &mut file, image)?;
+    check_term_not_behind_log(metadata.term, persistent.log.last_position())?;
+
+    let routes = build_routes(id, &file, image)?;
+    let gossip = schedule_next_gossip(id, &file, image, order_counter)?;
+    let disk = take_or_create_disk(id, &mut file, &persistent, image)?;
     let disk_settings = file.disk_settings.map(DiskSettings::try_from).transpose()?;
-    let process = match file.state {
-        Condition::Down => None,
-        Condition::Up | Condition::Frozen => {
-            let builder = NodeProcessImageBuilder {
-                id,
-                image,
-                now: clock.at(image.now),
-                members,
-                persistent,
-            };
-            Some(builder.process(file, synced, orders)?)
-        }
-    };
-    Ok(NodeImage {
+
+    let mut node = NodeImage {
         id,
-        incarnation: counters.starts,
-        started: counters.started,
-        clock,
-        attempt: counters.timeouts,
-        moves,
+        incarnation: file.counters.starts,
+        started: file.counters.started,
+        clock: file.clock,
+        attempt: file.counters.timeouts,
+        moves: file.moves,
         routes,
         gossip,
-        gossips: counters.gossips,
-        disk,
+        gossips: file.counters.gossips,
+        disk: disk.image,
         disk_settings,
-        syncs_begun: counters.syncs,
-        last_sync_due: counters.last_sync_due,
-        process,
-        failure: failure.map(|text| neutralised(&text)),
-    })
+        syncs_begun: file.counters.syncs,
+        last_sync_due: file.counters.last_sync_due,
+        process: None,
+        failure: file.failure.as_deref().map(neutralised),
+    };
+
+    // Only a running or frozen node has a process with in-memory state.
+    if file.state != Condition::Down {
+        let builder = NodeProcessImageBuilder {
+            id,
+            image,
+            now: file.clock.at(image.now),
+            members,
+            persistent,
+        };
+        node.process = Some(builder.build_process(file, disk.synced_bytes, order_counter)?);
+    }
+    Ok(node)
 }
 
-/// Returns the term, vote, snapshot and log. By default the log begins after the snapshot.
-fn persistent_of(
+/// Moves the snapshot and the log out of `file`, and combines them with the term and vote in
+/// `metadata`. By default the log starts right after the snapshot.
+fn take_persistent_state(
     metadata: Metadata,
     file: &mut NodeFile,
     image: &WorldImage,
 ) -> Result<Persistent, SaveProblem> {
-    let snapshot = file.snapshot.take();
-    let snapshot = snapshot
-        .map(|snapshot| snapshot_of(&snapshot, image))
-        .transpose()?;
-    let last = snapshot
+    let snapshot = match file.snapshot.take() {
+        Some(snapshot_file) => Some(build_snapshot(&snapshot_file, image)?),
+        None => None,
+    };
+
+    // The log may overlap the snapshot, but there must be no gap between them.
+    let snapshot_end = snapshot
         .as_ref()
         .map_or(LogPosition::GENESIS, |snapshot| snapshot.last);
-    let base = file.base.unwrap_or(last);
+    let base = file.base.unwrap_or(snapshot_end);
     ensure(
-        base.index <= last.index,
+        base.index <= snapshot_end.index,
         "its log does not begin with entry 1, and it has no snapshot of the entries before",
     )?;
-    let entries = entries_of(std::mem::take(&mut file.log), base)?;
-    let configuration = match &snapshot {
+    let entries = build_entries(std::mem::take(&mut file.log), base)?;
+
+    // A compacted log starts with the snapshot's configuration, a full log with the founding one.
+    let base_configuration = match &snapshot {
         Some(snapshot) if base.index > LogIndex::GENESIS => Arc::clone(&snapshot.configuration),
         Some(_) | None => Arc::new(image.configuration()),
     };
     Ok(Persistent {
         metadata,
-        log: Log::recovered(base, configuration, entries),
+        log: Log::recovered(base, base_configuration, entries),
         snapshot,
     })
 }
 
-/// Checks that fields for one role or state are not used with another one.
-fn check_role(file: &NodeFile) -> Result<(), SaveProblem> {
-    let is = |role| file.role == role;
-    let is_down = file.state == Condition::Down;
-    let has_memory = file.commit > LogIndex::GENESIS
+/// Rejects fields that make no sense for the node's role or state, e.g. `peers` on a follower.
+fn check_fields_fit_role_and_state(file: &NodeFile) -> Result<(), SaveProblem> {
+    let has_pending_writes = !file.writes.is_empty() || !file.held.is_empty();
+    let has_volatile_state = file.role != RoleName::Follower
+        || file.commit > LogIndex::GENESIS
         || file.applied.is_some()
         || file.durable.is_some()
         || file.timer.is_some()
         || file.taking.is_some()
         || !file.proposals.is_empty();
-    let has_writes = !file.writes.is_empty() || !file.held.is_empty();
-    let checks = [
-        (
-            !(is_down && (has_memory || has_writes || !is(RoleName::Follower))),
+    if file.state == Condition::Down {
+        ensure(
+            !has_volatile_state && !has_pending_writes,
             "a node that is down has only what is on its disk: term, vote, snapshot and log",
-        ),
-        (
-            is(RoleName::Follower) || (file.leader.is_none() && file.incoming.is_none()),
+        )?;
+    }
+
+    if file.role != RoleName::Follower {
+        ensure(
+            file.leader.is_none() && file.incoming.is_none(),
             "only a follower has a `leader` and an `incoming` snapshot",
-        ),
-        (
-            is(RoleName::Candidate)
-                || is(RoleName::PreCandidate)
-                || (file.granted.is_none() && file.refused.is_empty()),
+        )?;
+    }
+    if !matches!(file.role, RoleName::Candidate | RoleName::PreCandidate) {
+        ensure(
+            file.granted.is_none() && file.refused.is_empty(),
             "only a candidate has `granted` and `refused` votes",
-        ),
-        (
-            is(RoleName::Leader) || (file.peers.is_empty() && file.transfer.is_none()),
+        )?;
+    }
+    if file.role != RoleName::Leader {
+        ensure(
+            file.peers.is_empty() && file.transfer.is_none(),
             "only a leader has `peers` and a `transfer`",
-        ),
-        (
-            is(RoleName::Leader) || (file.next.is_none() && file.matched.is_none()),
+        )?;
+        ensure(
+            file.next.is_none() && file.matched.is_none(),
             "only a leader has nextIndex and matchIndex",
-        ),
-        (
-            file.state == Condition::Frozen || file.backlog.is_empty(),
-            "only a frozen node has a `backlog`",
-        ),
-        (
-            file.disk.is_some() || !has_writes,
+        )?;
+    }
+
+    if file.state != Condition::Frozen {
+        ensure(file.backlog.is_empty(), "only a frozen node has a `backlog`")?;
+    }
+    if has_pending_writes {
+        ensure(
+            file.disk.is_some(),
             "its `writes` and `held` go with its `disk:`; delete them too",
-        ),
-    ];
-    checks
-        .into_iter()
-        .try_for_each(|(holds, what)| ensure(holds, what))
+        )?;
+    }
+    Ok(())
 }
 
-fn metadata_of(id: NodeId, file: &NodeFile, members: MemberCount) -> Result<Metadata, SaveProblem> {
-    let default = match file.role {
-        RoleName::Follower | RoleName::PreCandidate => None,
-        RoleName::Candidate | RoleName::Leader => Some(id),
+/// Returns a node's current term and vote. By default, a candidate or leader has voted for itself.
+fn resolve_term_and_vote(id: NodeId, file: &NodeFile, members: MemberCount) -> Result<Metadata, SaveProblem> {
+    let is_candidate_or_leader = matches!(file.role, RoleName::Candidate | RoleName::Leader);
+    let vote = match file.vote {
+        Some(candidate) => Some(members.check_id(candidate)?),
+        None if is_candidate_or_leader => Some(id),
+        None => None,
     };
-    let vote = file.vote.map(|vote| members.node(vote)).transpose()?;
-    // With a rule that was broken on purpose, a candidate can have another vote. In a save without
-    // disk, which a person wrote, that is a mistake.
-    ensure(
-        file.disk.is_some() || default.is_none() || vote.is_none_or(|vote| vote == id),
-        "a leader or candidate has voted for itself",
-    )?;
+
+    // If a rule is broken on purpose, a candidate can have voted for another node. But a save
+    // without a disk is hand-written, and there such a vote is a mistake.
+    let is_hand_written = file.disk.is_none();
+    if is_hand_written && is_candidate_or_leader {
+        ensure(vote == Some(id), "a leader or candidate has voted for itself")?;
+    }
+
     Ok(Metadata {
-        term: term_of(file),
-        vote: vote.or(default),
+        term: resolve_current_term(file),
+        vote,
     })
 }
 
-fn check_term(term: Term, last: LogPosition) -> Result<(), SaveProblem> {
-    let sentence = format!(
-        "its current term is {term}, but entry {} of its log has the higher term {}",
-        last.index, last.term
-    );
-    ensure(last.term <= term, sentence)
+fn check_term_not_behind_log(current_term: Term, last_entry: LogPosition) -> Result<(), SaveProblem> {
+    ensure(
+        last_entry.term <= current_term,
+        format!(
+            "its current term is {current_term}, but entry {} of its log has the higher term {}",
+            last_entry.index, last_entry.term
+        ),
+    )
 }

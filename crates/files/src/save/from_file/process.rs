@@ -1,4 +1,4 @@
-//! Converts the memory of a running node.
+//! Converts the in-memory state of a running or frozen node.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -13,13 +13,13 @@ use raft_server::node;
 use raft_server::storage::wal::WalImage;
 use raft_simulator::playground::{BacklogImage, Condition, ProcessImage, Timer, TimerImage, WorldImage};
 
-use super::snapshot::incoming_of;
-use super::{EventOrderCounter, MemberCount, SaveProblem, ensure, ensure_to_come};
+use super::snapshot::build_incoming_snapshot;
+use super::{EventOrderCounter, MemberCount, SaveProblem, ensure, ensure_not_in_past};
 use crate::save::format::{FollowerProgressFile, HeldMessageFile, NodeFile, ReplicationStateFile};
 use crate::save::scalar::Seconds;
 use crate::save::seconds;
 
-/// Data for the memory of a running node.
+/// Builds the in-memory state of a running or frozen node, once its persistent state is known.
 pub(super) struct NodeProcessImageBuilder<'a> {
     pub(super) id: NodeId,
     pub(super) image: &'a WorldImage,
@@ -30,23 +30,29 @@ pub(super) struct NodeProcessImageBuilder<'a> {
 }
 
 impl NodeProcessImageBuilder<'_> {
-    pub(super) fn process(
+    /// Validates and converts the node's role, volatile state, timer and pending work.
+    /// `synced_bytes` is the durable length of the log's last file.
+    pub(super) fn build_process(
         self,
         file: NodeFile,
-        synced: u64,
-        orders: &mut EventOrderCounter,
+        synced_bytes: u64,
+        order_counter: &mut EventOrderCounter,
     ) -> Result<ProcessImage, SaveProblem> {
-        let role = self.role(&file)?;
-        let volatile = self.volatile(&file)?;
-        let timer = self.timer(&file, orders)?;
-        let held = file.held.into_iter().map(|held| self.held(held));
-        let held = held.collect::<Result<_, SaveProblem>>()?;
-        let proposals = file.proposals.iter();
-        let writes = file.writes.into_iter().map(|(_, write)| write);
+        let role = self.build_role(&file)?;
+        let volatile = self.build_volatile_state(&file)?;
+        let timer = self.build_timer(&file, order_counter)?;
+        let held_messages = file
+            .held
+            .into_iter()
+            .map(|message| self.build_held_message(message))
+            .collect::<Result<_, SaveProblem>>()?;
+
         let memory = node::NodeImage {
-            wal: WalImage { synced },
-            held,
-            proposals: proposals
+            wal: WalImage { synced: synced_bytes },
+            held: held_messages,
+            proposals: file
+                .proposals
+                .iter()
                 .map(|proposal| (proposal.index, proposal.term, proposal.id))
                 .collect(),
             executed_again: file.executed_again.0,
@@ -60,133 +66,172 @@ impl NodeProcessImageBuilder<'_> {
                 role,
             },
         };
+
+        let is_frozen = file.state == Condition::Frozen;
         Ok(ProcessImage {
             memory,
-            writes: writes.collect(),
+            writes: file.writes.into_iter().map(|(_, write)| write).collect(),
             timer,
             snapshot_due: file.taking_due,
             waits_due: file.waits_due,
-            frozen: (file.state == Condition::Frozen).then_some(file.backlog.0),
+            frozen: is_frozen.then_some(file.backlog.0),
         })
     }
 
-    fn role(&self, file: &NodeFile) -> Result<Role, SaveProblem> {
-        let granted = || file.granted.clone().unwrap_or_else(|| BTreeSet::from([self.id]));
-        self.members
-            .check(file.granted.iter().flatten().chain(&file.refused))?;
-        self.members.check(&file.leader)?;
+    /// Builds the node's role with the state that belongs to it.
+    fn build_role(&self, file: &NodeFile) -> Result<Role, SaveProblem> {
+        if let Some(voters) = &file.granted {
+            self.members.check_ids(voters)?;
+        }
+        self.members.check_ids(&file.refused)?;
+        self.members.check_ids(&file.leader)?;
+
+        // By default, a candidate has only its own vote.
+        let granted_votes = || file.granted.clone().unwrap_or_else(|| BTreeSet::from([self.id]));
         Ok(match file.role {
             RoleName::Follower => Role::Follower(Follower {
                 leader: file.leader,
-                incoming: file.incoming.as_ref().map(incoming_of).transpose()?,
+                incoming: file.incoming.as_ref().map(build_incoming_snapshot).transpose()?,
             }),
             RoleName::PreCandidate => Role::PreCandidate(PreCandidate {
-                granted: granted(),
+                granted: granted_votes(),
                 refused: file.refused.clone(),
             }),
             RoleName::Candidate => Role::Candidate(Candidate {
-                granted: granted(),
+                granted: granted_votes(),
                 refused: file.refused.clone(),
             }),
-            RoleName::Leader => Role::Leader(Leader {
-                peers: self.peers(&self.peer_files(file)?)?,
-                transfer: self.transfer(file.transfer)?,
-                catching_up: self.catching_up(&file.peers)?,
-                uncommitted: self.uncommitted(file.commit),
-                reading: self.reading(file)?,
-                served: self.served(file)?,
-                stamped: file.stamped,
-            }),
+            RoleName::Leader => Role::Leader(self.build_leader(file)?),
         })
     }
 
-    fn transfer(&self, transfer: Option<Transfer>) -> Result<Option<Transfer>, SaveProblem> {
-        let target = transfer.map(|transfer| transfer.target);
-        self.members.check(&target)?;
-        ensure(target != Some(self.id), "it can't hand over to itself")?;
-        Ok(transfer)
+    fn build_leader(&self, file: &NodeFile) -> Result<Leader, SaveProblem> {
+        let follower_files = self.collect_follower_files(file)?;
+        let peers = self.build_follower_progress(&follower_files)?;
+        if let Some(transfer) = file.transfer {
+            self.check_transfer_target(transfer)?;
+        }
+
+        Ok(Leader {
+            peers,
+            transfer: file.transfer,
+            catching_up: self.build_catch_up_rounds(&file.peers)?,
+            uncommitted: self.sum_uncommitted_weight(file.commit),
+            reading: self.build_read_state(file)?,
+            served: self.build_seen_requests(file)?,
+            stamped: file.stamped,
+        })
     }
 
-    /// Checks another node. It can be a member that has not started yet.
-    fn peer(&self, id: NodeId) -> Result<NodeId, SaveProblem> {
+    /// Checks that a leadership transfer goes to an existing node other than this one.
+    fn check_transfer_target(&self, transfer: Transfer) -> Result<(), SaveProblem> {
+        self.members.check_id(transfer.target)?;
+        ensure(transfer.target != self.id, "it can't hand over to itself")
+    }
+
+    /// Returns `id` if that node exists, or is a configured member that has not started yet.
+    fn check_peer_id(&self, id: NodeId) -> Result<NodeId, SaveProblem> {
         let is_member = self.persistent.log.configuration().is_member(id);
-        if is_member && MemberCount::possible(id).is_ok() {
+        if is_member && MemberCount::check_possible_id(id).is_ok() {
             Ok(id)
         } else {
-            self.members.node(id)
+            self.members.check_id(id)
         }
     }
 
-    /// Returns the total size of a leader's uncommitted entries, as the limits count it.
-    fn uncommitted(&self, commit: LogIndex) -> u64 {
-        let entries = self.persistent.log.iter().filter(|(index, _)| *index > commit);
-        entries
+    /// Returns the total size of the entries after `commit`, as the leader's limits count it.
+    fn sum_uncommitted_weight(&self, commit: LogIndex) -> u64 {
+        let uncommitted_entries = self.persistent.log.iter().filter(|(index, _)| *index > commit);
+        uncommitted_entries
             .map(|(_, entry)| entry.weight())
             .fold(0, u64::saturating_add)
     }
 
-    /// Returns a leader's rounds of heartbeats. By default the first one begins now.
-    fn reading(&self, file: &NodeFile) -> Result<Reading, SaveProblem> {
+    /// Returns a leader's heartbeat rounds, its lease, and the reads that wait for a round. By
+    /// default, the first round starts now.
+    fn build_read_state(&self, file: &NodeFile) -> Result<Reading, SaveProblem> {
         if let Some(reading) = &file.reading {
             let callers = reading.waiting.iter().map(|read| read.caller);
-            let remote: Vec<NodeId> = callers.filter_map(Caller::remote_node).collect();
-            self.members.check(&remote)?;
+            for remote_node in callers.filter_map(Caller::remote_node) {
+                self.members.check_id(remote_node)?;
+            }
             return Ok(reading.clone());
         }
-        let first = Round::new(1);
-        let is_asked = file
+
+        // Once the leader has asked a transfer target to campaign, it can't rely on a lease.
+        let first_round = Round::new(1);
+        let has_sent_timeout_now = file
             .transfer
             .is_some_and(|transfer| transfer.stage == TransferStage::Asked);
+        let lease = if has_sent_timeout_now {
+            Lease::Void
+        } else if self.image.settings.protections.lease {
+            Lease::From(first_round)
+        } else {
+            Lease::Off
+        };
+
         Ok(Reading {
-            round: first,
-            open: VecDeque::from([(first, self.now)]),
-            lease: match (is_asked, self.image.settings.protections.lease) {
-                (true, _) => Lease::Void,
-                (false, true) => Lease::From(first),
-                (false, false) => Lease::Off,
-            },
+            round: first_round,
+            open: VecDeque::from([(first_round, self.now)]),
+            lease,
             ..Reading::default()
         })
     }
 
-    fn served(&self, file: &NodeFile) -> Result<SeenRequests, SaveProblem> {
-        self.members
-            .check(file.served.iter().map(|(caller, _)| &caller.node))?;
+    /// Converts the requests that other nodes forwarded to this node, with their outcomes.
+    fn build_seen_requests(&self, file: &NodeFile) -> Result<SeenRequests, SaveProblem> {
+        for (caller, _) in file.served.iter() {
+            self.members.check_id(caller.node)?;
+        }
         Ok(SeenRequests::of(file.served.iter().copied()))
     }
 
-    fn passed_on(&self, file: &NodeFile) -> Result<VecDeque<ForwardedRequest>, SaveProblem> {
-        let own = self.persistent.metadata.term;
-        self.members
-            .check(file.passed_on.iter().map(|request| &request.to))?;
+    /// Converts the requests that this node forwarded to a leader, and that have no response yet.
+    fn build_forwarded_requests(&self, file: &NodeFile) -> Result<VecDeque<ForwardedRequest>, SaveProblem> {
+        let recipients = file.passed_on.iter().map(|request| &request.to);
+        self.members.check_ids(recipients)?;
+
+        let current_term = self.persistent.metadata.term;
         for request in file.passed_on.iter() {
             ensure(request.to != self.id, "it can't pass anything on to itself")?;
-            let term = request.term;
             ensure(
-                term <= own,
-                format!("it forwarded a request in term {term}, after its own, {own}"),
+                request.term <= current_term,
+                format!(
+                    "it forwarded a request in term {}, after its own, {current_term}",
+                    request.term
+                ),
             )?;
         }
         Ok(file.passed_on.iter().cloned().collect())
     }
 
-    /// Returns the catch-up rounds of the learners. By default the first one begins now.
-    fn catching_up(&self, files: &[FollowerProgressFile]) -> Result<BTreeMap<NodeId, CatchUp>, SaveProblem> {
-        let now = self.now;
-        let first = |learner: &NodeId| (*learner, CatchUp::first(self.persistent.log.last_index(), now));
-        let learners = self.persistent.log.configuration().learners.iter();
-        let mut rounds: BTreeMap<_, _> = learners.filter(|id| **id != self.id).map(first).collect();
-        for file in files {
-            let Some(round) = file.round else { continue };
-            let peer = self.peer(file.node)?;
-            ensure(round.round > 0, format!("{peer}'s rounds are numbered from 1"))?;
-            rounds.insert(peer, round);
+    /// Returns the current catch-up round of each learner.
+    fn build_catch_up_rounds(
+        &self,
+        followers: &[FollowerProgressFile],
+    ) -> Result<BTreeMap<NodeId, CatchUp>, SaveProblem> {
+        // By default, each learner starts its first round now.
+        let log = &self.persistent.log;
+        let mut rounds = BTreeMap::new();
+        for &learner in &log.configuration().learners {
+            if learner != self.id {
+                rounds.insert(learner, CatchUp::first(log.last_index(), self.now));
+            }
+        }
+
+        for follower in followers {
+            let Some(catch_up) = follower.round else { continue };
+            let peer = self.check_peer_id(follower.node)?;
+            ensure(catch_up.round > 0, format!("{peer}'s rounds are numbered from 1"))?;
+            rounds.insert(peer, catch_up);
         }
         Ok(rounds)
     }
 
-    /// Returns a leader's `peers`, also if they are written as two lists of indices.
-    fn peer_files(&self, file: &NodeFile) -> Result<Vec<FollowerProgressFile>, SaveProblem> {
+    /// Returns the saved progress of a leader's followers. It is written either as `peers`, or as
+    /// Figure 2's lists, e.g. `nextIndex: [4, 2], matchIndex: [3, 0]`.
+    fn collect_follower_files(&self, file: &NodeFile) -> Result<Vec<FollowerProgressFile>, SaveProblem> {
         if file.next.is_none() && file.matched.is_none() {
             return Ok(file.peers.to_vec());
         }
@@ -195,158 +240,226 @@ impl NodeProcessImageBuilder<'_> {
             "it has `peers`, so nextIndex and matchIndex belong in there",
         )?;
 
-        let others: Vec<NodeId> = self.persistent.log.configuration().peers_of(self.id).collect();
-        let mut lists = file.next.iter().chain(&file.matched);
-        ensure(
-            lists.all(|list| list.len() == others.len()),
-            format!(
-                "nextIndex and matchIndex need one number for each of the {} other servers",
-                others.len()
-            ),
-        )?;
+        let peer_ids: Vec<NodeId> = self.persistent.log.configuration().peers_of(self.id).collect();
+        for indices in [&file.next, &file.matched].into_iter().flatten() {
+            ensure(
+                indices.len() == peer_ids.len(),
+                format!(
+                    "nextIndex and matchIndex need one number for each of the {} other servers",
+                    peer_ids.len()
+                ),
+            )?;
+        }
 
-        let peer = |(place, node)| {
-            let matched = file.matched.as_ref().map(|list| list[place]);
-            let next = file.next.as_ref().map(|list| list[place]);
-            FollowerProgressFile::at(node, matched.unwrap_or_default(), next)
-        };
-        Ok(others.into_iter().enumerate().map(peer).collect())
+        let mut followers = Vec::new();
+        for (position, peer) in peer_ids.into_iter().enumerate() {
+            let match_index = file.matched.as_ref().map(|indices| indices[position]);
+            let next_index = file.next.as_ref().map(|indices| indices[position]);
+            followers.push(FollowerProgressFile::from_indices(
+                peer,
+                match_index.unwrap_or_default(),
+                next_index,
+            ));
+        }
+        Ok(followers)
     }
 
-    fn peers(&self, files: &[FollowerProgressFile]) -> Result<NodeMap<Progress>, SaveProblem> {
-        let next = self.persistent.log.last_index().next();
-        let others = self.persistent.log.configuration().peers_of(self.id);
-        let now = self.now;
-        let mut peers: NodeMap<_> = others.map(|peer| (peer, Progress::new(next, now))).collect();
-        let mut named = BTreeSet::from([self.id]);
-        for file in files {
-            let peer = self.peer(file.node)?;
+    /// Returns a leader's replication progress for each of its followers.
+    fn build_follower_progress(
+        &self,
+        followers: &[FollowerProgressFile],
+    ) -> Result<NodeMap<Progress>, SaveProblem> {
+        // A follower that the save doesn't list gets the progress that a new leader starts with.
+        let past_log_end = self.persistent.log.last_index().next();
+        let peer_ids = self.persistent.log.configuration().peers_of(self.id);
+        let mut progress_by_peer: NodeMap<_> = peer_ids
+            .map(|peer| (peer, Progress::new(past_log_end, self.now)))
+            .collect();
+
+        // The set starts with the leader, so that it can't be listed as its own follower.
+        let mut listed_ids = BTreeSet::from([self.id]);
+        for follower in followers {
+            let peer = self.check_peer_id(follower.node)?;
+            let is_new = listed_ids.insert(peer);
             ensure(
-                named.insert(peer),
+                is_new,
                 format!("its peers are the other nodes, each once, so not {peer}"),
             )?;
+
             let progress = Progress {
-                matched: file.matched,
-                next: file.next.unwrap_or(next),
-                flow: flow_of(&file.flow),
-                heard: file.heard.unwrap_or(now),
-                round: file.answered,
-                doubted: file.doubted,
-                lost: file
+                matched: follower.matched,
+                next: follower.next.unwrap_or(past_log_end),
+                flow: build_replication_state(&follower.flow),
+                heard: follower.heard.unwrap_or(self.now),
+                round: follower.answered,
+                doubted: follower.doubted,
+                lost: follower
                     .lost
                     .map(|(acknowledged, since)| LostData { acknowledged, since }),
             };
             ensure(
-                progress.matched < progress.next && progress.next <= next,
-                format!("{peer}'s `next` must be past its `matched`, and {next} at most: one past the log"),
+                progress.matched < progress.next && progress.next <= past_log_end,
+                format!(
+                    "{peer}'s `next` must be past its `matched`, and {past_log_end} at most: one past the log"
+                ),
             )?;
-            peers.insert(peer, progress);
+            progress_by_peer.insert(peer, progress);
         }
-        Ok(peers)
+        Ok(progress_by_peer)
     }
 
-    /// Returns the running timer. Returns `None` if it has expired and the node is frozen.
-    fn timer(
+    /// Returns the node's election or heartbeat timer. By default it starts now. Returns `None` if
+    /// the timer expired while the node was frozen.
+    fn build_timer(
         &self,
         file: &NodeFile,
-        orders: &mut EventOrderCounter,
+        order_counter: &mut EventOrderCounter,
     ) -> Result<Option<TimerImage>, SaveProblem> {
-        let has_expired = |waiting: &BacklogImage| matches!(waiting, BacklogImage::Timer(_));
-        if file.backlog.iter().any(has_expired) {
+        let has_expired = file
+            .backlog
+            .iter()
+            .any(|event| matches!(event, BacklogImage::Timer(_)));
+        if has_expired {
             return Ok(None);
         }
-        let (timer, now) = (Timer::of(file.role), self.image.now);
-        let usual = self
+
+        let timer = Timer::of(file.role);
+        let now = self.image.now;
+        let default_duration = self
             .image
             .timer_duration(timer, self.id, self.persistent.metadata.term);
-        let deadline = file.timer.map_or(now.after(usual), Seconds::instant);
-        let set_for = file.timer_set_for.map(Seconds::duration);
-        ensure_to_come("its timer runs out", deadline, now)?;
-        if set_for.is_none() {
-            self.check_unit(deadline.since(now))?;
-        }
+        let deadline = file.timer.map_or(now.after(default_duration), Seconds::instant);
+        ensure_not_in_past("its timer runs out", deadline, now)?;
+
+        // A timer without `timer_set_for` may be hand-written, so its unit is checked.
+        let duration = if let Some(saved_duration) = file.timer_set_for {
+            saved_duration.duration()
+        } else {
+            let remaining = deadline.since(now);
+            self.reject_timer_in_milliseconds(remaining)?;
+            remaining
+        };
+
         Ok(Some(TimerImage {
             timer,
             deadline,
-            order: orders.place(file.timer_order),
-            duration: set_for.unwrap_or_else(|| deadline.since(now)),
+            order: order_counter.assign(file.timer_order),
+            duration,
         }))
     }
 
-    /// Refuses a timer that a person probably wrote in milliseconds: as such it would be usual, and in
-    /// seconds the server would never start an election.
-    fn check_unit(&self, remaining: Duration) -> Result<(), SaveProblem> {
-        let usual = self.image.settings.election_timeout;
-        let meant = remaining / 1000;
-        let is_usual = (usual.min() / 2..=usual.max() * 2).contains(&meant);
+    /// Rejects a timer that was probably written in milliseconds instead of seconds, e.g.
+    /// `timer: 150`. With such a timer, the server would practically never start an election.
+    fn reject_timer_in_milliseconds(&self, remaining: Duration) -> Result<(), SaveProblem> {
+        /// A timer of at least this many maximum election timeouts is suspiciously long.
+        const SUSPICIOUS_FACTOR: u32 = 100;
+
+        let timeout = self.image.settings.election_timeout;
+        let plausible_range = timeout.min() / 2..=timeout.max() * 2;
+        let read_as_milliseconds = remaining / 1000;
+        let has_wrong_unit =
+            plausible_range.contains(&read_as_milliseconds) && remaining >= timeout.max() * SUSPICIOUS_FACTOR;
+
         ensure(
-            !is_usual || remaining < usual.max() * 100,
+            !has_wrong_unit,
             format!(
                 "its timer expires in {0} s. If you mean {0} ms, write `timer: {1}`",
                 remaining.as_secs_f64(),
-                seconds::text(self.image.now.after(meant)),
+                seconds::text(self.image.now.after(read_as_milliseconds)),
             ),
         )
     }
 
-    fn volatile(&self, file: &NodeFile) -> Result<Volatile, SaveProblem> {
-        let last = self.persistent.log.last_index();
-        let own = self.persistent.metadata.term;
-        let (led, served) = match file.role {
-            RoleName::Leader => (own, SeenRequests::default()),
-            RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
-                (file.led.unwrap_or_default(), self.served(file)?)
-            }
+    /// Validates and converts the volatile state that a node has in every role.
+    fn build_volatile_state(&self, file: &NodeFile) -> Result<Volatile, SaveProblem> {
+        // A leader keeps the requests that were forwarded to it in its role instead.
+        let current_term = self.persistent.metadata.term;
+        let is_leader = file.role == RoleName::Leader;
+        let served = if is_leader {
+            SeenRequests::default()
+        } else {
+            self.build_seen_requests(file)?
         };
-        ensure(led <= own, format!("it led in term {led}, after its own, {own}"))?;
+        let last_led_term = if is_leader {
+            current_term
+        } else {
+            file.led.unwrap_or_default()
+        };
+        ensure(
+            last_led_term <= current_term,
+            format!("it led in term {last_led_term}, after its own, {current_term}"),
+        )?;
+
+        // Everything in the snapshot is committed and applied.
         let snapshot = self.persistent.snapshot.as_ref();
-        let snapshot = snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
-        let commit = file.commit.max(snapshot);
-        let applied = file.applied.unwrap_or(commit).max(snapshot);
-        let durable = file.durable.unwrap_or(last);
-        for (what, index, bound, most) in [
-            ("commit", commit, "the end of its log", last),
-            ("applied", applied, "what is committed", commit),
-            ("durable", durable, "the end of its log", last),
-        ] {
-            let sentence = format!("its `{what}` index {index} is past {bound}, {most}");
-            ensure(index <= most, sentence)?;
-        }
-        let flushed = file.counters.writes;
-        let under_way = file.writes.iter();
+        let snapshot_index = snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
+        let commit = file.commit.max(snapshot_index);
+        let applied = file.applied.unwrap_or(commit).max(snapshot_index);
+
+        let last_index = self.persistent.log.last_index();
+        let durable = file.durable.unwrap_or(last_index);
+        ensure_index_within_limit("commit", commit, "the end of its log", last_index)?;
+        ensure_index_within_limit("applied", applied, "what is committed", commit)?;
+        ensure_index_within_limit("durable", durable, "the end of its log", last_index)?;
+
         Ok(Volatile {
             commit,
             applied,
             heard: file.heard,
             contact: file.contact,
-            passed_on: self.passed_on(file)?,
-            led,
+            passed_on: self.build_forwarded_requests(file)?,
+            led: last_led_term,
             served,
-            durability: Durability {
-                begun: WriteSequence::new(flushed.number() + file.writes.len() as u64),
-                flushed,
-                metadata: file.counters.term_write,
-                installed: file.counters.snapshot_write,
-                through: durable,
-                under_way: under_way
-                    .map(|(through, write)| (write.sequence, *through))
-                    .collect(),
-            },
+            durability: build_durability(file, durable),
         })
     }
 
-    fn held(&self, file: HeldMessageFile) -> Result<(WriteSequence, Envelope), SaveProblem> {
+    /// Converts an outgoing message that waits for a disk write. Returns the write and message.
+    fn build_held_message(&self, file: HeldMessageFile) -> Result<(WriteSequence, Envelope), SaveProblem> {
         let envelope = Envelope {
             from: self.id,
-            to: self.peer(file.to)?,
+            to: self.check_peer_id(file.to)?,
             term: file.term,
-            message: file.says.message(file.term)?,
+            message: file.says.into_message(file.term)?,
         };
         Ok((file.write, envelope))
     }
 }
 
-fn flow_of(file: &ReplicationStateFile) -> ReplicationState {
+/// Fails if `index` exceeds `limit`, e.g. with
+/// ``its `commit` index 5 is past the end of its log, 3``.
+fn ensure_index_within_limit(
+    field_name: &str,
+    index: LogIndex,
+    limit_description: &str,
+    limit: LogIndex,
+) -> Result<(), SaveProblem> {
+    ensure(
+        index <= limit,
+        format!("its `{field_name}` index {index} is past {limit_description}, {limit}"),
+    )
+}
+
+/// Returns which of a node's disk writes have completed and which are pending. The log is on disk
+/// up to `durable_index`.
+fn build_durability(file: &NodeFile, durable_index: LogIndex) -> Durability {
+    let last_completed_write = file.counters.writes;
+    let pending_write_count = file.writes.len() as u64;
+    Durability {
+        begun: WriteSequence::new(last_completed_write.number() + pending_write_count),
+        flushed: last_completed_write,
+        metadata: file.counters.term_write,
+        installed: file.counters.snapshot_write,
+        through: durable_index,
+        under_way: file
+            .writes
+            .iter()
+            .map(|(last_index, write)| (write.sequence, *last_index))
+            .collect(),
+    }
+}
+
+fn build_replication_state(file: &ReplicationStateFile) -> ReplicationState {
     match file {
         ReplicationStateFile::Probe => ReplicationState::Probe(Probe::Ready),
         ReplicationStateFile::Awaiting => ReplicationState::Probe(Probe::Awaiting),

@@ -1,59 +1,67 @@
-//! Converts routes.
+//! Converts a node's routing table and its gossip schedule.
 
 use raft_consensus::types::{NodeId, NodeMap, Route, RouteVersion, VirtualTime};
 use raft_server::node::{KnownRoute, Routes};
 use raft_simulator::playground::{Condition, WorldImage};
 
-use super::{EventOrderCounter, MemberCount, SaveProblem, ensure, ensure_to_come};
+use super::{EventOrderCounter, MemberCount, SaveProblem, ensure, ensure_not_in_past};
 use crate::save::format::NodeFile;
 
-/// Returns the routes of a node. By default it knows all nodes.
-pub(super) fn routes_of(id: NodeId, file: &NodeFile, image: &WorldImage) -> Result<Routes, SaveProblem> {
-    let starts = file.counters.starts;
-    let first = RouteVersion {
-        incarnation: starts,
+/// Builds a node's routing table. By default, the node knows the addresses of all nodes.
+pub(super) fn build_routes(id: NodeId, file: &NodeFile, image: &WorldImage) -> Result<Routes, SaveProblem> {
+    // Route versions contain the incarnation, which limits how often a node can have started.
+    let incarnation = file.counters.starts;
+    let first_version = RouteVersion {
+        incarnation,
         change: 0,
     };
-    ensure(first.is_possible(), "it has started more often than any node can")?;
-    let usual = image.usual_routes(id, starts);
-    let own = Route {
-        address: usual.own().address.clone(),
-        version: file.route_version.unwrap_or(usual.own().version),
+    ensure(
+        first_version.is_possible(),
+        "it has started more often than any node can",
+    )?;
+
+    let default_routes = image.usual_routes(id, incarnation);
+    let route_to_self = Route {
+        address: default_routes.own().address.clone(),
+        version: file.route_version.unwrap_or(default_routes.own().version),
     };
-    let known = match &file.routes {
-        None => usual.known().clone(),
-        Some(routes) => known_of(routes)?,
+    let peer_routes = match &file.routes {
+        None => default_routes.known().clone(),
+        Some(routes) => index_routes_by_node(routes)?,
     };
-    Routes::of(id, own, known).ok_or_else(|| {
+
+    Routes::of(id, route_to_self, peer_routes).ok_or_else(|| {
         SaveProblem::new("its `routes` lead to other nodes, and tell of no version or age that can't be")
     })
 }
 
-fn known_of(routes: &[(NodeId, KnownRoute)]) -> Result<NodeMap<KnownRoute>, SaveProblem> {
-    let mut known = NodeMap::new();
+/// Collects routes into a map. Rejects impossible node IDs, and two routes to the same node.
+fn index_routes_by_node(routes: &[(NodeId, KnownRoute)]) -> Result<NodeMap<KnownRoute>, SaveProblem> {
+    let mut routes_by_node = NodeMap::new();
     for (node, route) in routes {
-        let node = MemberCount::possible(*node)?;
-        let before = known.insert(node, route.clone());
-        ensure(before.is_none(), format!("two of its routes lead to {node}"))?;
+        let node = MemberCount::check_possible_id(*node)?;
+        let duplicate = routes_by_node.insert(node, route.clone());
+        ensure(duplicate.is_none(), format!("two of its routes lead to {node}"))?;
     }
-    Ok(known)
+    Ok(routes_by_node)
 }
 
-/// Returns the time of a node's next round of gossip, if gossip is on.
-pub(super) fn gossip_of(
+/// Returns the time and order of a node's next gossip round, by default after a random pause.
+/// Returns `None` if the node is down or gossip is off.
+pub(super) fn schedule_next_gossip(
     id: NodeId,
     file: &NodeFile,
     image: &WorldImage,
-    orders: &mut EventOrderCounter,
+    order_counter: &mut EventOrderCounter,
 ) -> Result<Option<(VirtualTime, u64)>, SaveProblem> {
-    let runs = file.state != Condition::Down;
-    if !runs || !image.settings.gossip {
+    if file.state == Condition::Down || !image.settings.gossip {
         return Ok(None);
     }
-    let (at, order) = file.gossip.unwrap_or_else(|| {
+
+    let (due, order) = file.gossip.unwrap_or_else(|| {
         let pause = image.gossip_pause(id, file.counters.gossips);
-        (image.now.after(pause), orders.place(None))
+        (image.now.after(pause), order_counter.assign(None))
     });
-    ensure_to_come("it gossips", at, image.now)?;
-    Ok(Some((at, order)))
+    ensure_not_in_past("it gossips", due, image.now)?;
+    Ok(Some((due, order)))
 }

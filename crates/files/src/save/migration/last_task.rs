@@ -1,4 +1,5 @@
-//! The file `last-task.ron`. With version 1 of saves, it held the solution that belongs to `last`.
+//! Reads `last-task.ron`. In version 1 of the save format, this separate file held the task
+//! solution that belongs to the automatic save `last`.
 
 use std::path::Path;
 
@@ -6,25 +7,34 @@ use super::super::script::Script;
 use super::super::text::read_text;
 use super::super::{BYTES_MAX, SaveError, head_of};
 
-/// Returns the solution beside the automatic save with this path and text.
-pub(in crate::save) fn solution_beside(last: &Path, text: &str) -> Result<Option<Script>, SaveError> {
-    let path = last.with_file_name("last-task.ron");
-    // Later versions replace `last`, and leave this file where it is.
-    if !path.exists() || head_of(text, "last")?.version != Some(1) {
+/// Reads the solution from `last-task.ron`, next to the automatic save at `save_path`. Returns
+/// `None` if there is no such file, or if the save is not of version 1.
+pub(in crate::save) fn solution_beside(
+    save_path: &Path,
+    save_text: &str,
+) -> Result<Option<Script>, SaveError> {
+    let solution_path = save_path.with_file_name("last-task.ron");
+    if !solution_path.exists() {
         return Ok(None);
     }
-    let solution = Script::read(&path).map_err(|error| SaveError::Scene {
+
+    // Later releases overwrite `last` without deleting the solution file, which is then stale.
+    let header = head_of(save_text, "last")?;
+    if header.version != Some(1) {
+        return Ok(None);
+    }
+
+    let solution = Script::read(&solution_path).map_err(|error| SaveError::Scene {
         name: "last".to_owned(),
         place: String::new(),
         problem: error.to_string(),
     })?;
-    // It named a teacher's task by its path.
-    let own = solution
-        .task
-        .as_deref()
-        .map(Path::new)
-        .filter(|task| task.is_file());
-    let task_text = own.and_then(|task| read_text(task, BYTES_MAX).ok());
+
+    // Version 1 referred to a teacher's task by its path. Embed the task if that file still exists.
+    let task_text = match solution.task.as_deref().map(Path::new) {
+        Some(task_path) if task_path.is_file() => read_text(task_path, BYTES_MAX).ok(),
+        Some(_) | None => None,
+    };
     Ok(Some(Script {
         task_text,
         ..solution

@@ -1,4 +1,4 @@
-//! RON values as text. `ron::Value` would lose the names of variants, and the last digits of times.
+//! Edits RON values as text. `ron::Value` would lose variant names and the last digits of times.
 
 use std::fmt;
 
@@ -6,64 +6,89 @@ use raft_play_syntax::{past, skip_blank};
 
 use super::super::locate::parts;
 
-/// Returns a text without its comments.
-pub(in crate::save) fn without_comments(mut rest: &str) -> String {
-    let mut kept = String::with_capacity(rest.len());
-    while let Some(letter) = rest.chars().next() {
-        let after = past(rest, letter);
-        kept.push_str(if letter == '/' {
-            " "
-        } else {
-            &rest[..rest.len() - after.len()]
-        });
-        rest = after;
+/// Replaces each comment in a RON text with a space. String literals are left untouched.
+pub(in crate::save) fn without_comments(text: &str) -> String {
+    let mut output = String::with_capacity(text.len());
+    let mut rest = text;
+    while let Some(first_char) = rest.chars().next() {
+        // A token is a whole comment, a whole string literal, or a single character.
+        let after_token = past(rest, first_char);
+        let token = &rest[..rest.len() - after_token.len()];
+
+        let is_comment = first_char == '/';
+        output.push_str(if is_comment { " " } else { token });
+        rest = after_token;
     }
-    kept
+    output
 }
 
-/// Returns the name before the brackets of a value, and the parts between them.
+/// Splits a value into the name before its brackets and the comma-separated elements inside them.
+///
+/// For example, `Proposal(7, [1, 2])` has the name `Proposal` and the elements `7` and `[1, 2]`.
+/// A value without brackets is returned as the name.
 pub(in crate::save) fn split(value: &str) -> (&str, Vec<&str>) {
-    let (Some(open), Some(close)) = (value.find(['(', '[']), value.rfind([')', ']'])) else {
+    let opening_bracket = value.find(['(', '[']);
+    let closing_bracket = value.rfind([')', ']']);
+    let (Some(open), Some(close)) = (opening_bracket, closing_bracket) else {
         return (value, Vec::new());
     };
-    let inner = parts(value, open + 1..close).into_iter();
-    (
-        value[..open].trim(),
-        inner.map(|part| value[part].trim()).collect(),
-    )
+
+    let name = value[..open].trim();
+    let element_ranges = parts(value, open + 1..close);
+    let elements = element_ranges
+        .into_iter()
+        .map(|range| value[range].trim())
+        .collect();
+    (name, elements)
 }
 
-/// Returns the parts of a tuple, or `None` if it has another length.
-pub(super) fn tuple<const N: usize>(value: &str) -> Option<[&str; N]> {
-    split(value).1.try_into().ok()
+/// Returns the elements of a tuple such as `(3, 1)`, or `None` unless there are exactly `N`.
+pub(super) fn split_tuple<const N: usize>(value: &str) -> Option<[&str; N]> {
+    let (_, elements) = split(value);
+    elements.try_into().ok()
 }
 
-/// Converts each element of a list, and joins the results with commas.
-pub(super) fn joined(list: &str, convert: impl FnMut(&str) -> Option<String>) -> Option<String> {
-    let converted: Option<Vec<String>> = split(list).1.into_iter().map(convert).collect();
-    Some(converted?.join(", "))
+/// Converts each element of a list such as `[1, 2]`, and joins the results with commas, without
+/// brackets. Returns `None` if a conversion fails.
+pub(super) fn map_and_join_elements(
+    list: &str,
+    convert: impl FnMut(&str) -> Option<String>,
+) -> Option<String> {
+    let (_, elements) = split(list);
+    let converted_elements: Vec<String> = elements.into_iter().map(convert).collect::<Option<_>>()?;
+    Some(converted_elements.join(", "))
 }
 
-/// A struct, or a variant with named fields. Fields with the value `None` count as missing.
+/// A struct, or an enum variant with named fields. Fields with the value `None` count as missing.
+///
+/// Methods that take a callback do nothing if the field is missing. They return `None` if the
+/// callback does, or if the field has the wrong shape.
 #[derive(Default)]
 pub(super) struct RonFields {
-    /// Name of the variant. It is empty for a struct.
+    /// The variant name to write before the fields. Empty for a struct.
     pub(super) variant: &'static str,
+    /// The name and the value of each field, as text.
     fields: Vec<(String, String)>,
 }
 
 impl RonFields {
-    /// Reads the fields, without the name before them. Returns `None` for other kinds of values.
-    pub(super) fn of(value: &str) -> Option<Self> {
+    /// Parses e.g. `(id: 2, index: Some(5))`, unwrapping `Some` and ignoring any name before the
+    /// opening parenthesis. Returns `None` for a value without named fields, such as a list.
+    pub(super) fn parse(text: &str) -> Option<Self> {
+        if !text.ends_with(')') {
+            return None;
+        }
+
+        let (_, field_texts) = split(text);
         let mut fields = Vec::new();
-        for field in split(value.ends_with(')').then_some(value)?).1 {
-            let (name, value) = field.split_once(':')?;
-            let value = skip_blank(value);
-            let [value] = if value.starts_with("Some") {
-                tuple(value)?
-            } else {
-                [value]
-            };
+        for field in field_texts {
+            let (name, after_colon) = field.split_once(':')?;
+            let mut value = skip_blank(after_colon);
+            if value.starts_with("Some") {
+                let [inner_value] = split_tuple(value)?;
+                value = inner_value;
+            }
+
             if value != "None" {
                 fields.push((name.trim().to_owned(), value.to_owned()));
             }
@@ -71,69 +96,85 @@ impl RonFields {
         Some(Self { variant: "", fields })
     }
 
-    /// Returns a value after `change` has changed its fields.
-    pub(super) fn changed(value: &str, change: impl FnOnce(&mut Self) -> Option<()>) -> Option<String> {
-        let mut fields = Self::of(value)?;
-        change(&mut fields)?;
+    /// Parses a struct, lets `edit` change its fields, and returns the new text.
+    pub(super) fn rewrite(text: &str, edit: impl FnOnce(&mut Self) -> Option<()>) -> Option<String> {
+        let mut fields = Self::parse(text)?;
+        edit(&mut fields)?;
         Some(fields.to_string())
     }
 
+    fn find_field_index(&self, name: &str) -> Option<usize> {
+        self.fields.iter().position(|(field_name, _)| field_name == name)
+    }
+
+    /// Returns the value of a field.
     pub(super) fn get(&self, name: &str) -> Option<&str> {
-        self.fields
-            .iter()
-            .find(|(own, _)| own == name)
-            .map(|(_, value)| value.as_str())
+        let index = self.find_field_index(name)?;
+        let (_, value) = &self.fields[index];
+        Some(value)
     }
 
+    /// Removes a field and returns its value.
     pub(super) fn take(&mut self, name: &str) -> Option<String> {
-        let place = self.fields.iter().position(|(own, _)| own == name)?;
-        Some(self.fields.remove(place).1)
+        let index = self.find_field_index(name)?;
+        let (_, value) = self.fields.remove(index);
+        Some(value)
     }
 
-    /// Adds a field unless it exists.
-    pub(super) fn add(&mut self, name: &str, value: impl Into<String>) -> &mut Self {
+    pub(super) fn insert_if_missing(&mut self, name: &str, value: impl Into<String>) {
         if self.get(name).is_none() {
             self.fields.push((name.to_owned(), value.into()));
         }
-        self
     }
 
-    pub(super) fn rename(&mut self, old: &str, new: &str) -> &mut Self {
-        match self.take(old) {
-            Some(value) => self.add(new, value),
-            None => self,
+    /// Renames a field. If a field called `new_name` already exists, that one keeps its value.
+    pub(super) fn rename(&mut self, old_name: &str, new_name: &str) {
+        if let Some(value) = self.take(old_name) {
+            self.insert_if_missing(new_name, value);
         }
     }
 
-    /// Converts a field if it exists. Returns `None` if the conversion fails.
-    pub(super) fn convert(&mut self, name: &str, convert: impl FnOnce(&str) -> Option<String>) -> Option<()> {
-        if let Some((_, value)) = self.fields.iter_mut().find(|(own, _)| own == name) {
+    /// Replaces the value of a field with the result of `convert`. A missing field is no error.
+    pub(super) fn map_value(
+        &mut self,
+        name: &str,
+        convert: impl FnOnce(&str) -> Option<String>,
+    ) -> Option<()> {
+        if let Some(index) = self.find_field_index(name) {
+            let (_, value) = &mut self.fields[index];
             *value = convert(value)?;
         }
         Some(())
     }
 
-    /// Converts each element of a list.
-    pub(super) fn convert_each(
+    /// Replaces each element of the list in a field with the result of `convert`.
+    pub(super) fn map_elements(
         &mut self,
         name: &str,
         convert: impl FnMut(&str) -> Option<String>,
     ) -> Option<()> {
-        self.convert(name, |list| Some(format!("[{}]", joined(list, convert)?)))
+        self.map_value(name, |list| {
+            let elements = map_and_join_elements(list, convert)?;
+            Some(format!("[{elements}]"))
+        })
     }
 
-    /// Changes a field that is a struct.
-    pub(super) fn change(&mut self, name: &str, change: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
-        self.convert(name, |value| Self::changed(value, change))
-    }
-
-    /// Changes each struct in a list.
-    pub(super) fn change_each(
+    /// Lets `edit` change the struct in a field.
+    pub(super) fn edit_struct(
         &mut self,
         name: &str,
-        mut change: impl FnMut(&mut Self) -> Option<()>,
+        edit: impl FnOnce(&mut Self) -> Option<()>,
     ) -> Option<()> {
-        self.convert_each(name, |value| Self::changed(value, &mut change))
+        self.map_value(name, |value| Self::rewrite(value, edit))
+    }
+
+    /// Lets `edit` change each struct of the list in a field.
+    pub(super) fn edit_each_struct(
+        &mut self,
+        name: &str,
+        mut edit: impl FnMut(&mut Self) -> Option<()>,
+    ) -> Option<()> {
+        self.map_elements(name, |element| Self::rewrite(element, &mut edit))
     }
 }
 
