@@ -12,11 +12,13 @@ use super::pane;
 use crate::draw::theme::Theme;
 use crate::state::view::{PaneInput, Tab};
 
+/// Draws the inspector's frame and its current tab.
 pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let cluster = input.snapshot;
-    let selected = input.view.selected(cluster).and_then(|id| cluster.node(id));
+    let selected_node = input.view.selected(cluster).and_then(|id| cluster.node(id));
     let names = input.story.names();
-    let name = match (input.view.tab, selected) {
+
+    let title = match (input.view.tab, selected_node) {
         (Tab::Node, Some(node)) => names.of(node.id).to_string(),
         (Tab::Node, None) => "Node".to_owned(),
         (Tab::Branches, _) => "Branches".to_owned(),
@@ -24,12 +26,13 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
         (Tab::Disk, None) => "Disk".to_owned(),
         (Tab::Clients, _) => "Clients".to_owned(),
     };
-    let inner = pane::draw(&name, hint(input.view.tab), theme, area, buffer);
-    match (input.view.tab, selected) {
+    let inner = pane::draw(&title, key_hint_for_tab(input.view.tab), theme, area, buffer);
+
+    match (input.view.tab, selected_node) {
         (Tab::Node, Some(node)) => {
-            let left_out = node::draw(node, input, theme, inner, buffer);
-            if left_out > 0 {
-                pane::foot(&more(left_out, "more", input), theme, area, buffer);
+            let omitted_answers = node::draw(node, input, theme, inner, buffer);
+            if omitted_answers > 0 {
+                pane::foot(&more(omitted_answers, "more", input), theme, area, buffer);
             }
         }
         (Tab::Disk, Some(node)) => disk::draw(input, node, theme, inner, buffer),
@@ -39,24 +42,24 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
     }
 }
 
-/// Returns the first and the last visible disk record, counted from the start of the disk's log.
+/// Returns the first and the last write that the disk tab shows, counted from the start of the
+/// disk's log. `area` includes the inspector's frame.
 pub fn writes_in_view(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
     disk::writes_in_view(input, pane::inner(area))
 }
 
-/// Counts what a pane leaves out, and names the way to a larger one.
-pub(super) fn more(count: usize, what: &str, input: &PaneInput<'_>) -> String {
-    let way = if input.view.zoom.is_none() {
+/// Formats the footer of a pane that is too small, e.g. `3 more rows (type :zoom inspector)`.
+pub(super) fn more(omitted_count: usize, label: &str, input: &PaneInput<'_>) -> String {
+    let zoom_hint = if input.view.zoom.is_none() {
         " (type :zoom inspector)"
     } else {
         ""
     };
-    format!("{count} {what}{way}")
+    format!("{omitted_count} {label}{zoom_hint}")
 }
 
-/// Names the keys of a tab.
-fn hint(shown: Tab) -> &'static str {
-    match shown {
+fn key_hint_for_tab(tab: Tab) -> &'static str {
+    match tab {
         Tab::Disk => "[ ] scroll · Tab: next view",
         Tab::Node | Tab::Branches | Tab::Clients => "Tab: next view",
     }

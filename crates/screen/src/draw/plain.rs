@@ -1,5 +1,5 @@
-//! The panes as plain text, for the prompt and for `run`. It has no frames and no colours, so a screen reader
-//! can read it.
+//! The panes as plain text, for the prompt and for `run`. The text has no frames and no colours, so
+//! a screen reader can read it.
 
 pub(crate) mod help;
 pub(crate) mod panes;
@@ -9,13 +9,14 @@ pub(crate) mod story;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::save::scalar::neutralised;
 
-use super::text::width;
+use super::text::{width, wrap};
 use super::theme::ascii;
 
 /// The space before a table, and between its columns.
 const GAP: &str = "  ";
-/// A text with less room than this is left to the terminal.
-const WRAPPED_FROM: u16 = 20;
+/// If less than this width is left beside its margin, a text is not wrapped. The terminal does
+/// that.
+const MIN_WRAP_WIDTH: u16 = 20;
 
 /// Lines of text that are not wrapped yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,112 +28,143 @@ pub struct PlainPrintout {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum PrintoutParagraph {
-    /// The margin stands before its first line, and the others are indented as far.
+    /// Text that can be wrapped. `margin` precedes the first line, and indents the other lines.
     Text { margin: String, text: String },
-    /// A line for programs.
+    /// A line for other programs to read. It is neither wrapped nor converted to ASCII.
     Verbatim(String),
 }
 
 impl PlainPrintout {
-    /// True if it has no line.
+    /// True if the printout has no line.
     pub fn is_empty(&self) -> bool {
         self.paragraphs.is_empty()
     }
 
+    /// Adds each line of `text` as a paragraph without a margin.
     pub(crate) fn say(&mut self, text: &str) {
         for line in text.lines() {
-            self.beside("", line);
+            self.push_with_margin("", line);
         }
     }
 
+    /// Adds a line that is neither wrapped nor converted to ASCII.
     pub(crate) fn verbatim(&mut self, line: String) {
         self.paragraphs.push(PrintoutParagraph::Verbatim(line));
     }
 
+    /// Adds all paragraphs of `other`.
     pub(crate) fn append(&mut self, mut other: Self) {
         self.paragraphs.append(&mut other.paragraphs);
     }
 
-    fn beside(&mut self, margin: &str, text: &str) {
+    /// Adds a paragraph. If it is wrapped, its later lines are indented by the width of `margin`.
+    fn push_with_margin(&mut self, margin: &str, text: &str) {
         self.paragraphs.push(PrintoutParagraph::Text {
             margin: neutralised(margin),
             text: neutralised(text),
         });
     }
 
-    fn item(&mut self, text: &str) {
-        self.beside(GAP, text);
+    fn push_indented(&mut self, text: &str) {
+        self.push_with_margin(GAP, text);
     }
 
     /// Adds a sentence after its time, as `run` prints it.
-    fn timed(&mut self, at: VirtualTime, text: &str) {
-        self.beside(&format!("{at:>9}{GAP}"), text);
+    fn push_with_time(&mut self, time: VirtualTime, text: &str) {
+        self.push_with_margin(&format!("{time:>9}{GAP}"), text);
     }
 
     /// Adds rows with aligned columns. The last cell of a row can be of any length.
-    fn table(&mut self, rows: impl IntoIterator<Item = Vec<String>>) {
+    fn push_table(&mut self, rows: impl IntoIterator<Item = Vec<String>>) {
         let rows: Vec<Vec<String>> = rows.into_iter().collect();
-        let split = || rows.iter().filter_map(|row| row.split_last());
+        let column_widths = measure_leading_columns(&rows);
 
-        let mut widths: Vec<u16> = Vec::new();
-        for (_, cells) in split() {
-            widths.resize(widths.len().max(cells.len()), 0);
-            for (widest, cell) in widths.iter_mut().zip(cells) {
-                *widest = width(cell).max(*widest);
-            }
-        }
-
-        for (last, cells) in split() {
+        // The leading cells form the margin, so that only the last cell is wrapped.
+        for row in &rows {
+            let Some((last_cell, leading_cells)) = row.split_last() else {
+                continue;
+            };
             let mut margin = GAP.to_owned();
-            for (widest, cell) in widths.iter().zip(cells) {
-                margin.extend([cell, &" ".repeat((widest - width(cell)).into()), GAP]);
+            for (cell, column_width) in leading_cells.iter().zip(&column_widths) {
+                let padding = usize::from(column_width - width(cell));
+                margin.push_str(cell);
+                margin.push_str(&" ".repeat(padding));
+                margin.push_str(GAP);
             }
-            self.beside(&margin, last);
+            self.push_with_margin(&margin, last_cell);
         }
     }
 
-    /// Returns the text. `columns` is the width of a terminal; without one, no line is wrapped.
+    /// Renders all paragraphs, each followed by a line break.
+    ///
+    /// `columns` is the width of the terminal. If it is `None`, no line is wrapped. `is_ascii`
+    /// replaces symbols such as `→` with ASCII.
     pub fn text(&self, columns: Option<u16>, is_ascii: bool) -> String {
-        let spelled = |text: &str| if is_ascii { in_ascii(text) } else { text.to_owned() };
-
-        let mut whole = String::new();
+        let mut output = String::new();
         for paragraph in &self.paragraphs {
-            let lines = match paragraph {
-                PrintoutParagraph::Text { margin, text } => {
-                    wrapped(&spelled(margin), &spelled(text), columns)
+            let rendered = match paragraph {
+                PrintoutParagraph::Text { margin, text } if is_ascii => {
+                    wrap_beside_margin(&symbols_to_ascii(margin), &symbols_to_ascii(text), columns)
                 }
+                PrintoutParagraph::Text { margin, text } => wrap_beside_margin(margin, text, columns),
                 PrintoutParagraph::Verbatim(line) => line.clone(),
             };
-            whole.extend([lines.trim_end(), "\n"]);
+            output.push_str(rendered.trim_end());
+            output.push('\n');
         }
-        whole
+        output
     }
 }
 
-fn wrapped(margin: &str, text: &str, columns: Option<u16>) -> String {
-    let room = columns.map_or(0, |columns| columns.saturating_sub(width(margin)));
+/// Returns the width of each column of a table, ignoring the last cell of each row.
+fn measure_leading_columns(rows: &[Vec<String>]) -> Vec<u16> {
+    let mut column_widths: Vec<u16> = Vec::new();
+    for row in rows {
+        let Some((_, leading_cells)) = row.split_last() else {
+            continue;
+        };
+        if column_widths.len() < leading_cells.len() {
+            column_widths.resize(leading_cells.len(), 0);
+        }
+        for (column_width, cell) in column_widths.iter_mut().zip(leading_cells) {
+            *column_width = width(cell).max(*column_width);
+        }
+    }
+    column_widths
+}
+
+/// Returns `margin` followed by `text`, wrapped to `columns`. Later lines are indented by the width
+/// of `margin`.
+fn wrap_beside_margin(margin: &str, text: &str, columns: Option<u16>) -> String {
+    let text_width = columns.map_or(0, |columns| columns.saturating_sub(width(margin)));
+    let needs_wrapping = text_width >= MIN_WRAP_WIDTH && width(text) > text_width;
 
     // A share code or a long path must stay in one line, so that the user can copy it.
-    if room < WRAPPED_FROM || width(text) <= room || text.split(' ').any(|word| width(word) > room) {
+    let has_overlong_word = || text.split(' ').any(|word| width(word) > text_width);
+    if !needs_wrapping || has_overlong_word() {
         return format!("{margin}{text}");
     }
+
     let line_break = format!("\n{}", " ".repeat(width(margin).into()));
-    format!("{margin}{}", super::text::wrap(text, room).join(&line_break))
+    format!("{margin}{}", wrap(text, text_width).join(&line_break))
 }
 
-/// Replaces our own signs. Unlike on the screen, one can become several letters, and the user's letters stay.
-fn in_ascii(text: &str) -> String {
-    let mut spelled = String::new();
-    for letter in text.chars() {
-        match letter {
-            '§' => spelled.push_str("section "),
-            '→' => spelled.push_str("->"),
-            '…' => spelled.push_str("..."),
-            '·' => spelled.push('-'),
-            '▒' => spelled.push('|'),
-            _ if ascii(letter) == '?' => spelled.push(letter),
-            _ => spelled.push(ascii(letter)),
+/// Replaces the program's symbols with ASCII, e.g. `→` with `->`. Unlike on the screen, a symbol
+/// can become several characters, and other non-ASCII characters, such as those in a user's text,
+/// stay.
+fn symbols_to_ascii(text: &str) -> String {
+    let mut converted = String::new();
+    for character in text.chars() {
+        match character {
+            '§' => converted.push_str("section "),
+            '→' => converted.push_str("->"),
+            '…' => converted.push_str("..."),
+            '·' => converted.push('-'),
+            '▒' => converted.push('|'),
+            // The screen shows `?` for a character that has no replacement.
+            _ if ascii(character) == '?' => converted.push(character),
+            _ => converted.push(ascii(character)),
         }
     }
-    spelled
+    converted
 }

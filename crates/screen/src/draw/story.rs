@@ -1,5 +1,5 @@
-//! The Story pane. Each row is an outcome, and the newest one is at the bottom. The row with the cursor
-//! unfolds into its events.
+//! The Story pane. Each row is an outcome, and the newest one is at the bottom. The row with the
+//! cursor unfolds into its events.
 
 mod lifelines;
 pub(super) mod opened;
@@ -18,7 +18,7 @@ use ratatui::style::{Modifier, Style};
 
 pub(super) use self::lifelines::LifelineColumns;
 pub(super) use self::window::StoryPaneItem;
-use self::window::{chosen_row, cursor, has_cursor, visible};
+use self::window::{choose_visible_items, cursor_line, is_cursor_shown, selected_row};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
@@ -29,14 +29,20 @@ use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Pane, PaneInput};
 
 /// Width of the sentences from which they leave room for their times.
-const TIME_FROM: u16 = 46;
-/// Height from which the Story can spare a row for the numbers of the servers.
-const LIFELINES_FROM: u16 = 12;
-/// The columns before the reason beneath a row.
+const MIN_WIDTH_FOR_TIME: u16 = 46;
+/// Height from which the Story shows lifelines. They need a row for the numbers of the servers.
+const MIN_HEIGHT_FOR_LIFELINES: u16 = 12;
+/// The indentation of the reason beneath a row.
 const REASON_INDENT: u16 = 3;
+/// The column of the upper border at which the label of a filter begins, after the pane's title.
+const FILTER_LABEL_COLUMN: u16 = 8;
+/// The width of the upper border that a filter's text leaves to the title, `only` and the corners.
+const FILTER_RESERVED_WIDTH: u16 = 17;
+/// A part of a sentence is never shortened to less than this width.
+const MIN_SHORTENED_PART_WIDTH: u16 = 8;
 
-/// Returns the text for an empty story.
-fn empty(input: &PaneInput<'_>) -> &'static str {
+/// Returns the text that the pane shows if it has no rows.
+fn empty_story_notice(input: &PaneInput<'_>) -> &'static str {
     if !input.story.is_empty() {
         "No event matches. Esc shows all"
     } else if input.view.welcomes {
@@ -48,81 +54,92 @@ fn empty(input: &PaneInput<'_>) -> &'static str {
     }
 }
 
+/// Draws the Story pane: its frame, the lifelines and the visible rows.
 pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let has_hint = !input.story.is_empty() && input.story.filter().is_none();
-    let inner = pane::draw(
-        "Story",
-        &theme.spelled(if has_hint { "Enter: why?" } else { "" }),
-        theme,
-        area,
-        buffer,
-    );
-    if let Some(filter) = input.story.filter() {
-        let count = format!(
-            " {} {} of {} ",
-            glyph::DOT,
-            input.story.shown_len(),
-            input.story.len()
-        );
-        let text = fit(filter.text(), area.width.saturating_sub(17 + width(&count)));
-        Pen::new(buffer, area, 0)
-            .skip(8)
-            .write(&format!("only {text}{count}"), theme.warn);
-    }
-    if input.view.welcomes && !input.story.machine_vtable().is_custom_machine() {
-        let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
-        pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
-    }
-    let summary = input.story.history().summary();
-    if summary.is_some_and(|old| input.journey.passed(input.story.len()) <= old.lines().len()) {
-        pane::foot("routine events are left out", theme, area, buffer);
-    }
+    let inner = draw_frame(input, theme, area, buffer);
     if input.story.shown_len() == 0 {
-        for (row, line) in (0..).zip(wrap(empty(input), inner.width.saturating_sub(2))) {
-            Pen::new(buffer, inner, row).skip(1).write(&line, theme.faint);
+        let notice_lines = wrap(empty_story_notice(input), inner.width.saturating_sub(2));
+        for (y, line) in (0..).zip(notice_lines) {
+            Pen::new(buffer, inner, y).skip(1).write(&line, theme.faint);
         }
     }
 
-    let (lifelines, list) = parts(input, area);
+    let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
     if let Some(lifelines) = &lifelines {
         lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
     }
-    for (y, item) in (0..).zip(shown(input, area)) {
-        draw_item(
-            input,
-            &item,
-            lifelines.as_ref(),
-            theme,
-            &mut Pen::new(buffer, list, y),
-        );
+    for (y, item) in (0..).zip(visible_items(input, area)) {
+        let mut pen = Pen::new(buffer, list_area, y);
+        draw_item(input, &item, lifelines.as_ref(), theme, &mut pen);
     }
 }
 
-/// Returns the lifelines if they are shown, and the area of the rows.
-fn parts(input: &PaneInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
-    let mut inner = pane::inner(area);
-    let newest = input
-        .story
-        .len()
-        .checked_sub(1)
-        .filter(|_| input.story.filter().is_none());
-    let are_known = newest.is_some_and(|line| !input.story.meaning(line).lifelines.is_empty());
+/// Draws the pane's frame with its hints and the label of the filter. Returns the area inside.
+fn draw_frame(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+    let story = input.story;
+    let has_hint = !story.is_empty() && story.filter().is_none();
+    let hint = if has_hint { "Enter: why?" } else { "" };
+    let inner = pane::draw("Story", &theme.spelled(hint), theme, area, buffer);
 
-    let lifelines =
-        LifelineColumns::of(input.snapshot, inner).filter(|_| are_known && inner.height >= LIFELINES_FROM);
-    take_top(&mut inner, lifelines.is_some().into());
-    (lifelines, inner)
+    if let Some(filter) = story.filter() {
+        let match_count = format!(" {} {} of {} ", glyph::DOT, story.shown_len(), story.len());
+        let max_filter_width = area
+            .width
+            .saturating_sub(FILTER_RESERVED_WIDTH + width(&match_count));
+        let filter_text = fit(filter.text(), max_filter_width);
+        Pen::new(buffer, area, 0)
+            .skip(FILTER_LABEL_COLUMN)
+            .write(&format!("only {filter_text}{match_count}"), theme.warn);
+    }
+
+    if input.view.welcomes && !story.machine_vtable().is_custom_machine() {
+        let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
+        pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
+    }
+
+    // The beginning of a long Story is replaced by a summary.
+    let passed_lines = input.journey.passed(story.len());
+    let summary = story.history().summary();
+    let is_within_summary = summary.is_some_and(|summary| passed_lines <= summary.lines().len());
+    if is_within_summary {
+        pane::foot("routine events are left out", theme, area, buffer);
+    }
+    inner
 }
 
-/// Returns the visible items of the pane.
-fn shown(input: &PaneInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
-    let (lifelines, list) = parts(input, area);
-    let indent = lifelines.as_ref().map_or(0, LifelineColumns::width) + REASON_INDENT;
-    visible(input, list.height, list.width.saturating_sub(indent + 1))
+/// Returns the columns of the lifelines if they are shown, and the area of the list of rows.
+/// `area` includes the pane's frame.
+fn lay_out_lifelines_and_list(input: &PaneInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
+    let story = input.story;
+    let mut list_area = pane::inner(area);
+
+    let newest_line = story.len().checked_sub(1);
+    let has_lifelines =
+        story.filter().is_none() && newest_line.is_some_and(|line| !story.meaning(line).lifelines.is_empty());
+    if !has_lifelines || list_area.height < MIN_HEIGHT_FOR_LIFELINES {
+        return (None, list_area);
+    }
+
+    let lifelines = LifelineColumns::of(input.snapshot, list_area);
+    if lifelines.is_some() {
+        // The first row shows the numbers of the servers.
+        take_top(&mut list_area, 1);
+    }
+    (lifelines, list_area)
 }
 
-/// Returns the line of an item. For a row, that is its first line.
-fn line_of(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
+/// Returns the items that a pane with this area shows, from top to bottom.
+fn visible_items(input: &PaneInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
+    let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
+    let lifelines_width = lifelines.as_ref().map_or(0, LifelineColumns::width);
+    let reason_width = list_area
+        .width
+        .saturating_sub(lifelines_width + REASON_INDENT + 1);
+    choose_visible_items(input, list_area.height, reason_width)
+}
+
+/// Returns the index of the Story line that an item stands for. For a row, that is its first line.
+fn line_index_of_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
     match *item {
         StoryPaneItem::Row(row) | StoryPaneItem::Gap(row) | StoryPaneItem::Reason(row, _) => {
             input.story.rows().all()[row].first
@@ -131,17 +148,24 @@ fn line_of(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
     }
 }
 
-/// Returns the servers as an item shows them.
-fn servers_at<'a>(input: &PaneInput<'a>, item: &StoryPaneItem, passed: usize) -> &'a [LifelineServerState] {
+/// Returns the states of the servers that the lifelines show beside an item.
+fn lifeline_states_for_item<'a>(
+    input: &PaneInput<'a>,
+    item: &StoryPaneItem,
+    passed_lines: usize,
+) -> &'a [LifelineServerState] {
     let story = input.story;
     match *item {
-        StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => story.history().lifelines(row, passed),
-        StoryPaneItem::Gap(_) => &story.meaning(line_of(input, item) - 1).lifelines,
+        StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => {
+            story.history().lifelines(row, passed_lines)
+        }
+        // A gap is above its row, so it shows the states before that row's first line.
+        StoryPaneItem::Gap(_) => &story.meaning(line_index_of_item(input, item) - 1).lifelines,
         StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => &story.meaning(line).lifelines,
     }
 }
 
-/// Draws a line of the pane.
+/// Draws one item of the pane, with the cursor if the item has it.
 pub(super) fn draw_item(
     input: &PaneInput<'_>,
     item: &StoryPaneItem,
@@ -149,168 +173,260 @@ pub(super) fn draw_item(
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
-    // The first line of a row is the first of its events, unless it is the only one.
-    let index = line_of(input, item);
-    let is_alone = match *item {
-        StoryPaneItem::Row(row) => input.story.rows().all()[row].lines == [index],
-        _ => true,
-    };
-    let is_here = match chosen_row(input) {
-        Some(chosen) => *item == StoryPaneItem::Row(chosen),
-        None => is_alone && has_cursor(input) && cursor(input) == Some(index),
-    };
-    draw_line(input, item, is_here, lifelines, theme, pen);
+    let has_cursor = is_cursor_on_item(input, item);
+    draw_item_with_cursor_state(input, item, has_cursor, lifelines, theme, pen);
 }
 
-fn draw_line(
+/// True if the cursor is drawn on this item.
+fn is_cursor_on_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> bool {
+    if let Some(row) = selected_row(input) {
+        return *item == StoryPaneItem::Row(row);
+    }
+
+    // A row with several lines unfolds, and then one of its events has the cursor.
+    let line_index = line_index_of_item(input, item);
+    let is_single_line = match *item {
+        StoryPaneItem::Row(row) => input.story.rows().all()[row].lines == [line_index],
+        _ => true,
+    };
+    is_single_line && is_cursor_shown(input) && cursor_line(input) == Some(line_index)
+}
+
+/// Draws an item's lifelines and its text. The caller decides whether the item has the cursor.
+fn draw_item_with_cursor_state(
     input: &PaneInput<'_>,
     item: &StoryPaneItem,
-    is_here: bool,
+    has_cursor: bool,
     lifelines: Option<&LifelineColumns>,
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
-    let story = input.story;
-    let passed = input.journey.passed(story.len());
-    let index = line_of(input, item);
-    let line = &story[index];
-    let is_future = index >= passed;
-    let row = match *item {
-        StoryPaneItem::Row(row) => Some(&story.rows().all()[row]),
+    if let Some(lifelines) = lifelines {
+        draw_item_lifelines(input, item, lifelines, theme, pen);
+    }
+
+    match item {
+        StoryPaneItem::Gap(_) => {}
+        StoryPaneItem::Reason(_, text) => {
+            pen.skip(REASON_INDENT)
+                .write(text, theme.base.add_modifier(Modifier::ITALIC));
+        }
+        StoryPaneItem::Row(_) | StoryPaneItem::Event(_) | StoryPaneItem::Match(_) => {
+            draw_item_sentence(input, item, has_cursor, theme, pen);
+        }
+    }
+}
+
+/// True if the item lies after the shown moment, because the user has gone back in time.
+fn is_future_item(input: &PaneInput<'_>, item: &StoryPaneItem) -> bool {
+    line_index_of_item(input, item) >= input.journey.passed(input.story.len())
+}
+
+/// Returns the Story row if `item` is the row itself, and not a line that belongs to it.
+fn item_as_row<'a>(input: &PaneInput<'a>, item: &StoryPaneItem) -> Option<&'a StoryRow> {
+    match *item {
+        StoryPaneItem::Row(row) => Some(&input.story.rows().all()[row]),
         StoryPaneItem::Event(_)
         | StoryPaneItem::Match(_)
         | StoryPaneItem::Gap(_)
         | StoryPaneItem::Reason(..) => None,
+    }
+}
+
+/// Draws the lifelines beside an item, with signs on the servers that took part in it.
+fn draw_item_lifelines(
+    input: &PaneInput<'_>,
+    item: &StoryPaneItem,
+    lifelines: &LifelineColumns,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
+    let story = input.story;
+    let passed_lines = input.journey.passed(story.len());
+    let signs = match *item {
+        StoryPaneItem::Row(row) => RowLifelineSigns::of(story.history(), row, passed_lines),
+        StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => {
+            RowLifelineSigns::of_event(story[line].node)
+        }
+        StoryPaneItem::Gap(_) | StoryPaneItem::Reason(..) => RowLifelineSigns::default(),
     };
 
-    let (signs, forms) = match *item {
-        StoryPaneItem::Row(row) => (
-            RowLifelineSigns::of(story.history(), row, passed),
-            story.rows().all()[row].sentences_in_list(passed),
-        ),
-        StoryPaneItem::Event(_) | StoryPaneItem::Match(_) => {
-            let forms = of_event(line, story.meaning(index));
-            (RowLifelineSigns::of_event(line.node), forms)
-        }
-        StoryPaneItem::Gap(_) | StoryPaneItem::Reason(..) => (RowLifelineSigns::default(), Vec::new()),
+    let server_states = lifeline_states_for_item(input, item, passed_lines);
+    let style_override = is_future_item(input, item).then_some(theme.faint);
+    lifelines.draw_row(server_states, &signs, style_override, theme, pen);
+}
+
+/// Draws the cursor, the sentence and the time of a row or an event.
+fn draw_item_sentence(
+    input: &PaneInput<'_>,
+    item: &StoryPaneItem,
+    has_cursor: bool,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
+    let story = input.story;
+    let passed_lines = input.journey.passed(story.len());
+    let line_index = line_index_of_item(input, item);
+    let line = &story[line_index];
+    let row = item_as_row(input, item);
+
+    let wordings = match row {
+        Some(row) => row.sentences_in_list(passed_lines),
+        None => of_event(line, story.meaning(line_index)),
     };
-    if let Some(lifelines) = lifelines {
-        let only = is_future.then_some(theme.faint);
-        lifelines.draw(servers_at(input, item, passed), &signs, only, theme, pen);
-    }
-    if let StoryPaneItem::Reason(_, text) = item {
-        pen.skip(REASON_INDENT)
-            .write(text, theme.base.add_modifier(Modifier::ITALIC));
-    }
-    if forms.is_empty() {
+    if wordings.is_empty() {
         return;
     }
 
-    pen.skip(matches!(item, StoryPaneItem::Event(_)).into());
-    pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
+    // The events of an unfolded row are indented.
+    if matches!(item, StoryPaneItem::Event(_)) {
+        pen.skip(1);
+    }
+    pen.put(if has_cursor { glyph::HERE } else { ' ' }, theme.accent);
 
-    let style = match (item, row.map_or(line.weight, StoryRow::weight)) {
-        _ if is_future => theme.faint,
-        (StoryPaneItem::Event(_), _) if is_here => theme.strong,
-        (StoryPaneItem::Event(_), _) => theme.faint,
-        (_, Weight::Act) => theme.accent.remove_modifier(Modifier::BOLD),
-        _ if row.is_some_and(
-            |row| matches!(row.after(passed), RowContent::Violation(own) if own.is_side_effect),
-        ) =>
-        {
-            theme.warn
-        }
-        _ if line.mark == Some(Mark::Violation) => theme.bad,
-        (_, Weight::Turn) => theme.strong,
-        (_, Weight::Step | Weight::Routine) => theme.base,
-    };
-    let time = if pen.left() >= TIME_FROM {
-        format!(" {} ", row.map_or(line.at, |row| row.place(passed).0))
+    let time_label = if pen.left() >= MIN_WIDTH_FOR_TIME {
+        let time = row.map_or(line.at, |row| row.place(passed_lines).0);
+        format!(" {time} ")
     } else {
         String::new()
     };
-    let room = pen.left().saturating_sub(width(&time));
-    write(&forms, room, style, is_future, theme, pen);
-    pen.align_right(width(&time)).write(&time, theme.faint);
+    let sentence_width = pen.left().saturating_sub(width(&time_label));
+    let style = choose_sentence_style(input, item, has_cursor, theme);
+    let is_future = is_future_item(input, item);
+    draw_longest_wording(&wordings, sentence_width, style, is_future, theme, pen);
+    pen.align_right(width(&time_label))
+        .write(&time_label, theme.faint);
 }
 
-/// Writes the longest form that fits.
-fn write(
-    forms: &[StyledSentence],
-    room: u16,
-    style: Style,
+/// Returns the style for the plain parts of an item's sentence. It shows the item's importance.
+fn choose_sentence_style(
+    input: &PaneInput<'_>,
+    item: &StoryPaneItem,
+    has_cursor: bool,
+    theme: &Theme,
+) -> Style {
+    if is_future_item(input, item) {
+        return theme.faint;
+    }
+    if matches!(item, StoryPaneItem::Event(_)) {
+        return if has_cursor { theme.strong } else { theme.faint };
+    }
+
+    let line = &input.story[line_index_of_item(input, item)];
+    let row = item_as_row(input, item);
+    let weight = row.map_or(line.weight, StoryRow::weight);
+    let passed_lines = input.journey.passed(input.story.len());
+    let is_side_effect_violation = row.is_some_and(
+        |row| matches!(row.after(passed_lines), RowContent::Violation(violation) if violation.is_side_effect),
+    );
+
+    match weight {
+        Weight::Act => theme.accent.remove_modifier(Modifier::BOLD),
+        _ if is_side_effect_violation => theme.warn,
+        _ if line.mark == Some(Mark::Violation) => theme.bad,
+        Weight::Turn => theme.strong,
+        Weight::Step | Weight::Routine => theme.base,
+    }
+}
+
+/// Draws the first of `wordings` that fits into `max_width`, or else the last one, shortened.
+/// `wordings` are ordered from longest to shortest.
+fn draw_longest_wording(
+    wordings: &[StyledSentence],
+    max_width: u16,
+    plain_style: Style,
     is_future: bool,
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
-    let columns = |parts: &[SentencePart]| parts.iter().map(|part| width(&part.text)).sum::<u16>();
-    let Some(sentence) = forms.iter().find(|form| columns(form) <= room).or(forms.last()) else {
+    let total_width = |parts: &[SentencePart]| parts.iter().map(|part| width(&part.text)).sum::<u16>();
+    let longest_fitting = wordings.iter().find(|wording| total_width(wording) <= max_width);
+    let Some(sentence) = longest_fitting.or(wordings.last()) else {
         return;
     };
 
-    // If even the shortest form is too long, its beginning gives way to the result.
-    let has_result = sentence
+    // If even the shortest wording is too long, cut its plain parts, so that the result stays
+    // visible.
+    let ends_with_result = sentence
         .last()
-        .is_some_and(|last| last.tone != SentenceTone::Plain);
-    let mut surplus = if has_result {
-        columns(sentence).saturating_sub(room)
+        .is_some_and(|part| part.tone != SentenceTone::Plain);
+    let mut excess_width = if ends_with_result {
+        total_width(sentence).saturating_sub(max_width)
     } else {
         0
     };
-    for part in sentence {
-        let own = width(&part.text);
-        let cut = if part.tone == SentenceTone::Plain {
-            surplus.min(own.saturating_sub(8))
-        } else {
-            0
-        };
-        surplus -= cut;
-        let text = fit(&part.text, own - cut);
 
-        match part.tone {
-            _ if is_future => pen.write(&text, style),
-            SentenceTone::Plain if style == theme.faint => pen.write(&text, style),
-            SentenceTone::Plain => pen.prose(&text, style, theme),
-            SentenceTone::Good => pen.write(&text, theme.good),
-            SentenceTone::Waiting => pen.write(&text, theme.warn),
-            SentenceTone::Bad => pen.write(&text, theme.bad),
-            SentenceTone::Entry {
-                term,
-                is_committed: true,
-            } => pen.write(&text, theme.committed(term)),
-            SentenceTone::Entry {
-                term,
-                is_committed: false,
-            } => pen.write(&text, theme.term_tinted(term)),
-        };
+    for part in sentence {
+        let mut part_width = width(&part.text);
+        if part.tone == SentenceTone::Plain {
+            let removed_width = excess_width.min(part_width.saturating_sub(MIN_SHORTENED_PART_WIDTH));
+            part_width -= removed_width;
+            excess_width -= removed_width;
+        }
+        let text = fit(&part.text, part_width);
+
+        if is_future {
+            pen.write(&text, plain_style);
+        } else {
+            draw_text_in_tone(&text, part.tone, plain_style, theme, pen);
+        }
     }
 }
 
-/// Returns the range from the first line of the top row to that of the bottom row, by index.
+/// Draws a part of a sentence in the colour of its tone.
+fn draw_text_in_tone(text: &str, tone: SentenceTone, plain_style: Style, theme: &Theme, pen: &mut Pen<'_>) {
+    match tone {
+        // `prose` highlights the names of servers and the terms, but faint text stays faint.
+        SentenceTone::Plain if plain_style == theme.faint => pen.write(text, plain_style),
+        SentenceTone::Plain => pen.prose(text, plain_style, theme),
+        SentenceTone::Good => pen.write(text, theme.good),
+        SentenceTone::Waiting => pen.write(text, theme.warn),
+        SentenceTone::Bad => pen.write(text, theme.bad),
+        SentenceTone::Entry {
+            term,
+            is_committed: true,
+        } => pen.write(text, theme.committed(term)),
+        SentenceTone::Entry {
+            term,
+            is_committed: false,
+        } => pen.write(text, theme.term_tinted(term)),
+    };
+}
+
+/// Returns the indices of the Story lines from the first line of the top row to the first line of
+/// the bottom row. Returns `0..1` if no row is visible.
 pub(super) fn in_view(input: &PaneInput<'_>, area: Rect) -> Range<usize> {
-    let mut items = shown(input, area);
-    items.retain(|item| matches!(item, StoryPaneItem::Row(_) | StoryPaneItem::Match(_)));
+    let mut rows = visible_items(input, area);
+    rows.retain(|item| matches!(item, StoryPaneItem::Row(_) | StoryPaneItem::Match(_)));
 
-    let line = |item: Option<&StoryPaneItem>| item.map_or(0, |item| line_of(input, item));
-    line(items.first())..line(items.last()) + 1
+    let first_line = rows.first().map_or(0, |item| line_index_of_item(input, item));
+    let last_line = rows.last().map_or(0, |item| line_index_of_item(input, item));
+    first_line..last_line + 1
 }
 
-fn item_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<StoryPaneItem> {
-    let (_, list) = parts(input, area);
-    let y = list.contains(place).then(|| place.y - list.y)?;
-    shown(input, area).into_iter().nth(y.into())
+/// Returns the item that is drawn at a position on the screen.
+fn item_at_position(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<StoryPaneItem> {
+    let (_, list_area) = lay_out_lifelines_and_list(input, area);
+    if !list_area.contains(position) {
+        return None;
+    }
+
+    let item_index = usize::from(position.y - list_area.y);
+    visible_items(input, area).into_iter().nth(item_index)
 }
 
-pub(super) fn row_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<usize> {
-    match item_at(input, area, place)? {
+/// Returns the index of the row whose sentence or reason is drawn at a position on the screen.
+pub(super) fn row_at(input: &PaneInput<'_>, area: Rect, position: Position) -> Option<usize> {
+    match item_at_position(input, area, position)? {
         StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => Some(row),
         StoryPaneItem::Event(_) | StoryPaneItem::Match(_) | StoryPaneItem::Gap(_) => None,
     }
 }
 
-pub(super) fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
-    match item_at(input, area, place) {
+/// Returns what a click at `position` hits: a Story line, or else the pane itself.
+pub(super) fn hit(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+    match item_at_position(input, area, position) {
         Some(StoryPaneItem::Gap(_)) | None => Hit::Pane(Pane::Story),
-        Some(item) => Hit::Line(line_of(input, &item)),
+        Some(item) => Hit::Line(line_index_of_item(input, &item)),
     }
 }

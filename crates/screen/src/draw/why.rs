@@ -1,4 +1,5 @@
-//! The answer to "Why?". It has its own place in the layout, because the picture is a part of the answer.
+//! The answer to "Why?". It has a pane in the layout instead of covering other panes, because the
+//! picture of the cluster is a part of the answer.
 
 pub(super) mod chain;
 pub(super) mod sheet;
@@ -6,7 +7,7 @@ pub(super) mod sheet;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use self::sheet::{ExplanationLine, ExplanationTextRole, paragraph};
+use self::sheet::{ExplanationLine, ExplanationTextRole, wrap_paragraph};
 use super::text::Pen;
 use super::{pane, story};
 use crate::describe::why::RowExplanation;
@@ -15,79 +16,77 @@ use crate::state::frame::FrameInput;
 use crate::state::view::PaneInput;
 
 /// Maximum width of a text. Longer lines are hard to read.
-const WIDTH: u16 = 100;
+const MAX_TEXT_WIDTH: u16 = 100;
+/// The rows of a pane's upper and lower border.
+const FRAME_HEIGHT: usize = 2;
 
-/// The place of the open explanation.
+/// The pane that shows the open explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ExplanationPosition {
-    /// A chain stands beneath its row, in this pane of the Story.
+    /// A chain of causes is shown beneath its row, in this Story pane.
     Chain(Rect),
-    /// A single event or a thing has this pane.
+    /// This pane explains a single event, or an object in the picture.
     Single(Rect),
 }
 
-/// Returns the width of the text in a pane of this width.
-pub(super) fn columns(pane: u16) -> u16 {
-    pane.saturating_sub(3).min(WIDTH)
+/// Returns the width to which an explanation is wrapped. `pane_width` includes the frame.
+pub(super) fn text_width_in_pane(pane_width: u16) -> u16 {
+    pane_width.saturating_sub(3).min(MAX_TEXT_WIDTH)
 }
 
-/// Returns the height of a pane for a single event or a thing.
-pub(super) fn rows_of_single(frame: &FrameInput<'_>, pane: u16) -> u16 {
-    u16::try_from(sheet::of_single(frame, columns(pane)).len() + 2).unwrap_or(u16::MAX)
+/// Returns the height of a pane that explains a single event or object, including its frame.
+pub(super) fn rows_of_single(frame: &FrameInput<'_>, pane_width: u16) -> u16 {
+    let lines = sheet::lay_out_single_explanation(frame, text_width_in_pane(pane_width));
+    u16::try_from(lines.len() + FRAME_HEIGHT).unwrap_or(u16::MAX)
 }
 
+/// Draws the open explanation in the pane that the layout has chosen for it.
 pub(super) fn draw(
     frame: &FrameInput<'_>,
     position: ExplanationPosition,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    let input = &frame.pane_input;
-    match (position, frame.explanation) {
-        (ExplanationPosition::Chain(area), Some(explanation)) => {
-            story::opened::draw(input, explanation, theme, area, buffer);
+    match position {
+        ExplanationPosition::Chain(area) => {
+            if let Some(explanation) = frame.explanation {
+                story::opened::draw(&frame.pane_input, explanation, theme, area, buffer);
+            }
         }
-        (ExplanationPosition::Single(area), _) => {
+        ExplanationPosition::Single(area) => {
             let inner = pane::draw("Why?", "Esc closes", theme, area, buffer);
-            draw_lines(
-                &sheet::of_single(frame, columns(area.width)),
-                theme,
-                inner,
-                buffer,
-            );
+            let lines = sheet::lay_out_single_explanation(frame, text_width_in_pane(area.width));
+            for (row, line) in (0..inner.height).zip(&lines) {
+                line.draw(theme, &mut Pen::new(buffer, inner, row));
+            }
         }
-        (_, None) => {}
     }
 }
 
-fn draw_lines(lines: &[ExplanationLine], theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    for (row, line) in (0..area.height).zip(lines) {
-        line.draw(theme, &mut Pen::new(buffer, area, row));
-    }
+/// Lays out the title of an explained row, in the longest wording that needs the fewest lines.
+pub(super) fn lay_out_title(explanation: &RowExplanation, columns: u16) -> Vec<ExplanationLine> {
+    // A command has no cause to ask for.
+    let suffix = if explanation.is_command { "" } else { ". Why?" };
+    let layouts = explanation.titles.iter().map(|title| {
+        let text = format!("{}{suffix}", title.trim_end_matches('.'));
+        wrap_paragraph(" ", &text, ExplanationTextRole::Main, columns)
+    });
+
+    // The titles are ordered from longest to shortest, and `min_by_key` returns the first minimum.
+    layouts.min_by_key(Vec::len).unwrap_or_default()
 }
 
-/// Returns the words of an open row, on one line if a form of them fits.
-pub(super) fn title(explanation: &RowExplanation, columns: u16) -> Vec<ExplanationLine> {
-    let question = if explanation.is_command { "" } else { ". Why?" };
-    let forms = explanation
-        .titles
-        .iter()
-        .map(|title| format!("{}{question}", title.trim_end_matches('.')));
-    forms
-        .map(|form| paragraph(" ", &form, ExplanationTextRole::Main, columns))
-        .min_by_key(Vec::len)
-        .unwrap_or_default()
-}
-
-/// Returns the line of the step at a position.
+/// Returns the index of the Story line whose step is drawn at `point`. Only a chain has steps.
 pub(super) fn step_at(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     position: ExplanationPosition,
-    at: Position,
+    point: Position,
 ) -> Option<usize> {
     match position {
-        ExplanationPosition::Chain(area) => story::opened::step_at(input, explanation, area, at),
+        ExplanationPosition::Chain(area) => {
+            story::opened::step_line_at_position(input, explanation, area, point)
+        }
         ExplanationPosition::Single(_) => None,
     }
 }

@@ -1,6 +1,8 @@
 //! The clients tab. Each client has a lane, and each request is a bar from its start to its
 //! response. A verdict says whether the history is linearizable.
 
+use std::cmp::Reverse;
+
 use raft_consensus::ReadWay;
 use raft_consensus::types::VirtualTime;
 use raft_simulator::__private::{ServerNames, detail_with_names};
@@ -15,89 +17,110 @@ use super::super::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Width of a client's name.
-const NAME: u16 = 22;
-/// Number of recent requests that are visible. At least two per lane.
-const IN_SIGHT: usize = 8;
+/// Width of the column with the clients' names.
+const NAME_WIDTH: u16 = 22;
+/// Minimum number of recent requests that the time scale covers.
+const MIN_VISIBLE_REQUESTS: usize = 8;
 /// Height from which half of the rows describe requests in words.
-const ROWS_FOR_WORDS: u16 = 9;
-/// The hint that is shown before the first request.
-const HINT: &str = "No requests yet. n proposes a value, :read x reads, w starts a workload.";
+const MIN_HEIGHT_FOR_DESCRIPTIONS: u16 = 9;
+/// Width of the verdict's symbol, with a space on each side.
+const VERDICT_SYMBOL_WIDTH: u16 = 3;
+/// Number of cells at the end of a bar that are kept free for the mark of a retry.
+const RETRY_MARK_WIDTH: usize = 3;
+const NANOS_PER_MILLI: u64 = 1_000_000;
+const NO_REQUESTS_HINT: &str = "No requests yet. n proposes a value, :read x reads, w starts a workload.";
 
 /// Draws the verdict, the lanes, the time scale, and descriptions of the latest requests.
 pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let Some(clients) = input.clients else {
         return;
     };
-    let (mark, forms, style) = verdict(clients, input, theme);
-    // Choose the longest form that fits, or else the shortest.
-    let fits = |form: &&String| width(form) + 3 <= inner.width;
-    let words = forms
-        .iter()
-        .find(fits)
-        .or(forms.last())
-        .cloned()
-        .unwrap_or_default();
-    let mut pen = Pen::new(buffer, inner, 0);
-    pen.skip(1).put(mark, style).write(" ", style);
-    pen.prose(&words, style, theme);
+    draw_verdict(clients, input, theme, inner, buffer);
     if clients.lanes.is_empty() {
         return;
     }
-    let left = inner.height.saturating_sub(1);
-    let for_lanes = if left >= ROWS_FOR_WORDS { left / 2 } else { left };
-    let lanes = latest(&clients.lanes, usize::from(for_lanes));
-    let scale = TimeScale::of(&lanes, input.snapshot.now, inner.width.saturating_sub(NAME));
-    let mut row = 1;
+
+    let rows_below_verdict = inner.height.saturating_sub(1);
+    let max_lanes = if rows_below_verdict >= MIN_HEIGHT_FOR_DESCRIPTIONS {
+        rows_below_verdict / 2
+    } else {
+        rows_below_verdict
+    };
+    let lanes = most_recently_used_lanes(&clients.lanes, usize::from(max_lanes));
+    let scale = TimeScale::fit_to_lanes(&lanes, input.snapshot.now, inner.width.saturating_sub(NAME_WIDTH));
+
+    let mut next_row = 1;
     for lane in &lanes {
-        draw_lane(lane, scale, theme, &mut Pen::new(buffer, inner, row));
-        row += 1;
+        draw_lane(lane, scale, theme, &mut Pen::new(buffer, inner, next_row));
+        next_row += 1;
     }
-    if row < inner.height {
-        draw_times(scale, theme, &mut Pen::new(buffer, inner, row));
-        row += 1;
+    if next_row < inner.height {
+        draw_time_axis(scale, theme, &mut Pen::new(buffer, inner, next_row));
+        next_row += 1;
     }
-    for (row, (lane, bar)) in (row..inner.height).zip(requests(clients)) {
-        let (_, style) = looks(bar, theme);
+
+    // The remaining rows describe the latest requests in words.
+    for (row, (lane, bar)) in (next_row..inner.height).zip(requests(clients)) {
+        let (_, style) = bar_fill_and_style(bar, theme);
         let mut pen = Pen::new(buffer, inner, row);
         pen.write(&format!(" {:>8} s  ", bar.called), theme.faint);
         pen.prose(&in_words(lane, bar, input.story.names()), style, theme);
     }
 }
 
-/// Returns all requests, the latest first.
-pub(in crate::draw) fn requests(clients: &ClientsView) -> Vec<(&ClientLane, &ClientBar)> {
-    let mut told: Vec<(&ClientLane, &ClientBar)> = clients
-        .lanes
+/// Draws the verdict in the first row, in the longest wording that fits, or else the shortest.
+fn draw_verdict(
+    clients: &ClientsView,
+    input: &PaneInput<'_>,
+    theme: &Theme,
+    inner: Rect,
+    buffer: &mut Buffer,
+) {
+    let (symbol, wordings, style) = verdict(clients, input, theme);
+    let longest_fitting = wordings
         .iter()
-        .flat_map(|lane| lane.bars.iter().map(move |bar| (lane, bar)))
-        .collect();
-    told.sort_by_key(|(_, bar)| std::cmp::Reverse(bar.called));
-    told
+        .find(|wording| width(wording) + VERDICT_SYMBOL_WIDTH <= inner.width);
+    let text = longest_fitting.or(wordings.last()).map_or("", String::as_str);
+
+    let mut pen = Pen::new(buffer, inner, 0);
+    pen.skip(1).put(symbol, style).write(" ", style);
+    pen.prose(text, style, theme);
 }
 
-/// Returns the results of both checks, in several lengths, longest first.
+/// Returns the requests of all clients, the latest first.
+pub(in crate::draw) fn requests(clients: &ClientsView) -> Vec<(&ClientLane, &ClientBar)> {
+    let mut all_requests = Vec::new();
+    for lane in &clients.lanes {
+        for bar in &lane.bars {
+            all_requests.push((lane, bar));
+        }
+    }
+    all_requests.sort_by_key(|(_, bar)| Reverse(bar.called));
+    all_requests
+}
+
+/// Describes the results of two checks: the search for a linearizable order, and the comparison
+/// with the reference machine.
+///
+/// Returns a symbol, the wordings from longest to shortest, and a style. A wording is e.g.
+/// `linearizable so far   (3 requests)`.
 pub(in crate::draw) fn verdict(
     clients: &ClientsView,
     input: &PaneInput<'_>,
     theme: &Theme,
 ) -> (char, Vec<String>, Style) {
-    let calls = match (clients.calls, clients.unknown) {
-        (1, 0) => "1 request".to_owned(),
-        (calls, 0) => format!("{calls} requests"),
-        (calls, open) => format!("{calls} requests, {open} without an answer"),
-    };
-    let load = input.snapshot.settings.load;
-    let calls = load.map_or(calls.clone(), |load| {
-        format!("{calls}; {} a second", load.per_second)
-    });
-    let with_names = |seen: &str| detail_with_names(Property::ClientsSeeOneLog, seen, input.story.names());
-    match (&clients.verdict, clients.witness.as_deref().map(with_names)) {
+    let counts = format_request_counts(clients, input);
+    let log_mismatch = clients
+        .witness
+        .as_deref()
+        .map(|detail| detail_with_names(Property::ClientsSeeOneLog, detail, input.story.names()));
+
+    match (&clients.verdict, log_mismatch) {
         (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, vec![reason.clone()], theme.warn),
-        (ClientsVerdict::Nothing, None) => (glyph::DOT, vec![HINT.to_owned()], theme.base),
-        (ClientsVerdict::NotLinearizable(why), _) => (
+        (ClientsVerdict::Nothing, None) => (glyph::DOT, vec![NO_REQUESTS_HINT.to_owned()], theme.base),
+        (ClientsVerdict::NotLinearizable(reason), _) => (
             glyph::DOWN,
-            vec![format!("not linearizable: {why}   ({calls})")],
+            vec![format!("not linearizable: {reason}   ({counts})")],
             theme.bad,
         ),
         (
@@ -105,54 +128,68 @@ pub(in crate::draw) fn verdict(
             | ClientsVerdict::NotKept(_)
             | ClientsVerdict::Linearizable
             | ClientsVerdict::Undecided,
-            Some(seen),
+            Some(mismatch),
         ) => (
             glyph::DOWN,
-            vec![format!("clients do not see one log: {seen}   ({calls})")],
+            vec![format!("clients do not see one log: {mismatch}   ({counts})")],
             theme.bad,
         ),
         (ClientsVerdict::Linearizable, None) => (
             glyph::CHECK,
             vec![
-                format!("linearizable so far: one order explains all answers   ({calls})"),
-                format!("linearizable so far   ({calls})"),
+                format!("linearizable so far: one order explains all answers   ({counts})"),
+                format!("linearizable so far   ({counts})"),
             ],
             theme.good,
         ),
         (ClientsVerdict::Undecided, None) if input.story.machine_vtable().is_custom_machine() => (
             glyph::CHECK,
-            vec![format!("all answers agree with the log   ({calls})")],
+            vec![format!("all answers agree with the log   ({counts})")],
             theme.good,
         ),
         (ClientsVerdict::Undecided, None) => (
             glyph::CHECK,
             vec![
                 format!(
-                    "all answers agree with the log (too many requests to search for an order)   ({calls})"
+                    "all answers agree with the log (too many requests to search for an order)   ({counts})"
                 ),
-                format!("all answers agree with the log   ({calls})"),
+                format!("all answers agree with the log   ({counts})"),
             ],
             theme.base,
         ),
     }
 }
 
-/// Returns up to `most` lanes: those that were used last, in their original order.
-fn latest(lanes: &[ClientLane], most: usize) -> Vec<&ClientLane> {
-    let last = |lane: &ClientLane| lane.bars.last().map(|bar| bar.called);
-    let mut used: Vec<(usize, &ClientLane)> = lanes.iter().enumerate().collect();
-    used.sort_by_key(|(place, lane)| std::cmp::Reverse((last(lane), *place)));
-    used.truncate(most);
-    used.sort_by_key(|(place, _)| *place);
-    used.into_iter().map(|(_, lane)| lane).collect()
+/// Returns e.g. `12 requests, 2 without an answer; 5 a second`. The rate is that of the workload.
+fn format_request_counts(clients: &ClientsView, input: &PaneInput<'_>) -> String {
+    let counts = match (clients.calls, clients.unknown) {
+        (1, 0) => "1 request".to_owned(),
+        (total, 0) => format!("{total} requests"),
+        (total, unanswered) => format!("{total} requests, {unanswered} without an answer"),
+    };
+    match input.snapshot.settings.load {
+        Some(load) => format!("{counts}; {} a second", load.per_second),
+        None => counts,
+    }
 }
 
-/// The time scale of the bars.
+/// Returns up to `max_lanes` lanes: those with the latest requests, in their original order.
+fn most_recently_used_lanes(lanes: &[ClientLane], max_lanes: usize) -> Vec<&ClientLane> {
+    let last_request_time = |lane: &ClientLane| lane.bars.last().map(|bar| bar.called);
+    let mut indexed_lanes: Vec<(usize, &ClientLane)> = lanes.iter().enumerate().collect();
+    indexed_lanes.sort_by_key(|(index, lane)| Reverse((last_request_time(lane), *index)));
+    indexed_lanes.truncate(max_lanes);
+
+    indexed_lanes.sort_by_key(|(index, _)| *index);
+    indexed_lanes.into_iter().map(|(_, lane)| lane).collect()
+}
+
+/// Maps times to the columns of a lane.
 #[derive(Clone, Copy, Debug)]
 struct TimeScale {
     start: VirtualTime,
-    /// The length in nanoseconds. At least 1.
-    span: u64,
+    /// The time that the columns cover. At least 1.
+    span_nanos: u64,
     end: VirtualTime,
     columns: u16,
 }
@@ -160,54 +197,66 @@ struct TimeScale {
 impl TimeScale {
     /// Creates a scale that starts shortly before the latest requests. It ends now, or with the
     /// last response if no request is waiting.
-    fn of(lanes: &[&ClientLane], now: VirtualTime, columns: u16) -> Self {
-        let bars = || lanes.iter().flat_map(|lane| &lane.bars);
-        let is_open = bars().any(|bar| bar.end.at().is_none());
-        let last = bars().filter_map(|bar| bar.end.at()).max();
-        let end = last.filter(|_| !is_open).unwrap_or(now).min(now);
-        let mut calls: Vec<VirtualTime> = bars().map(|bar| bar.called).collect();
-        calls.sort_unstable();
-        let in_sight = IN_SIGHT.max(2 * lanes.len());
-        let first = calls[calls.len().saturating_sub(in_sight)..].first().copied();
-        let needed = first.map_or(0, |first| end.nanos().saturating_sub(first.nanos()));
-        let span = round_up(needed);
+    fn fit_to_lanes(lanes: &[&ClientLane], now: VirtualTime, columns: u16) -> Self {
+        let all_bars = || lanes.iter().flat_map(|lane| &lane.bars);
+        let has_waiting_request = all_bars().any(|bar| bar.end.at().is_none());
+        let last_response_time = all_bars().filter_map(|bar| bar.end.at()).max();
+        let end = match last_response_time {
+            Some(time) if !has_waiting_request => time.min(now),
+            _ => now,
+        };
+
+        // Go back far enough to show the latest requests, on average at least two per lane.
+        let mut request_times: Vec<VirtualTime> = all_bars().map(|bar| bar.called).collect();
+        request_times.sort_unstable();
+        let visible_count = MIN_VISIBLE_REQUESTS.max(2 * lanes.len());
+        let oldest_visible = request_times.get(request_times.len().saturating_sub(visible_count));
+        let needed_nanos = oldest_visible.map_or(0, |time| end.nanos().saturating_sub(time.nanos()));
+
+        let span_nanos = round_up_time_span(needed_nanos);
         Self {
-            start: VirtualTime::from_nanos(end.nanos().saturating_sub(span)),
-            span,
+            start: VirtualTime::from_nanos(end.nanos().saturating_sub(span_nanos)),
+            span_nanos,
             end,
             columns,
         }
     }
 
-    fn column(self, at: VirtualTime) -> usize {
-        let last = u128::from(self.columns.saturating_sub(1));
-        let into = u128::from(at.min(self.end).nanos().saturating_sub(self.start.nanos()));
-        usize::try_from(into * last / u128::from(self.span)).unwrap_or_default()
+    /// Returns the column for `time`. A time outside the scale counts as its start or its end.
+    fn time_to_column(self, time: VirtualTime) -> usize {
+        let last_column = u128::from(self.columns.saturating_sub(1));
+        let nanos_since_start = time.min(self.end).nanos().saturating_sub(self.start.nanos());
+        let column = u128::from(nanos_since_start) * last_column / u128::from(self.span_nanos);
+        usize::try_from(column).unwrap_or_default()
     }
 }
 
-/// Rounds up to 1, 2, 5, 10, 20, 50… milliseconds, so that the scale changes only now and then.
-fn round_up(nanos: u64) -> u64 {
-    let mut decade = 1_000_000_u64;
+/// Rounds up to 1, 2, 5, 10, 20, 50… milliseconds, so that the scale rarely changes. The result is
+/// in nanoseconds, too.
+fn round_up_time_span(nanos: u64) -> u64 {
+    let mut power_of_ten = NANOS_PER_MILLI;
     loop {
-        for step in [1, 2, 5] {
-            let span = decade.saturating_mul(step);
+        for factor in [1, 2, 5] {
+            let span = power_of_ten.saturating_mul(factor);
             if span >= nanos {
                 return span;
             }
         }
-        decade = decade.saturating_mul(10);
+        power_of_ten = power_of_ten.saturating_mul(10);
     }
 }
 
+/// Draws a client's name, followed by a bar for each of its requests within the time scale.
 fn draw_lane(lane: &ClientLane, scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
-    let name = name(lane);
+    let name = format_client_name(lane);
     pen.skip(1).write(&name, theme.accent);
-    pen.skip((NAME - 1).saturating_sub(width(&name)));
+    pen.skip((NAME_WIDTH - 1).saturating_sub(width(&name)));
+
+    // Bars can overlap, so they are composed in a row of cells before the pen writes them.
     let mut cells = vec![(' ', theme.base); usize::from(scale.columns)];
     for bar in &lane.bars {
-        let is_before = bar.end.at().is_some_and(|end| end < scale.start);
-        if !is_before && !cells.is_empty() {
+        let ends_before_scale = bar.end.at().is_some_and(|end| end < scale.start);
+        if !ends_before_scale && !cells.is_empty() {
             draw_bar(bar, scale, theme, &mut cells);
         }
     }
@@ -216,68 +265,84 @@ fn draw_lane(lane: &ClientLane, scale: TimeScale, theme: &Theme, pen: &mut Pen<'
     }
 }
 
-/// Formats the name of a client: `session 4, next #3`.
-fn name(lane: &ClientLane) -> String {
+/// Returns e.g. `session 4, next #3`, or `client 2` for a client without a session.
+fn format_client_name(lane: &ClientLane) -> String {
     match (lane.session, lane.next) {
-        (Some(session), Some(next)) => format!("session {}, next {next}", session.number()),
+        (Some(session), Some(next_serial)) => format!("session {}, next {next_serial}", session.number()),
         (Some(session), None) => format!("session {}, closed", session.number()),
         (None, _) => format!("client {}", lane.number),
     }
 }
 
-/// Draws a bar: `[#1 x=1━━━ok]`. Without a response, the bar has no end.
+/// Draws a request as a bar, e.g. `[#1 x=1━━━→ok]`. Without a response, the bar runs to the right
+/// edge. `cells` is the whole lane, and must not be empty.
 fn draw_bar(bar: &ClientBar, scale: TimeScale, theme: &Theme, cells: &mut [(char, Style)]) {
-    let (fill, style) = looks(bar, theme);
-    let from = scale.column(bar.called);
-    let to = match bar.end {
-        BarEnd::Answered { at, .. } | BarEnd::Refused(at) => scale.column(at),
-        BarEnd::Unknown(_) | BarEnd::Waiting => cells.len() - 1,
+    let (fill, style) = bar_fill_and_style(bar, theme);
+    let last_column = cells.len() - 1;
+    let start = scale.time_to_column(bar.called);
+    let end = match bar.end {
+        BarEnd::Answered { at: time, .. } | BarEnd::Refused(time) => scale.time_to_column(time),
+        BarEnd::Unknown(_) | BarEnd::Waiting => last_column,
     };
-    let to = to.clamp(from, cells.len() - 1);
-    cells[from..=to].fill((fill, style));
-    write_in(bar, style, &mut cells[(from + 1).min(to)..to]);
-    for (at, _) in bar.tries.iter().skip(1) {
-        let again = scale.column(*at).clamp(from, to);
-        cells[again] = (glyph::AGAIN, theme.accent);
+    let end = end.clamp(start, last_column);
+
+    // Draw the body, its text, and a mark for each retry.
+    cells[start..=end].fill((fill, style));
+    let text_start = (start + 1).min(end);
+    draw_bar_text(bar, style, &mut cells[text_start..end]);
+    for (retry_time, _) in bar.tries.iter().skip(1) {
+        let retry_column = scale.time_to_column(*retry_time).clamp(start, end);
+        cells[retry_column] = (glyph::AGAIN, theme.accent);
     }
-    cells[from] = (if bar.is_repeated { glyph::AGAIN } else { '[' }, style);
+
+    // Mark the start and the outcome.
+    let start_symbol = if bar.is_repeated { glyph::AGAIN } else { '[' };
+    cells[start] = (start_symbol, style);
     match bar.end {
-        BarEnd::Answered { .. } if to > from => cells[to] = (']', style),
-        BarEnd::Answered { .. } => cells[to] = ('|', style),
-        BarEnd::Refused(_) => cells[to] = (glyph::DOWN, style),
-        // The text of the request stays readable.
-        BarEnd::Unknown(at) => {
-            let free = from + 1 + label(bar).chars().count();
-            cells[scale.column(at).max(free).min(to)] = ('?', style);
+        BarEnd::Answered { .. } if end > start => cells[end] = (']', style),
+        BarEnd::Answered { .. } => cells[end] = ('|', style),
+        BarEnd::Refused(_) => cells[end] = (glyph::DOWN, style),
+        BarEnd::Unknown(time) => {
+            // Put the question mark after the label, so that the label stays readable.
+            let after_label = start + 1 + format_request_label(bar).chars().count();
+            let column = scale.time_to_column(time).max(after_label).min(end);
+            cells[column] = ('?', style);
         }
         BarEnd::Waiting => {}
     }
 }
 
-/// Writes the request into the bar, and the response if there is room for both.
-fn write_in(bar: &ClientBar, style: Style, inside: &mut [(char, Style)]) {
-    let narrow = |text: &str| -> Vec<char> {
-        let letters = text.chars();
-        letters.filter(|letter| letter.width() == Some(1)).collect()
-    };
-    let asked = narrow(&label(bar));
-    for (cell, letter) in inside.iter_mut().zip(&asked) {
-        *cell = (*letter, style);
+/// Writes the request at the left of a bar's interior, and the response at the right if both fit.
+fn draw_bar_text(bar: &ClientBar, style: Style, interior: &mut [(char, Style)]) {
+    let request = single_width_chars(&format_request_label(bar));
+    for (cell, character) in interior.iter_mut().zip(&request) {
+        *cell = (*character, style);
     }
-    if let BarEnd::Answered { answer, .. } = &bar.end {
-        let answer = narrow(&format!("\u{2192}{answer}"));
-        // Leave room for the mark of a retry before the end of the bar.
-        let end = inside.len().saturating_sub(usize::from(bar.tries.len() > 1) * 3);
-        if asked.len() + answer.len() < end {
-            for (cell, letter) in inside[end - answer.len()..end].iter_mut().zip(&answer) {
-                *cell = (*letter, style);
-            }
+
+    let BarEnd::Answered { answer, .. } = &bar.end else {
+        return;
+    };
+    let response = single_width_chars(&format!("\u{2192}{answer}"));
+    let was_retried = bar.tries.len() > 1;
+    let reserved_cells = if was_retried { RETRY_MARK_WIDTH } else { 0 };
+    let response_end = interior.len().saturating_sub(reserved_cells);
+    if request.len() + response.len() < response_end {
+        let response_start = response_end - response.len();
+        for (cell, character) in interior[response_start..response_end].iter_mut().zip(&response) {
+            *cell = (*character, style);
         }
     }
 }
 
-/// Returns the fill character and the style of a bar.
-fn looks(bar: &ClientBar, theme: &Theme) -> (char, Style) {
+/// Returns the characters of `text` that take exactly one cell, and drops all others.
+fn single_width_chars(text: &str) -> Vec<char> {
+    text.chars()
+        .filter(|character| character.width() == Some(1))
+        .collect()
+}
+
+/// Returns the fill character and the style that show the outcome of a request.
+fn bar_fill_and_style(bar: &ClientBar, theme: &Theme) -> (char, Style) {
     match bar.end {
         BarEnd::Answered { .. } => (glyph::LINE, theme.base),
         BarEnd::Refused(_) => (glyph::DOT, theme.faint),
@@ -286,48 +351,65 @@ fn looks(bar: &ClientBar, theme: &Theme) -> (char, Style) {
     }
 }
 
-/// Formats a request: `#1 x=1`.
-fn label(bar: &ClientBar) -> String {
-    bar.serial
-        .map_or_else(|| bar.words.clone(), |serial| format!("{serial} {}", bar.words))
+/// Returns e.g. `#1 x=1`, or `x=1` for a request without a serial number.
+fn format_request_label(bar: &ClientBar) -> String {
+    match bar.serial {
+        Some(serial) => format!("{serial} {}", bar.words),
+        None => bar.words.clone(),
+    }
 }
 
-fn draw_times(scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
-    let [start, end] = [scale.start, scale.end].map(|at| format!("{at} s"));
-    pen.skip(NAME).write(&start, theme.faint);
-    pen.align_right(width(&end)).write(&end, theme.faint);
+/// Draws the start time of the scale at its left end, and the end time at its right end.
+fn draw_time_axis(scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
+    let start_label = format!("{} s", scale.start);
+    let end_label = format!("{} s", scale.end);
+    pen.skip(NAME_WIDTH).write(&start_label, theme.faint);
+    pen.align_right(width(&end_label)).write(&end_label, theme.faint);
 }
 
-/// Describes a request: `Client 2 sends x=1 to S3. Answer at 12.430 s: ok`.
+/// Describes a request, e.g. `Client 2 sends x=1 to S3. Answer at 12.430 s: ok`.
 pub(in crate::draw) fn in_words(lane: &ClientLane, bar: &ClientBar, names: &ServerNames) -> String {
-    let who = match lane.session {
+    let client = match lane.session {
         Some(session) => format!("Session {}", session.number()),
         None => format!("Client {}", lane.number),
     };
     let verb = if bar.is_repeated { "repeats" } else { "sends" };
-    let to = bar
-        .tries
-        .first()
-        .map_or_else(String::new, |(_, to)| format!(" to {}", names.of(*to)));
-    let way = bar.way.map(|way| match way {
-        ReadWay::Log => "a read through the log".to_owned(),
-        ReadWay::Index => "a read with ReadIndex".to_owned(),
-        ReadWay::Lease => "a read with a lease".to_owned(),
-    });
-    let serial = bar.serial.map(|serial| format!("command {}", serial.number()));
-    let tries = (bar.tries.len() > 1).then(|| format!("{} tries", bar.tries.len()));
-    let remarks: Vec<String> = [way, serial, tries].into_iter().flatten().collect();
-    let remarks = if remarks.is_empty() {
+    let destination = match bar.tries.first() {
+        Some((_, server)) => format!(" to {}", names.of(*server)),
+        None => String::new(),
+    };
+    let outcome = match &bar.end {
+        BarEnd::Answered { at: time, answer } => format!("Answer at {time} s: {answer}"),
+        BarEnd::Refused(time) => format!("Refused at {time} s, without effect"),
+        BarEnd::Unknown(time) => format!("Unknown since {time} s: it can still take effect, or never"),
+        BarEnd::Waiting => "No answer yet".to_owned(),
+    };
+    let remarks = format_request_remarks(bar);
+
+    format!("{client} {verb} {}{destination}. {outcome}{remarks}", bar.words)
+}
+
+/// Returns e.g. ` (command 3, 2 tries)`, or an empty string if there is nothing to remark.
+fn format_request_remarks(bar: &ClientBar) -> String {
+    let mut remarks = Vec::new();
+    if let Some(read_way) = bar.way {
+        let description = match read_way {
+            ReadWay::Log => "a read through the log",
+            ReadWay::Index => "a read with ReadIndex",
+            ReadWay::Lease => "a read with a lease",
+        };
+        remarks.push(description.to_owned());
+    }
+    if let Some(serial) = bar.serial {
+        remarks.push(format!("command {}", serial.number()));
+    }
+    if bar.tries.len() > 1 {
+        remarks.push(format!("{} tries", bar.tries.len()));
+    }
+
+    if remarks.is_empty() {
         String::new()
     } else {
         format!(" ({})", remarks.join(", "))
-    };
-
-    let end = match &bar.end {
-        BarEnd::Answered { at, answer } => format!("Answer at {at} s: {answer}"),
-        BarEnd::Refused(at) => format!("Refused at {at} s, without effect"),
-        BarEnd::Unknown(at) => format!("Unknown since {at} s: it can still take effect, or never"),
-        BarEnd::Waiting => "No answer yet".to_owned(),
-    };
-    format!("{who} {verb} {}{to}. {end}{remarks}", bar.words)
+    }
 }

@@ -12,18 +12,22 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::super::text::{Pen, width};
-use super::node::short;
+use super::node::format_duration;
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
-/// Width of the questions.
-const QUESTION: u16 = 34;
+/// Width of the column with the questions.
+const QUESTION_WIDTH: u16 = 34;
 /// Width from which the records are next to the answers.
-const BESIDE_FROM: u16 = 150;
+const SIDE_BY_SIDE_MIN_WIDTH: u16 = 150;
 /// Width of the answers if the records are next to them.
-const ANSWERS: u16 = 92;
-/// Minimum height of the records below the answers: the header, a few records and the mark.
-const ROWS_FOR_RECORDS: u16 = 5;
+const ANSWERS_WIDTH: u16 = 92;
+/// Width of the gap between the answers and the records next to them.
+const GAP_WIDTH: u16 = 2;
+/// The number of questions. Each one takes a row, together with its answer.
+const QUESTION_COUNT: u16 = 4;
+/// Minimum height of the records below the answers: the header, a few records and the sync mark.
+const MIN_RECORDS_HEIGHT: u16 = 5;
 
 /// The areas of the answers and the records.
 struct DiskTabAreas {
@@ -32,149 +36,171 @@ struct DiskTabAreas {
 }
 
 impl DiskTabAreas {
-    /// Divides the area. `needed` rows are always reserved for answers.
-    fn of(inner: Rect, needed: u16) -> Self {
+    /// Splits the tab's area. The answers get at least `min_answer_rows` rows.
+    fn split(inner: Rect, min_answer_rows: u16) -> Self {
         let mut answers = inner;
         let mut records = inner;
-        if inner.width >= BESIDE_FROM {
-            answers.width = ANSWERS;
-            records.x += ANSWERS + 2;
-            records.width -= ANSWERS + 2;
-        } else {
-            let room = inner.height.saturating_sub(ROWS_FOR_RECORDS);
-            // Leave an empty row between the two if there is room.
-            let rows = if room > 4 { 5 } else { room.max(needed) };
-            answers.height = rows.min(4).min(inner.height);
-            records.y += rows.min(inner.height);
-            records.height = inner.height.saturating_sub(rows);
+        if inner.width >= SIDE_BY_SIDE_MIN_WIDTH {
+            answers.width = ANSWERS_WIDTH;
+            records.x += ANSWERS_WIDTH + GAP_WIDTH;
+            records.width -= ANSWERS_WIDTH + GAP_WIDTH;
+            return Self { answers, records };
         }
+
+        // The records go below the answers, after an empty row if there is room for one.
+        let available_rows = inner.height.saturating_sub(MIN_RECORDS_HEIGHT);
+        let rows_above_records = if available_rows > QUESTION_COUNT {
+            QUESTION_COUNT + 1
+        } else {
+            available_rows.max(min_answer_rows)
+        };
+        answers.height = rows_above_records.min(QUESTION_COUNT).min(inner.height);
+        records.y += rows_above_records.min(inner.height);
+        records.height = inner.height.saturating_sub(rows_above_records);
         Self { answers, records }
     }
 }
 
-/// Returns questions about a disk, with their answers.
+/// Returns questions about a server's disk with their answers, the most important first.
 pub(in crate::draw) fn answers(node: &NodeView, cluster: &ClusterView) -> Vec<(&'static str, String)> {
     let mut answers = vec![
-        ("What would a power failure lose?", at_risk(node)),
-        ("What is being written?", under_way(node, cluster)),
-        ("What is on the disk?", contents(node)),
+        ("What would a power failure lose?", describe_unsynced_data(node)),
+        ("What is being written?", describe_pending_writes(node, cluster)),
+        ("What is on the disk?", describe_disk_contents(node)),
     ];
-    // If there is not enough room for all answers, errors are more important.
-    let place = if is_ill(node) { 1 } else { answers.len() };
-    answers.insert(place, ("Is the disk healthy?", health(node)));
+
+    // A small pane shows only the first answers, so a fault moves up to second place.
+    let health_index = if has_disk_fault(node) { 1 } else { answers.len() };
+    answers.insert(health_index, ("Is the disk healthy?", describe_disk_health(node)));
     answers
 }
 
 /// Draws the answers, and the records next to them or below.
 pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let areas = DiskTabAreas::of(inner, needed_answers(node));
+    let areas = DiskTabAreas::split(inner, count_essential_answers(node));
 
     let answers = answers(node, input.snapshot);
     for (row, (question, answer)) in (0..areas.answers.height).zip(&answers) {
         let mut pen = Pen::new(buffer, areas.answers, row);
         pen.skip(1).write(question, theme.accent);
-        let gap = QUESTION.saturating_sub(width(question)).max(1);
+        let gap = QUESTION_WIDTH.saturating_sub(width(question)).max(1);
         pen.skip(gap).prose(answer, theme.base, theme);
     }
-    if let Some(found) = input.disk.filter(|found| found.node == node.id) {
-        records::draw(input, found, theme, areas.records, buffer);
+
+    if let Some(disk_records) = input.disk
+        && disk_records.node == node.id
+    {
+        records::draw(input, disk_records, theme, areas.records, buffer);
     }
 }
 
-/// Returns the first and the last visible disk record.
+/// Returns the first and the last visible write, counted from the start of the disk's log.
 pub fn writes_in_view(input: &PaneInput<'_>, inner: Rect) -> Option<(u64, u64)> {
-    let found = input.disk?;
-    let node = input.snapshot.node(found.node)?;
-    let areas = DiskTabAreas::of(inner, needed_answers(node));
-    records::writes_in_view(found, input.view.disk_scroll, areas.records)
+    let disk_records = input.disk?;
+    let node = input.snapshot.node(disk_records.node)?;
+    let areas = DiskTabAreas::split(inner, count_essential_answers(node));
+    records::writes_in_view(disk_records, input.view.disk_scroll, areas.records)
 }
 
-fn is_ill(node: &NodeView) -> bool {
+/// True if the disk's syncs fail, or its space is limited.
+fn has_disk_fault(node: &NodeView) -> bool {
     node.disk.syncs_fail || node.disk.room.is_some()
 }
 
-/// Returns the number of answers that must be visible: what a power failure would lose, and errors
-/// if there are any.
-fn needed_answers(node: &NodeView) -> u16 {
-    if is_ill(node) { 2 } else { 1 }
+/// Returns the number of answers that must be visible: what a power failure would lose, and the
+/// disk's fault if it has one.
+fn count_essential_answers(node: &NodeView) -> u16 {
+    if has_disk_fault(node) { 2 } else { 1 }
 }
 
-fn at_risk(node: &NodeView) -> String {
-    let (last, safe) = (node.log.last_index(), node.durable);
-    let bytes = node.disk.unsynced;
-    let entries = match last.since(safe) {
+/// Returns e.g. `entries 4 to 5: not synced yet (128 bytes written)`.
+fn describe_unsynced_data(node: &NodeView) -> String {
+    let last_index = node.log.last_index();
+    let last_synced = node.durable;
+    let unsynced_entries = match last_index.since(last_synced) {
         0 => None,
-        1 => Some(format!("entry {last}")),
-        _ => Some(format!("entries {} to {last}", safe.next())),
+        1 => Some(format!("entry {last_index}")),
+        _ => Some(format!("entries {} to {last_index}", last_synced.next())),
     };
-    match (entries, bytes) {
+
+    match (unsynced_entries, node.disk.unsynced) {
         (Some(entries), bytes) => format!("{entries}: not synced yet ({bytes} bytes written)"),
-        (None, 0) if last == LogIndex::GENESIS => "nothing: the log is empty".to_owned(),
-        (None, 0) => format!("nothing: all entries up to {safe} are synced"),
+        (None, 0) if last_index == LogIndex::GENESIS => "nothing: the log is empty".to_owned(),
+        (None, 0) => format!("nothing: all entries up to {last_synced} are synced"),
         (None, bytes) => format!("no entry, but {bytes} bytes (term, vote or snapshot)"),
     }
 }
 
-fn under_way(node: &NodeView, cluster: &ClusterView) -> String {
+/// Returns e.g. `write 3 ends in 1.2 ms. Answers wait for it`.
+fn describe_pending_writes(node: &NodeView, cluster: &ClusterView) -> String {
     if node.condition == Condition::Down {
         return "nothing: the server is down".to_owned();
     }
-    let writes = node.writes.iter().map(|(sequence, done)| {
-        let left = short(done.since(cluster.now));
-        format!("write {} ends in {left}", sequence.number())
-    });
-    let writes: Vec<String> = writes.collect();
-    let rules = cluster.settings.rules;
-    let waits = [
+    if node.writes.is_empty() {
+        return "nothing: every write is synced".to_owned();
+    }
+
+    let mut descriptions = Vec::new();
+    for (sequence, end_time) in &node.writes {
+        let time_left = format_duration(end_time.since(cluster.now));
+        descriptions.push(format!("write {} ends in {time_left}", sequence.number()));
+    }
+    let writes = descriptions.join(", ");
+
+    // These rules make a server hold back its responses until the write is synced.
+    let persistence_rules = [
         Rule::PersistVoteBeforeAnswering,
         Rule::PersistEntriesBeforeAcknowledging,
     ];
-    if let Some(broken) = waits.into_iter().find(|rule| !rules.keeps(*rule))
-        && !writes.is_empty()
-    {
-        return format!(
-            "{}. Answers do not wait for it, because a rule is broken: {}",
-            writes.join(", "),
-            broken.word()
-        );
-    }
-    match writes.as_slice() {
-        [] => "nothing: every write is synced".to_owned(),
-        [write] => format!("{write}. Answers wait for it"),
-        writes => format!("{}. Answers wait for them", writes.join(", ")),
+    let broken_rule = persistence_rules
+        .into_iter()
+        .find(|rule| !cluster.settings.rules.keeps(*rule));
+    match broken_rule {
+        Some(rule) => format!(
+            "{writes}. Answers do not wait for it, because a rule is broken: {}",
+            rule.word()
+        ),
+        None if node.writes.len() == 1 => format!("{writes}. Answers wait for it"),
+        None => format!("{writes}. Answers wait for them"),
     }
 }
 
-fn contents(node: &NodeView) -> String {
-    let snapshot = node.snapshot.map_or_else(String::new, |snapshot| {
-        format!(
+/// Returns e.g. `entries 1 to 5, 836 bytes in all`. Only synced entries are named.
+fn describe_disk_contents(node: &NodeView) -> String {
+    let snapshot_prefix = match node.snapshot {
+        Some(snapshot) => format!(
             "a snapshot up to entry {} ({} bytes), ",
             snapshot.last.index, snapshot.bytes
-        )
-    });
-    let (first, safe) = (node.log.first_index(), node.durable);
-    let entries = match safe.cmp(&first) {
-        Ordering::Less => "no entry".to_owned(),
-        Ordering::Equal => format!("entry {first}"),
-        Ordering::Greater => format!("entries {first} to {safe}"),
+        ),
+        None => String::new(),
     };
-    format!("{snapshot}{entries}, {} bytes in all", node.disk.used)
+
+    let first_index = node.log.first_index();
+    let last_synced = node.durable;
+    let entries = match last_synced.cmp(&first_index) {
+        Ordering::Less => "no entry".to_owned(),
+        Ordering::Equal => format!("entry {first_index}"),
+        Ordering::Greater => format!("entries {first_index} to {last_synced}"),
+    };
+    format!("{snapshot_prefix}{entries}, {} bytes in all", node.disk.used)
 }
 
-fn health(node: &NodeView) -> String {
-    let mut parts = Vec::new();
+/// Answers whether the disk is healthy, e.g. `no, 200 bytes free. :disk 2 repaired repairs it`.
+fn describe_disk_health(node: &NodeView) -> String {
+    let mut faults = Vec::new();
     if node.disk.syncs_fail {
-        parts.push("syncs fail: the next write stops the server".to_owned());
+        faults.push("syncs fail: the next write stops the server".to_owned());
     }
     match node.disk.room {
-        Some(0) => parts.push("the disk is full: the next write stops the server".to_owned()),
-        Some(room) => parts.push(format!("{room} bytes free")),
+        Some(0) => faults.push("the disk is full: the next write stops the server".to_owned()),
+        Some(free_bytes) => faults.push(format!("{free_bytes} bytes free")),
         None => {}
     }
+
     let number = node.id.number();
-    if parts.is_empty() {
+    if faults.is_empty() {
         format!("yes. Try :disk {number} fails, or :disk {number} full")
     } else {
-        format!("no, {}. :disk {number} repaired repairs it", parts.join(", "))
+        format!("no, {}. :disk {number} repaired repairs it", faults.join(", "))
     }
 }

@@ -2,17 +2,20 @@
 
 mod outlook;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::lesson::Step;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{ClusterOutlook, FaultKind, is_delayed, list_of};
-use raft_simulator::playground::{ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, Unknown};
+use raft_simulator::playground::{
+    ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, TimerView, Unknown,
+};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use self::outlook::{can_win, why_not_committed};
+use self::outlook::{explain_commit_status, predict_election};
 use super::super::text::{Pen, fit, wrap};
 use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumnWidths;
@@ -20,21 +23,25 @@ use crate::draw::text::fill;
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
-/// Width of the questions.
-const QUESTION: u16 = 31;
-/// Width of a name for which the questions have room.
-const SHORT_NAME: u16 = 3;
+/// Width of the column with the questions, if no name is wider than [`SHORT_NAME_WIDTH`].
+const QUESTION_WIDTH: u16 = 31;
+/// Width of a server's name that fits into [`QUESTION_WIDTH`]. A longer name widens the column.
+const SHORT_NAME_WIDTH: u16 = 3;
 /// Width from which an answer is in the row of its question.
-const BESIDE_FROM: u16 = 76;
-/// Maximum width of the answer to local reads, which is the state of the state machine.
-const LOCAL: u16 = 24;
-/// The same for a user's state machine. No other place shows more of it.
-const LOCAL_OWN: u16 = 600;
+const SIDE_BY_SIDE_MIN_WIDTH: u16 = 76;
+/// Maximum width of the state machine's contents, in the answer about reads.
+const MAX_CONTENTS_WIDTH: u16 = 24;
+/// The same limit for a custom state machine. No other pane shows more of its contents.
+const MAX_CUSTOM_CONTENTS_WIDTH: u16 = 600;
 /// The gap between two facts.
-const GAP: &str = "   ";
+const FACT_GAP: &str = "   ";
+const PPM_PER_PERCENT: u32 = 10_000;
 
-/// Draws the facts about a server and as many answers as fit. Uses additional rows for long
-/// answers. Returns the number of answers that are left out.
+/// A question and its answer.
+pub(crate) type QuestionAndAnswer = (String, String);
+
+/// Draws the facts about a server and as many answers as fit. Returns the number of answers that
+/// are left out.
 pub fn draw(
     node: &NodeView,
     input: &PaneInput<'_>,
@@ -42,209 +49,255 @@ pub fn draw(
     inner: Rect,
     buffer: &mut Buffer,
 ) -> usize {
-    let facts = fill(
-        &facts(node, input.story.names(), input.view.notes.hide_answer()),
-        GAP,
-        inner.width.saturating_sub(2),
-    );
+    let facts = list_server_facts(node, input.story.names(), input.view.notes.hide_answer());
+    let fact_lines = fill(&facts, FACT_GAP, inner.width.saturating_sub(2));
     let answers = answers(node, input, "PgDn shows the answer");
-    if inner.width < BESIDE_FROM {
-        return draw_narrow(&facts, &answers, theme, inner, buffer);
+
+    if inner.width < SIDE_BY_SIDE_MIN_WIDTH {
+        return draw_answers_below_questions(&fact_lines, &answers, theme, inner, buffer);
     }
-    let questions = QUESTION
-        + NameColumnWidths::of(input, u16::MAX)
-            .name
-            .saturating_sub(SHORT_NAME);
-    let room = inner.width.saturating_sub(questions + 2);
-    let answers: Vec<(String, Vec<String>)> = answers
-        .into_iter()
-        .map(|(question, answer)| (question, wrap(&answer, room)))
-        .collect();
-    let rows = usize::from(inner.height);
-    // Only rows that no other answer needs are used for long answers.
-    let mut spare = rows.saturating_sub(1 + answers.len());
+
+    // Some questions contain a server's name.
+    let name_width = NameColumnWidths::of(input, u16::MAX).name;
+    let question_width = QUESTION_WIDTH + name_width.saturating_sub(SHORT_NAME_WIDTH);
+    draw_answers_beside_questions(&fact_lines, &answers, question_width, theme, inner, buffer)
+}
+
+/// Draws the tab in a wide pane. Returns the number of answers that are left out.
+fn draw_answers_beside_questions(
+    fact_lines: &[String],
+    answers: &[QuestionAndAnswer],
+    question_width: u16,
+    theme: &Theme,
+    inner: Rect,
+    buffer: &mut Buffer,
+) -> usize {
+    // The facts and each answer get one row. Long texts may wrap only into the remaining rows.
+    let mut spare_rows = usize::from(inner.height).saturating_sub(1 + answers.len());
     let mut row = 0;
-    for line in in_rows(&facts, GAP, &mut spare) {
-        let style = theme.strong;
-        Pen::new(buffer, inner, row).skip(1).prose(&line, style, theme);
+    for line in fit_lines_into_spare_rows(fact_lines, FACT_GAP, &mut spare_rows) {
+        Pen::new(buffer, inner, row)
+            .skip(1)
+            .prose(&line, theme.strong, theme);
         row += 1;
     }
-    let mut told = 0;
-    for (question, answer) in &answers {
+
+    let answer_width = inner.width.saturating_sub(question_width + 2);
+    let mut omitted_answers = answers.len();
+    for (question, answer) in answers {
         if row >= inner.height {
             break;
         }
         Pen::new(buffer, inner, row).skip(1).write(question, theme.accent);
-        for line in in_rows(answer, " ", &mut spare) {
+
+        let answer_lines = wrap(answer, answer_width);
+        for line in fit_lines_into_spare_rows(&answer_lines, " ", &mut spare_rows) {
             let mut pen = Pen::new(buffer, inner, row);
-            pen.skip(questions + 1).prose(&line, theme.base, theme);
+            pen.skip(question_width + 1).prose(&line, theme.base, theme);
             row += 1;
         }
-        told += 1;
+        omitted_answers -= 1;
     }
-    answers.len() - told
+    omitted_answers
 }
 
-/// Like [`draw`], with each answer below its question.
-fn draw_narrow(
-    facts: &[String],
+/// Draws the tab in a narrow pane. Returns the number of answers that are left out.
+fn draw_answers_below_questions(
+    fact_lines: &[String],
     answers: &[QuestionAndAnswer],
     theme: &Theme,
     inner: Rect,
     buffer: &mut Buffer,
 ) -> usize {
-    let mut lines: Vec<_> = facts.iter().map(|line| (line.clone(), theme.faint)).collect();
-    let mut left_out = answers.len();
+    let mut lines: Vec<_> = fact_lines
+        .iter()
+        .map(|line| (line.clone(), theme.faint))
+        .collect();
+    let mut omitted_answers = answers.len();
     for (question, answer) in answers {
-        let answer = wrap(answer, inner.width.saturating_sub(2));
-        if lines.len() + 1 + answer.len() > usize::from(inner.height) {
+        let answer_lines = wrap(answer, inner.width.saturating_sub(2));
+        let needed_rows = 1 + answer_lines.len();
+        if lines.len() + needed_rows > usize::from(inner.height) {
             break;
         }
+
         lines.push((question.clone(), theme.accent));
-        lines.extend(answer.into_iter().map(|line| (line, theme.base)));
-        left_out -= 1;
+        lines.extend(answer_lines.into_iter().map(|line| (line, theme.base)));
+        omitted_answers -= 1;
     }
+
     for (row, (line, style)) in (0..).zip(&lines) {
         Pen::new(buffer, inner, row).skip(1).prose(line, *style, theme);
     }
-    left_out
+    omitted_answers
 }
 
-/// Distributes the lines over one row and up to `spare` additional rows. The last row contains all
-/// remaining lines.
-fn in_rows(lines: &[String], gap: &str, spare: &mut usize) -> Vec<String> {
-    let more = lines.len().saturating_sub(1).min(*spare);
-    *spare -= more;
-    let mut rows = lines[..more].to_vec();
-    rows.push(lines[more..].join(gap));
+/// Distributes `lines` over one row and up to `spare_rows` extra rows, and subtracts the extra rows
+/// that it uses. The last row contains all remaining lines, joined with `separator`.
+fn fit_lines_into_spare_rows(lines: &[String], separator: &str, spare_rows: &mut usize) -> Vec<String> {
+    let extra_rows = lines.len().saturating_sub(1).min(*spare_rows);
+    *spare_rows -= extra_rows;
+
+    let (separate_lines, remaining_lines) = lines.split_at(extra_rows);
+    let mut rows = separate_lines.to_vec();
+    rows.push(remaining_lines.join(separator));
     rows
 }
 
-/// Returns questions about a server, with their answers. While the notes ask for a prediction, the
-/// answers that would give it away are left out. `reveal` says how the user sees the note's answer.
-pub(crate) fn answers(node: &NodeView, input: &PaneInput<'_>, reveal: &str) -> Vec<QuestionAndAnswer> {
-    let cluster = input.snapshot;
-    let (notes, outlook) = (&input.view.notes, input.outlook());
-    let names = input.story.names();
-
-    if cluster.is_observed {
-        // The other answers need the messages, the timers and the state machine.
-        let reached = node.unreachable.as_ref().map(|reason| {
-            let answer = format!("no: {reason}. This is its last known state");
-            (format!("Can {} be reached?", node.id), answer)
-        });
-        return reached
-            .into_iter()
-            .chain([why_not_committed(node, &outlook, names)])
-            .collect();
+/// Returns questions about a server with their answers, the most important first.
+///
+/// While a note asks for a prediction, the answers that would give it away are hidden.
+/// `reveal_hint` tells the user how to see the note's answer, e.g. `PgDn shows the answer`.
+pub(crate) fn answers(node: &NodeView, input: &PaneInput<'_>, reveal_hint: &str) -> Vec<QuestionAndAnswer> {
+    let outlook = input.outlook();
+    if input.snapshot.is_observed {
+        return answer_for_observed_server(node, &outlook, input.story.names());
     }
-    let predicted = |(question, answer)| {
-        if notes.ask() {
-            let hidden = notes.steps.get(notes.current).is_some_and(Step::asks);
-            let how = if hidden { reveal } else { "Then run the cluster" };
-            return (question, format!("predict first: the note asks. {how}"));
-        }
-        (question, answer)
-    };
-    let unknown = node.unknown.names();
-    if !unknown.is_empty() {
-        let answer = format!("{}: the log does not contain it", unknown.join(", "));
+
+    let unknown_fields = node.unknown.names();
+    if !unknown_fields.is_empty() {
+        let answer = format!("{}: the log does not contain it", unknown_fields.join(", "));
         return vec![("What is unknown?".to_owned(), answer)];
     }
-    // While the servers gossip, the question about addresses is more important.
-    let routes = where_others_are(node, cluster, names);
-    let (routes, later_routes) = if cluster.settings.gossip {
-        (routes, None)
+
+    answer_for_simulated_server(node, input, &outlook, reveal_hint)
+}
+
+/// Returns the few answers that need neither the messages, nor the timers, nor the state machine.
+fn answer_for_observed_server(
+    node: &NodeView,
+    outlook: &ClusterOutlook<'_>,
+    names: &ServerNames,
+) -> Vec<QuestionAndAnswer> {
+    let mut answers = Vec::new();
+    if let Some(reason) = &node.unreachable {
+        let question = format!("Can {} be reached?", node.id);
+        answers.push((question, format!("no: {reason}. This is its last known state")));
+    }
+    answers.push(explain_commit_status(node, outlook, names));
+    answers
+}
+
+/// Returns all answers about a server whose state is fully known, the most important first.
+fn answer_for_simulated_server(
+    node: &NodeView,
+    input: &PaneInput<'_>,
+    outlook: &ClusterOutlook<'_>,
+    reveal_hint: &str,
+) -> Vec<QuestionAndAnswer> {
+    let cluster = input.snapshot;
+    let names = input.story.names();
+    let notes = &input.view.notes;
+
+    let mut commit_status = explain_commit_status(node, outlook, names);
+    let mut election = predict_election(node, outlook, names);
+
+    // Hide the answers that would give away the prediction that the note asks for.
+    if notes.ask() {
+        let note_has_answer = notes.steps.get(notes.current).is_some_and(Step::asks);
+        let hint = if note_has_answer {
+            reveal_hint
+        } else {
+            "Then run the cluster"
+        };
+        let placeholder = format!("predict first: the note asks. {hint}");
+        if let Some((_, answer)) = &mut election {
+            answer.clone_from(&placeholder);
+        }
+        // The usual question would itself reveal whether everything is committed.
+        commit_status = ("What is committed?".to_owned(), placeholder);
+    }
+
+    // The addresses move up while the servers gossip.
+    let addresses = describe_known_addresses(node, cluster, names);
+    let (early_addresses, late_addresses) = if cluster.settings.gossip {
+        (addresses, None)
     } else {
-        (None, routes)
+        (None, addresses)
     };
-    // While clients have sessions, the question about sessions is more important than the one about
-    // elections.
-    let sessions = which_sessions(node);
-    let (can_win, later_can_win) = if sessions.is_some() {
-        (None, can_win(node, &outlook, names))
+
+    // The election moves down while clients have sessions.
+    let sessions = describe_open_sessions(node);
+    let (early_election, late_election) = if sessions.is_some() {
+        (None, election)
     } else {
-        (can_win(node, &outlook, names), None)
+        (election, None)
     };
-    let (question, answer) = why_not_committed(node, &outlook, names);
-    // The question itself would say if everything is committed.
-    let question = if notes.ask() {
-        "What is committed?".to_owned()
-    } else {
-        question
-    };
+
     let answers = [
-        Some(predicted((question, answer))),
-        routes,
+        Some(commit_status),
+        early_addresses,
         sessions,
-        can_win.map(predicted),
-        Some(what_is_read(node, input)),
-        later_can_win.map(predicted),
-        Some(what_it_hears(node, &outlook, names)),
-        Some(what_runs(node, cluster)),
-        later_routes,
+        early_election,
+        Some(describe_read_results(node, input)),
+        late_election,
+        Some(describe_link_health(node, outlook, names)),
+        Some(describe_upcoming_events(node, cluster)),
+        late_addresses,
     ];
     answers.into_iter().flatten().collect()
 }
 
-/// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
-/// committed.
-fn facts(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Vec<String> {
-    let vote = node.vote.map_or_else(
-        || "no vote yet".to_owned(),
-        |vote| format!("voted for {}", names.of(vote)),
-    );
-    let last = node.log.last_index();
-    let at_risk = last.since(node.durable);
-    let disk = match last {
-        LogIndex::GENESIS => "disk: no entry yet".to_owned(),
-        _ => format!("disk: synced up to {}", node.durable),
+/// Lists the state of a server, e.g. `term 3`, `voted for S1` and `last entry 5`. `hides_commits`
+/// leaves out what is committed and applied, because that can be the answer to a note's question.
+fn list_server_facts(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Vec<String> {
+    let last_index = node.log.last_index();
+    let term = format!("term {}", node.term);
+    let vote = match node.vote {
+        Some(candidate) => format!("voted for {}", names.of(candidate)),
+        None => "no vote yet".to_owned(),
     };
-    let risk = match at_risk {
-        0 => None,
-        1 => Some(format!("a power failure would lose entry {last}")),
-        _ => Some(format!(
-            "a power failure would lose entries {}–{last}",
-            node.durable.next()
-        )),
-    };
+    let last_entry = format!("last entry {last_index}");
+    let commit = format!("committed up to {}", node.commit);
+
+    // A server that comes from an incomplete log has only these four facts.
     let unknown = node.unknown;
     if unknown != Unknown::default() {
-        let or_unknown = |is_unknown: bool, what: &str, fact: String| {
-            if is_unknown {
-                format!("{what} unknown")
-            } else {
-                fact
-            }
-        };
         return vec![
-            or_unknown(unknown.term, "term", format!("term {}", node.term)),
-            or_unknown(unknown.vote, "vote", vote),
-            or_unknown(unknown.log, "last entry", format!("last entry {last}")),
-            or_unknown(
-                unknown.commit,
-                "commit index",
-                format!("committed up to {}", node.commit),
-            ),
+            fact_or_unknown(term, "term", unknown.term),
+            fact_or_unknown(vote, "vote", unknown.vote),
+            fact_or_unknown(last_entry, "last entry", unknown.log),
+            fact_or_unknown(commit, "commit index", unknown.commit),
         ];
     }
-    let mut facts = vec![format!("term {}", node.term), vote, format!("last entry {last}")];
-    let snapshot = node.snapshot.map(|snapshot| snapshot.last.index);
-    facts.extend(snapshot.map(|index| format!("snapshot up to {index}")));
+
+    let mut facts = vec![term, vote, last_entry];
+    if let Some(snapshot) = node.snapshot {
+        facts.push(format!("snapshot up to {}", snapshot.last.index));
+    }
     if node.condition != Condition::Down && !hides_commits {
-        facts.push(format!("committed up to {}", node.commit));
+        facts.push(commit);
         facts.push(format!("applied up to {}", node.applied));
     }
-    facts.push(disk);
-    facts.extend(risk);
+
+    if last_index == LogIndex::GENESIS {
+        facts.push("disk: no entry yet".to_owned());
+    } else {
+        facts.push(format!("disk: synced up to {}", node.durable));
+    }
+    let unsynced_entries = last_index.since(node.durable);
+    match unsynced_entries {
+        0 => {}
+        1 => facts.push(format!("a power failure would lose entry {last_index}")),
+        _ => facts.push(format!(
+            "a power failure would lose entries {}–{last_index}",
+            node.durable.next()
+        )),
+    }
     facts
 }
 
-/// A question and its answer.
-pub(crate) type QuestionAndAnswer = (String, String);
+/// Returns `fact`, or e.g. `vote unknown` if the field's value is unknown.
+fn fact_or_unknown(fact: String, field_name: &str, is_unknown: bool) -> String {
+    if is_unknown {
+        format!("{field_name} unknown")
+    } else {
+        fact
+    }
+}
 
-/// Formats a duration: tenths of milliseconds below 10 ms, whole seconds from 10 s.
-pub(super) fn short(duration: Duration) -> String {
+/// Returns e.g. `1.2 ms` below 10 ms, `250 ms` below 10 s, and otherwise `12 s`. Rounds down.
+pub(super) fn format_duration(duration: Duration) -> String {
     let micros = duration.as_micros();
     match micros {
         0..10_000 => format!("{}.{} ms", micros / 1000, micros / 100 % 10),
@@ -253,13 +306,13 @@ pub(super) fn short(duration: Duration) -> String {
     }
 }
 
-fn what_is_read(node: &NodeView, input: &PaneInput<'_>) -> QuestionAndAnswer {
+/// Answers what a read would return, e.g. `its own state is x=1. Other reads go to S3`.
+fn describe_read_results(node: &NodeView, input: &PaneInput<'_>) -> QuestionAndAnswer {
     let question = "What would a read return?".to_owned();
-    if node.condition == Condition::Down {
-        return (question, "nothing: the server is down".to_owned());
-    }
-    if node.condition == Condition::Frozen {
-        return (question, "nothing while the server is frozen".to_owned());
+    match node.condition {
+        Condition::Up => {}
+        Condition::Frozen => return (question, "nothing while the server is frozen".to_owned()),
+        Condition::Down => return (question, "nothing: the server is down".to_owned()),
     }
 
     let pairs: Vec<String> = node
@@ -272,216 +325,294 @@ fn what_is_read(node: &NodeView, input: &PaneInput<'_>) -> QuestionAndAnswer {
     } else {
         pairs.join(" ")
     };
-    let is_own = input.story.machine_vtable().is_custom_machine();
-    let contents = fit(&contents, if is_own { LOCAL_OWN } else { LOCAL });
-    let others = other_reads(node, input.snapshot, input.story.names());
-    (question, format!("its own state is {contents}. {others}"))
+    let max_width = if input.story.machine_vtable().is_custom_machine() {
+        MAX_CUSTOM_CONTENTS_WIDTH
+    } else {
+        MAX_CONTENTS_WIDTH
+    };
+    let contents = fit(&contents, max_width);
+
+    let linearizable_reads = describe_linearizable_reads(node, input.snapshot, input.story.names());
+    (
+        question,
+        format!("its own state is {contents}. {linearizable_reads}"),
+    )
 }
 
-/// Describes how the server would answer linearizable reads.
-fn other_reads(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> String {
-    let (is_new, round, lease, entry) = match prediction::reads(node, cluster) {
-        ReadOutlook::Elsewhere { leader, is_passed_on } => {
-            return match (leader.map(|id| names.of(id)), is_passed_on) {
-                (Some(leader), true) => format!("Other reads go to {leader}"),
-                (Some(leader), false) => format!("It refuses other reads, and names {leader} as the leader"),
-                (None, _) => "It refuses other reads, because it knows of no leader".to_owned(),
-            };
-        }
+/// Describes how the server would answer linearizable reads, e.g. `ReadIndex first asks S2 S3.
+/// Leases are off. A read through the log becomes entry 5`.
+fn describe_linearizable_reads(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> String {
+    match prediction::reads(node, cluster) {
+        ReadOutlook::Elsewhere { leader, is_passed_on } => match leader.map(|id| names.of(id)) {
+            Some(leader) if is_passed_on => format!("Other reads go to {leader}"),
+            Some(leader) => format!("It refuses other reads, and names {leader} as the leader"),
+            None => "It refuses other reads, because it knows of no leader".to_owned(),
+        },
         ReadOutlook::Here {
-            is_new,
-            round,
-            lease,
-            entry,
-        } => (is_new, round, lease, entry),
-    };
-    let lease = match lease {
-        Some(left) => format!("With its lease, it answers at once for another {}", short(left)),
+            is_new: is_new_leader,
+            round: heartbeat_round,
+            lease: lease_time_left,
+            entry: read_entry,
+        } => {
+            let lease = describe_lease(lease_time_left, cluster);
+            let log_read = format!("A read through the log becomes entry {read_entry}");
+
+            // A new leader doesn't know which entries are committed until it commits one itself.
+            if is_new_leader {
+                return format!(
+                    "ReadIndex waits until an entry of term {} is committed. {lease}. {log_read}",
+                    node.term
+                );
+            }
+
+            let mut asked_peers = match heartbeat_round {
+                Round::Unasked => BTreeSet::new(),
+                Round::Confirmed(voters) => voters,
+                Round::Unconfirmed(count) => {
+                    return format!(
+                        "ReadIndex and the log give no answer: {} voters would confirm it, and it {}. {lease}",
+                        count.of_all(),
+                        count.goal()
+                    );
+                }
+            };
+            asked_peers.remove(&node.id);
+
+            if asked_peers.is_empty() {
+                format!("ReadIndex needs no other voter. {lease}. {log_read}")
+            } else {
+                let peer_names = list_of(names, &asked_peers);
+                format!("ReadIndex first asks {peer_names}. {lease}. {log_read}")
+            }
+        }
+    }
+}
+
+/// Describes a leader's lease, e.g. `With its lease, it answers at once for another 80 ms`.
+fn describe_lease(time_left: Option<Duration>, cluster: &ClusterView) -> String {
+    match time_left {
+        Some(duration) => format!(
+            "With its lease, it answers at once for another {}",
+            format_duration(duration)
+        ),
         None if cluster.settings.protections.lease => {
             "It has no lease now, and uses ReadIndex instead".to_owned()
         }
         None => "Leases are off".to_owned(),
-    };
-    let by_log = format!("A read through the log becomes entry {entry}");
-    if is_new {
-        return format!(
-            "ReadIndex waits until an entry of term {} is committed. {lease}. {by_log}",
-            node.term
-        );
-    }
-    match round {
-        Round::Unasked => format!("ReadIndex needs no other voter. {lease}. {by_log}"),
-        Round::Confirmed(by) => {
-            let by: Vec<NodeId> = by.into_iter().filter(|&peer| peer != node.id).collect();
-            let asked = if by.is_empty() {
-                "needs no other voter".to_owned()
-            } else {
-                format!("first asks {}", list_of(names, &by))
-            };
-            format!("ReadIndex {asked}. {lease}. {by_log}")
-        }
-        Round::Unconfirmed(count) => format!(
-            "ReadIndex and the log give no answer: {} voters would confirm it, and it {}. {lease}",
-            count.of_all(),
-            count.goal()
-        ),
     }
 }
 
-/// Lists the client sessions with their stored answers. Returns `None` if there are none.
-fn which_sessions(node: &NodeView) -> Option<QuestionAndAnswer> {
+/// Lists the client sessions, e.g. `session 4 stores the answer to command 2, and expires in 30 s`.
+/// Returns `None` if there are none.
+fn describe_open_sessions(node: &NodeView) -> Option<QuestionAndAnswer> {
     let now = node.sessions.time();
-    let sessions = node.sessions.iter().map(|(id, session)| {
-        let kept: Vec<String> = session
+    let mut descriptions = Vec::new();
+    for (id, session) in node.sessions.iter() {
+        let serials: Vec<String> = session
             .answers
             .keys()
             .map(|serial| serial.number().to_string())
             .collect();
-        let left = session.timeout.saturating_sub(now.since(session.used));
-        let kept = if kept.is_empty() {
+        let stored_answers = if serials.is_empty() {
             "has no stored answer".to_owned()
         } else {
-            format!("stores the answer to command {}", kept.join(", "))
+            format!("stores the answer to command {}", serials.join(", "))
         };
-        format!("session {} {kept}, and expires in {}", id.number(), short(left))
-    });
-    let sessions: Vec<String> = sessions.collect();
-    let question = "Which sessions are open?".to_owned();
-    (!sessions.is_empty()).then(|| (question, sessions.join(" · ")))
+
+        let idle_time = now.since(session.used);
+        let time_left = format_duration(session.timeout.saturating_sub(idle_time));
+        descriptions.push(format!(
+            "session {} {stored_answers}, and expires in {time_left}",
+            id.number()
+        ));
+    }
+
+    if descriptions.is_empty() {
+        return None;
+    }
+    Some(("Which sessions are open?".to_owned(), descriptions.join(" · ")))
 }
 
-/// Describes the known addresses. Returns `None` if gossip is off and all known addresses are
-/// correct.
-fn where_others_are(
+/// Lists the address that a server knows for each peer, with its version and age, or e.g. `none for
+/// S3`. Returns `None` if gossip is off and all addresses are correct.
+fn describe_known_addresses(
     node: &NodeView,
     cluster: &ClusterView,
     names: &ServerNames,
 ) -> Option<QuestionAndAnswer> {
-    let others = || cluster.nodes.iter().filter(|other| other.id != node.id);
-    let is_right = |other: &NodeView| node.routes.address_of(other.id) == Some(&other.routes.own().address);
-    let has_a_table = node.routes.id() == node.id;
-    if !has_a_table || (!cluster.settings.gossip && others().all(is_right)) {
+    let has_routing_table = node.routes.id() == node.id;
+    if !has_routing_table {
         return None;
     }
-    let now = node.clock.at(cluster.now);
-    let routes = others().map(|other| match node.routes.known().get(&other.id) {
-        None => format!("none for {}", names.of(other.id)),
-        Some(known) => {
-            let tenths = known.age_at(now).as_millis() / 100;
-            let (address, version) = (&known.route.address, known.route.version);
-            format!(
-                "{} at {address} (version {version}, {}.{} s old)",
-                names.of(other.id),
-                tenths / 10,
-                tenths % 10
-            )
-        }
-    });
-    let routes: Vec<String> = routes.collect();
-    Some(("Which addresses does it know?".to_owned(), routes.join(", ")))
+
+    let peers = || cluster.nodes.iter().filter(|peer| peer.id != node.id);
+    let knows_correct_address =
+        |peer: &NodeView| node.routes.address_of(peer.id) == Some(&peer.routes.own().address);
+    if !cluster.settings.gossip && peers().all(knows_correct_address) {
+        return None;
+    }
+
+    let local_time = node.clock.at(cluster.now);
+    let mut descriptions = Vec::new();
+    for peer in peers() {
+        let name = names.of(peer.id);
+        let Some(known_route) = node.routes.known().get(&peer.id) else {
+            descriptions.push(format!("none for {name}"));
+            continue;
+        };
+
+        let address = &known_route.route.address;
+        let version = known_route.route.version;
+        let age_in_tenths = known_route.age_at(local_time).as_millis() / 100;
+        descriptions.push(format!(
+            "{name} at {address} (version {version}, {}.{} s old)",
+            age_in_tenths / 10,
+            age_in_tenths % 10
+        ));
+    }
+    Some((
+        "Which addresses does it know?".to_owned(),
+        descriptions.join(", "),
+    ))
 }
 
-fn what_it_hears(node: &NodeView, outlook: &ClusterOutlook<'_>, names: &ServerNames) -> QuestionAndAnswer {
-    let cluster = outlook.cluster;
+/// Answers whether a server's links work, e.g. `cut off from S4 S5`.
+fn describe_link_health(
+    node: &NodeView,
+    outlook: &ClusterOutlook<'_>,
+    names: &ServerNames,
+) -> QuestionAndAnswer {
     let question = "Are its links working?".to_owned();
     match node.condition {
         Condition::Up => {}
         Condition::Frozen => return (question, "no: it is frozen".to_owned()),
         Condition::Down => return (question, "no: it is down".to_owned()),
     }
-    let others = || {
-        cluster
-            .nodes
-            .iter()
-            .map(|other| other.id)
-            .filter(|&other| other != node.id)
-    };
-    let is_dead = |from, to| {
+
+    // A peer that is down or frozen doesn't count, because the link itself works.
+    let is_blocked = |from, to| {
         let mut faults = outlook.faults().blocking(from, to);
-        faults.any(|own| !matches!(own.kind, FaultKind::Down(_) | FaultKind::Frozen(_)))
+        faults.any(|fault| !matches!(fault.kind, FaultKind::Down(_) | FaultKind::Frozen(_)))
     };
-    let loses = |other| cluster.link(node.id, other).loss_ppm + cluster.link(other, node.id).loss_ppm > 0;
-    let is_slow = |other| {
-        let both = [cluster.link(node.id, other), cluster.link(other, node.id)];
-        both.iter()
-            .any(|link| is_delayed(link.latency, LinkSettings::default().latency))
-    };
-    let deaf: Vec<NodeId> = others().filter(|&other| is_dead(other, node.id)).collect();
-    let mute: Vec<NodeId> = others().filter(|&other| is_dead(node.id, other)).collect();
-    let answer = if deaf.is_empty() && mute.is_empty() {
-        if others().any(loses) {
-            "yes, but messages can be lost"
-        } else if others().any(is_slow) {
-            "yes, but messages are slow"
-        } else {
-            "yes, all of them"
-        }
-        .to_owned()
-    } else if deaf == mute {
-        format!("cut off from {}", list_of(names, &deaf))
+    let cluster = outlook.cluster;
+    let peers: Vec<NodeId> = cluster
+        .nodes
+        .iter()
+        .map(|peer| peer.id)
+        .filter(|&id| id != node.id)
+        .collect();
+    let blocked_senders: Vec<NodeId> = peers
+        .iter()
+        .copied()
+        .filter(|&peer| is_blocked(peer, node.id))
+        .collect();
+    let blocked_receivers: Vec<NodeId> = peers
+        .iter()
+        .copied()
+        .filter(|&peer| is_blocked(node.id, peer))
+        .collect();
+
+    let answer = if blocked_senders.is_empty() && blocked_receivers.is_empty() {
+        describe_working_links(node.id, &peers, cluster).to_owned()
     } else {
-        let part = |nodes: &[NodeId], text: &str| match nodes {
-            [] => String::new(),
-            [..] => format!("{text} {}", list_of(names, nodes)),
-        };
-        let parts = [
-            part(&deaf, "does not receive from"),
-            part(&mute, "does not reach"),
-        ];
-        let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-        parts.join(", ")
+        describe_blocked_links(&blocked_senders, &blocked_receivers, names)
     };
     (question, answer)
 }
 
-fn what_runs(node: &NodeView, cluster: &ClusterView) -> QuestionAndAnswer {
-    let timer = node.timer.map(|timer| {
-        let left = short(timer.deadline.since(cluster.now));
-        match node.role {
-            RoleView::Leader { .. } => format!("sends heartbeats in {left}"),
-            RoleView::PreCandidate { .. } => {
-                format!(
-                    "asks for pre-votes again in {left} (timeout {}), unless it gets enough or gives up",
-                    short(timer.duration)
-                )
-            }
-            RoleView::Candidate { .. } => {
-                format!(
-                    "starts the next election in {left} (timeout {}), unless it wins or gives up",
-                    short(timer.duration)
-                )
-            }
-            RoleView::Follower { .. } if cluster.place_in(node.id, node) != Place::Voter => {
-                "it is not a voter, so it starts no election".to_owned()
-            }
-            RoleView::Follower { .. } => {
-                format!(
-                    "starts an election in {left} (timeout {}), unless it hears a leader or grants a vote",
-                    short(timer.duration)
-                )
-            }
-        }
-    });
-    let done = node.writes.iter().map(|&(_, done)| done).max();
-    let write = done.map(|done| format!("its disk is busy for {}", short(done.since(cluster.now))));
-    let percent = node.clock.drift_ppm.unsigned_abs() / 10_000;
-    let clock = match node.clock.drift_ppm {
-        0 => None,
-        1.. => Some(format!("its clock is {percent} % fast")),
-        ..0 => Some(format!("its clock is {percent} % slow")),
-    };
-    let finished = node.taking.and_then(|(index, done)| Some((index, done?)));
-    let taking = finished.map(|(index, done)| {
-        format!(
-            "completes its snapshot up to {index} in {}",
-            short(done.since(cluster.now))
-        )
-    });
-    let parts: Vec<String> = [clock, timer, write, taking].into_iter().flatten().collect();
-    let answer = if parts.is_empty() {
+/// Says whether any link between `server` and its peers loses or delays messages.
+fn describe_working_links(server: NodeId, peers: &[NodeId], cluster: &ClusterView) -> &'static str {
+    let links: Vec<LinkSettings> = peers
+        .iter()
+        .flat_map(|&peer| [cluster.link(server, peer), cluster.link(peer, server)])
+        .collect();
+    let default_latency = LinkSettings::default().latency;
+
+    if links.iter().any(|link| link.loss_ppm > 0) {
+        "yes, but messages can be lost"
+    } else if links.iter().any(|link| is_delayed(link.latency, default_latency)) {
+        "yes, but messages are slow"
+    } else {
+        "yes, all of them"
+    }
+}
+
+/// Returns e.g. `does not receive from S2, does not reach S3`, or `cut off from S2` if the same
+/// peers are blocked in both directions.
+fn describe_blocked_links(
+    blocked_senders: &[NodeId],
+    blocked_receivers: &[NodeId],
+    names: &ServerNames,
+) -> String {
+    if blocked_senders == blocked_receivers {
+        return format!("cut off from {}", list_of(names, blocked_senders));
+    }
+
+    let mut clauses = Vec::new();
+    if !blocked_senders.is_empty() {
+        clauses.push(format!(
+            "does not receive from {}",
+            list_of(names, blocked_senders)
+        ));
+    }
+    if !blocked_receivers.is_empty() {
+        clauses.push(format!("does not reach {}", list_of(names, blocked_receivers)));
+    }
+    clauses.join(", ")
+}
+
+/// Answers what a server does next, e.g. `sends heartbeats in 40 ms, its disk is busy for 1.2 ms`.
+fn describe_upcoming_events(node: &NodeView, cluster: &ClusterView) -> QuestionAndAnswer {
+    let mut clauses = Vec::new();
+    let drift_percent = node.clock.drift_ppm.unsigned_abs() / PPM_PER_PERCENT;
+    match node.clock.drift_ppm {
+        0 => {}
+        1.. => clauses.push(format!("its clock is {drift_percent} % fast")),
+        ..0 => clauses.push(format!("its clock is {drift_percent} % slow")),
+    }
+
+    if let Some(timer) = node.timer {
+        clauses.push(describe_timer(timer, node, cluster));
+    }
+
+    let last_write_end = node.writes.iter().map(|&(_, end_time)| end_time).max();
+    if let Some(end_time) = last_write_end {
+        let time_left = format_duration(end_time.since(cluster.now));
+        clauses.push(format!("its disk is busy for {time_left}"));
+    }
+
+    if let Some((snapshot_index, Some(end_time))) = node.taking {
+        let time_left = format_duration(end_time.since(cluster.now));
+        clauses.push(format!(
+            "completes its snapshot up to {snapshot_index} in {time_left}"
+        ));
+    }
+
+    let answer = if clauses.is_empty() {
         "nothing".to_owned()
     } else {
-        parts.join(", ")
+        clauses.join(", ")
     };
     ("What happens next?".to_owned(), answer)
+}
+
+/// Describes what a server does when its timer expires, e.g. `sends heartbeats in 40 ms`.
+fn describe_timer(timer: TimerView, node: &NodeView, cluster: &ClusterView) -> String {
+    let time_left = format_duration(timer.deadline.since(cluster.now));
+    let timeout = format_duration(timer.duration);
+    match node.role {
+        RoleView::Leader { .. } => format!("sends heartbeats in {time_left}"),
+        RoleView::PreCandidate { .. } => format!(
+            "asks for pre-votes again in {time_left} (timeout {timeout}), unless it gets enough or gives up"
+        ),
+        RoleView::Candidate { .. } => {
+            format!("starts the next election in {time_left} (timeout {timeout}), unless it wins or gives up")
+        }
+        RoleView::Follower { .. } if cluster.place_in(node.id, node) != Place::Voter => {
+            "it is not a voter, so it starts no election".to_owned()
+        }
+        RoleView::Follower { .. } => format!(
+            "starts an election in {time_left} (timeout {timeout}), unless it hears a leader or grants a vote"
+        ),
+    }
 }

@@ -11,10 +11,10 @@ use crate::state::opening::Opening;
 use crate::state::search::{SearchResult, SearchResultAction};
 
 /// The number of results that fit on a small terminal.
-const RESULTS: usize = 3;
+const MAX_SEARCH_RESULTS: usize = 3;
 
-/// The lines that a first session needs, besides a write.
-const FIRST_LINES: [(&str, &str); 15] = [
+/// The commands that a first session needs besides `write`, each with its effect.
+const BASIC_COMMANDS: [(&str, &str); 15] = [
     ("read x", "ask the leader for a value"),
     (
         "crash 3, restart 3",
@@ -44,96 +44,116 @@ const FIRST_LINES: [(&str, &str); 15] = [
     ("quit", "save as `last` and leave, as Ctrl-D does"),
 ];
 
+/// The additional help for a homework task.
 pub(crate) const FOR_TASKS: &str = "`grade` lists your goals, `answer 1 TEXT` answers a question, and `hand-in` saves \
     your solution. Unless you `pause`, each command uses up to 2 s of the task's time.";
 
-/// Names a cluster that has just been opened.
-pub(crate) fn greet(frame: &FrameInput<'_>, is_first: bool, out: &mut PlainPrintout) {
+/// Introduces a cluster that has just been opened, e.g. `5 servers, seed 1.` The first cluster of a
+/// session also gets advice on what to type.
+pub(crate) fn greet(frame: &FrameInput<'_>, is_first_cluster: bool, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
-    let advice = match (is_first, &input.view.title) {
-        (false, _) => String::new(),
-        (true, Some(_)) => "`help` lists the commands.".to_owned(),
-        (true, None) => {
-            let example = (input.story.machine_vtable().example)(1);
-            format!("Try `write {example}`, `crash leader`, `status` or `help`.")
-        }
-    };
-
-    let cluster = format!(
+    let size_and_seed = format!(
         "{}, seed {}",
         servers(input.snapshot.nodes.len()),
         input.snapshot.seed
     );
-    let subject = match &input.view.title {
+    let introduction = match &input.view.title {
         Some(title) if frame.shows_only_text() => format!("{title}:"),
-        Some(title) => format!("{title}: {cluster}."),
-        None => format!("{cluster}."),
+        Some(title) => format!("{title}: {size_and_seed}."),
+        None => format!("{size_and_seed}."),
     };
-    out.say(&format!("{subject} {advice}"));
+
+    let advice = if !is_first_cluster {
+        String::new()
+    } else if input.view.title.is_some() {
+        "`help` lists the commands.".to_owned()
+    } else {
+        let example = (input.story.machine_vtable().example)(1);
+        format!("Try `write {example}`, `crash leader`, `status` or `help`.")
+    };
+    out.say(&format!("{introduction} {advice}"));
 }
 
-pub(crate) fn print(search: Option<&str>, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
-    let Some(search) = search else {
-        let write = format!("write {}", (scope.machine_vtable.example)(1));
-        let rows = [(
-            write.as_str(),
-            "send it to the leader; a server's number can come first",
-        )]
-        .into_iter()
-        .chain(FIRST_LINES);
-        out.say("After each command, time runs until the cluster has settled, for up to 2 s.");
-        return out.table(rows.map(|(line, effect)| vec![line.to_owned(), effect.to_owned()]));
-    };
-
-    if palette::asks_for_commands(search) {
-        let rows = palette::all_commands(scope).into_iter();
-        let rows = rows.filter(|hint| !palette::needs_screen(&hint.keys));
-        return out.table(rows.map(|hint| vec![hint.keys.trim_start_matches(':').to_owned(), hint.what]));
+/// Prints the response to the `help` command. `query` is the text after `help`, if there is any.
+pub(crate) fn print(query: Option<&str>, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
+    match query {
+        None => print_basic_commands(scope, out),
+        Some(query) if palette::asks_for_commands(query) => print_all_commands(scope, out),
+        Some(query) => print_search_results(query, scope, out),
     }
+}
 
-    if let Some(notice) = palette::search_notice(search, &[]) {
+/// Prints a table of the commands that a first session needs.
+fn print_basic_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
+    out.say("After each command, time runs until the cluster has settled, for up to 2 s.");
+
+    // The example of a write depends on the state machine.
+    let write_command = format!("write {}", (scope.machine_vtable.example)(1));
+    let write_effect = "send it to the leader; a server's number can come first";
+    let mut rows = vec![vec![write_command, write_effect.to_owned()]];
+    for (command, effect) in BASIC_COMMANDS {
+        rows.push(vec![command.to_owned(), effect.to_owned()]);
+    }
+    out.push_table(rows);
+}
+
+/// Prints a table of all commands that work without the full screen.
+fn print_all_commands(scope: &CommandScope<'_>, out: &mut PlainPrintout) {
+    let mut rows = Vec::new();
+    for hint in palette::all_commands(scope) {
+        if !palette::needs_screen(&hint.keys) {
+            rows.push(vec![hint.keys.trim_start_matches(':').to_owned(), hint.what]);
+        }
+    }
+    out.push_table(rows);
+}
+
+/// Prints the best matches for `query` among the glossary, the commands and the lectures.
+fn print_search_results(query: &str, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
+    if let Some(notice) = palette::search_notice(query, &[]) {
         out.say(&notice);
     }
 
-    let mut found = palette::found(search, &[], scope);
-    // Such a command is worth naming only if it is what the user has searched for.
-    let best = found.first().cloned();
-    found.retain(|result| !needs_screen(result) || Some(result) == best.as_ref());
-    if found.is_empty() {
+    // A command that needs the full screen is worth naming only if it is the best match.
+    let mut results = palette::found(query, &[], scope);
+    let best_match = results.first().cloned();
+    results.retain(|result| !is_full_screen_command(result) || Some(result) == best_match.as_ref());
+
+    if results.is_empty() {
         out.say(NOTHING_FOUND);
     }
-    for result in found.iter().take(RESULTS) {
-        print_result(result, scope, out);
+    for result in results.iter().take(MAX_SEARCH_RESULTS) {
+        print_search_result(result, scope, out);
     }
 }
 
-fn needs_screen(result: &SearchResult) -> bool {
+/// True if the result is a command that doesn't work at the prompt.
+fn is_full_screen_command(result: &SearchResult) -> bool {
     matches!(&result.link, Some(SearchResultAction::Types(line)) if palette::needs_screen(line))
 }
 
-fn print_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
+/// Prints a result's title and text, followed by its source or the way to open it.
+fn print_search_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
     out.say(result.title.trim_start_matches(':'));
-    out.item(&result.text);
+    out.push_indented(&result.text);
     for detail in &result.details {
-        out.item(detail);
+        out.push_indented(detail);
     }
 
-    if needs_screen(result) {
-        out.item("It needs the full screen. For that, start without --repl");
+    if is_full_screen_command(result) {
+        out.push_indented("It needs the full screen. For that, start without --repl");
     } else if result.is_only_text {
-        out.item(&format!("From the lecture {}", result.source));
-    } else if let Some(SearchResultAction::Opens(line)) = &result.link {
-        let opens_here = matches!(
-            palette::intent(line, scope),
+        out.push_indented(&format!("From the lecture {}", result.source));
+    } else if let Some(SearchResultAction::Opens(command)) = &result.link {
+        let opens_at_prompt = matches!(
+            palette::intent(command, scope),
             Ok(PaletteIntent::Action(Action::Open(_)) | PaletteIntent::Open(Opening::Lecture(..)))
         );
-        if opens_here {
-            out.item(&format!("To see it, type: {line}"));
+        if opens_at_prompt {
+            out.push_indented(&format!("To see it, type: {command}"));
         } else {
-            out.item(&format!(
-                "To see it, start: {} {line}",
-                scope.machine_vtable.program
-            ));
+            let program = scope.machine_vtable.program;
+            out.push_indented(&format!("To see it, start: {program} {command}"));
         }
     }
 }

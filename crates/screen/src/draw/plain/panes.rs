@@ -2,6 +2,7 @@
 
 use raft_consensus::types::LogIndex;
 use raft_play_files::__private::language::{condition_with_names, time_of};
+use raft_play_files::lesson::Step;
 use raft_simulator::playground::{NodeView, RoleView};
 
 use super::{PlainPrintout, status, story};
@@ -15,66 +16,65 @@ use crate::draw::{fields, links, messages};
 use crate::input::keymap::command_for;
 use crate::input::palette::needs_screen;
 use crate::state::frame::FrameInput;
+use crate::state::message_list::MessageList;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{LinkChoice, Overlay, PaneInput, Tab};
 
-/// Maximum number of a server's entries, and of a compared branch's rows.
-const LISTED: u16 = 50;
-const GOES_ON: &str = "`notes on` continues.";
+/// Maximum number of a server's log entries, and of a compared branch's Story rows, that are
+/// printed.
+const MAX_LISTED_ITEMS: u16 = 50;
+const CONTINUE_HINT: &str = "`notes on` continues.";
 
+/// Prints a tab of the inspector.
 pub(crate) fn tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
-    let Some(selected) = input
-        .view
-        .selected(input.snapshot)
-        .and_then(|id| input.snapshot.node(id))
-    else {
-        return out.say("There is no server");
+    let selected_id = input.view.selected(input.snapshot);
+    let Some(server) = selected_id.and_then(|id| input.snapshot.node(id)) else {
+        out.say("There is no server");
+        return;
     };
 
     match tab {
-        Tab::Node => server(selected, input, out),
-        Tab::Disk => {
-            out.say(&format!("Disk of {}", input.story.names().of(selected.id)));
-            let answers = disk::answers(selected, input.snapshot).into_iter();
-            out.table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
-        }
-        Tab::Branches if input.journey.branches.is_empty() => {
-            out.say("There is one branch. `undo` and another command begin a second one");
-        }
-        Tab::Branches => {
-            out.say(&format!(
-                "This is branch {}. `branch NAME` and `compare NAME` show another one",
-                input.journey.branch
-            ));
-            out.table(
-                input
-                    .journey
-                    .branches
-                    .iter()
-                    .map(|row| vec![row.id.to_string(), row.words()]),
-            );
-        }
-        Tab::Clients => requests(input, out),
+        Tab::Node => print_server_tab(server, input, out),
+        Tab::Disk => print_disk_tab(server, input, out),
+        Tab::Branches => print_branches_tab(input, out),
+        Tab::Clients => print_clients_tab(input, out),
     }
 }
 
-fn server(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    let group = fields::fields_of(server, input.story.names(), input.view.notes.hide_answer());
-    out.say(&group.heading);
+/// Prints a server's fields, its log and its state machine, followed by questions and answers.
+fn print_server_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let hides_commits = input.view.notes.hide_answer();
+    let field_group = fields::fields_of(server, input.story.names(), hides_commits);
+    out.say(&field_group.heading);
 
-    let role = (
-        "role",
-        ServerStatus::own(server, input.snapshot).words()[0].to_owned(),
-    );
-    let fields = [role].into_iter().chain(group.fields);
-    let mut rows: Vec<_> = fields.map(|(name, value)| vec![name.to_owned(), value]).collect();
-    // The screen's pane has no room for this field of a leader.
-    if matches!(server.role, RoleView::Leader { .. }) && !input.view.notes.hide_answer() {
+    let role = ServerStatus::own(server, input.snapshot).words()[0].to_owned();
+    let mut rows = vec![vec!["role".to_owned(), role]];
+    for (name, value) in field_group.fields {
+        rows.push(vec![name.to_owned(), value]);
+    }
+    // The screen's pane has no room for this field of a leader, so the group lacks it.
+    if matches!(server.role, RoleView::Leader { .. }) && !hides_commits {
         rows.push(vec!["lastApplied".to_owned(), server.applied.to_string()]);
     }
 
+    rows.extend(format_log_rows(server, input));
+    if input.view.shows_values() {
+        for (key, value) in &server.contents {
+            rows.push(vec!["state".to_owned(), format!("{key}={value}")]);
+        }
+    }
+    out.push_table(rows);
+
+    let answers = node::answers(server, input, "`notes on` shows the answer").into_iter();
+    out.push_table(answers.map(|(question, answer)| vec![question, answer]));
+}
+
+/// Returns table rows for a server's snapshot and its last entries, e.g. `log[2]` and `term 1:
+/// x=1`.
+fn format_log_rows(server: &NodeView, input: &PaneInput<'_>) -> Vec<Vec<String>> {
     let log = &server.log;
+    let mut rows = Vec::new();
     if log.last_index() == LogIndex::GENESIS {
         rows.push(vec!["log[]".to_owned(), "empty".to_owned()]);
     }
@@ -84,8 +84,10 @@ fn server(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
             format!("up to index {}", snapshot.last.index),
         ]);
     }
-    let last = log.last_index().number();
-    for index in (last.saturating_sub(LISTED.into()) + 1..=last).map(LogIndex::new) {
+
+    let last_index = log.last_index().number();
+    let first_listed_index = last_index.saturating_sub(MAX_LISTED_ITEMS.into()) + 1;
+    for index in (first_listed_index..=last_index).map(LogIndex::new) {
         if let Some(entry) = log.entry(index) {
             let command = content::in_log(log, index, entry, input.story);
             rows.push(vec![
@@ -94,39 +96,58 @@ fn server(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
             ]);
         }
     }
-    if input.view.shows_values() {
-        let values = server
-            .contents
-            .iter()
-            .map(|(key, value)| format!("{key}={value}"));
-        rows.extend(values.map(|value| vec!["state".to_owned(), value]));
-    }
-    out.table(rows);
-
-    let answers = node::answers(server, input, "`notes on` shows the answer").into_iter();
-    out.table(answers.map(|(question, answer)| vec![question, answer]));
+    rows
 }
 
-fn requests(input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    let Some(all) = input.clients.filter(|all| !all.lanes.is_empty()) else {
-        return out.say("No requests are recorded");
+/// Prints the questions and answers about a server's disk.
+fn print_disk_tab(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    out.say(&format!("Disk of {}", input.story.names().of(server.id)));
+    let answers = disk::answers(server, input.snapshot).into_iter();
+    out.push_table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
+}
+
+/// Prints the name of the current branch, and a table of all branches.
+fn print_branches_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let journey = input.journey;
+    if journey.branches.is_empty() {
+        out.say("There is one branch. `undo` and another command begin a second one");
+        return;
+    }
+
+    out.say(&format!(
+        "This is branch {}. `branch NAME` and `compare NAME` show another one",
+        journey.branch
+    ));
+    let branches = journey.branches.iter();
+    out.push_table(branches.map(|branch| vec![branch.id.to_string(), branch.words()]));
+}
+
+/// Prints the clients' requests, oldest first, and whether their history is linearizable.
+fn print_clients_tab(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let Some(history) = input.clients.filter(|history| !history.lanes.is_empty()) else {
+        out.say("No requests are recorded");
+        return;
     };
-    for (lane, bar) in clients::requests(all).into_iter().rev() {
-        out.timed(bar.called, &clients::in_words(lane, bar, input.story.names()));
+    for (lane, bar) in clients::requests(history).into_iter().rev() {
+        out.push_with_time(bar.called, &clients::in_words(lane, bar, input.story.names()));
     }
 
-    let (_, forms, _) = clients::verdict(all, input, &Theme::of(input.view));
-    out.say(&forms[0]);
+    let (_, wordings, _) = clients::verdict(history, input, &Theme::of(input.view));
+    let longest_wording = &wordings[0];
+    out.say(longest_wording);
 }
 
-/// Returns the current note, with the way to the next one.
+/// Returns the current note, with hints on how to continue. It is empty if no note is shown.
 pub(crate) fn note(frame: &FrameInput<'_>) -> PlainPrintout {
-    let input = &frame.pane_input;
     let mut out = PlainPrintout::default();
-    let notes = &input.view.notes;
-    let (Some(step), false) = (notes.steps.get(notes.current), notes.hidden) else {
+    let notes = &frame.pane_input.view.notes;
+    if notes.hidden {
+        return out;
+    }
+    let Some(step) = notes.steps.get(notes.current) else {
         return out;
     };
+
     let text = step.shown(notes.is_answered);
     out.say(&format!(
         "Note {} of {}: {text}",
@@ -134,111 +155,154 @@ pub(crate) fn note(frame: &FrameInput<'_>) -> PlainPrintout {
         notes.steps.len()
     ));
 
-    // Authors put keys between backticks.
-    let mut hints = Vec::new();
-    for key in text.split('`').skip(1).step_by(2) {
-        let of_digit = key.parse::<u8>().ok().map(|number| format!("node {number}"));
-        let command = command_for(key).filter(|command| !needs_screen(command));
-        let command = command.map(str::to_owned).or(of_digit);
-        let hint = command.map(|command| format!("For the key `{key}`, type `{command}`."));
-        hints.extend(hint.filter(|hint| !hints.contains(hint)));
-    }
-
-    match &step.until {
-        _ if step.asks() && !notes.is_answered => hints.push("`notes on` shows the answer.".to_owned()),
-        _ if frame.slide.is_some() => hints.push(GOES_ON.to_owned()),
-        // The condition of a question would be its answer.
-        Some(_) if step.is_question() => {
-            hints.push("`run` lets time pass, and `notes on` skips this note.".to_owned());
-        }
-        Some(until) if time_of(until).is_none() => {
-            hints.push(format!(
-                "It waits for: {}.",
-                condition_with_names(until, input.story.names())
-            ));
-        }
-        _ if notes.current + 1 < notes.steps.len() => hints.push(GOES_ON.to_owned()),
-        _ => {}
+    let mut hints = list_commands_for_mentioned_keys(text);
+    if let Some(hint) = describe_how_to_continue(step, frame) {
+        hints.push(hint);
     }
     if !hints.is_empty() {
-        out.item(&hints.join(" "));
+        out.push_indented(&hints.join(" "));
     }
     out
 }
 
+/// Returns a hint for each key that a note mentions, e.g. ``For the key `3`, type `node 3`.``
+fn list_commands_for_mentioned_keys(note_text: &str) -> Vec<String> {
+    // Authors put keys between backticks, so every second piece can be a key.
+    let keys = note_text.split('`').skip(1).step_by(2);
+
+    let mut hints = Vec::new();
+    for key in keys {
+        let command = if let Some(command) = command_for(key)
+            && !needs_screen(command)
+        {
+            command.to_owned()
+        } else if let Ok(server_number) = key.parse::<u8>() {
+            format!("node {server_number}")
+        } else {
+            continue;
+        };
+
+        let hint = format!("For the key `{key}`, type `{command}`.");
+        if !hints.contains(&hint) {
+            hints.push(hint);
+        }
+    }
+    hints
+}
+
+/// Says how the user gets past the current note, e.g. `` `notes on` continues.``
+fn describe_how_to_continue(step: &Step, frame: &FrameInput<'_>) -> Option<String> {
+    let input = &frame.pane_input;
+    let notes = &input.view.notes;
+    if step.asks() && !notes.is_answered {
+        return Some("`notes on` shows the answer.".to_owned());
+    }
+    if frame.slide.is_some() {
+        return Some(CONTINUE_HINT.to_owned());
+    }
+
+    if let Some(condition) = &step.until {
+        // Naming the condition of a question would give away its answer.
+        if step.is_question() {
+            return Some("`run` lets time pass, and `notes on` skips this note.".to_owned());
+        }
+        let waits_for_time = time_of(condition).is_some();
+        if !waits_for_time {
+            let description = condition_with_names(condition, input.story.names());
+            return Some(format!("It waits for: {description}."));
+        }
+    }
+
+    let has_next_note = notes.current + 1 < notes.steps.len();
+    has_next_note.then(|| CONTINUE_HINT.to_owned())
+}
+
+/// Prints the goals of a task, each marked as `done` or `open`.
 pub(crate) fn task(progress: &TaskProgress, out: &mut PlainPrintout) {
     out.say(&progress.title);
-    for row in &progress.rows {
-        out.beside(if row.is_done { "  done  " } else { "  open  " }, &row.text);
-        if !row.detail.is_empty() {
-            out.beside("        ", &row.detail);
+    for goal in &progress.rows {
+        let status = if goal.is_done { "  done  " } else { "  open  " };
+        out.push_with_margin(status, &goal.text);
+        if !goal.detail.is_empty() {
+            out.push_with_margin("        ", &goal.detail);
         }
     }
 }
 
-/// Prints the open window, if there is one.
+/// Prints the open overlay, if there is one and it has a plain form.
 pub(crate) fn window(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
-    let cluster = input.snapshot;
-    let names = input.story.names();
-
     match &input.view.overlay {
-        Some(Overlay::Why(_) | Overlay::Because(_)) => story::explanation(frame, out),
+        Some(Overlay::Why(_) | Overlay::Because(_)) => story::print_explanation(frame, out),
         Some(Overlay::Task(progress)) => task(progress, out),
-        Some(Overlay::Compare(comparison)) => compared(frame, comparison, out),
+        Some(Overlay::Compare(comparison)) => print_branch_comparison(frame, comparison, out),
         Some(Overlay::Open(dialog)) => {
             out.say("`open NAME` opens one of these:");
-            out.table(dialog.rows.iter().map(|row| {
-                vec![
-                    row.name.clone(),
-                    format!("{} ({})", row.title, row.shown_origin()),
-                ]
+            out.push_table(dialog.rows.iter().map(|row| {
+                let description = format!("{} ({})", row.title, row.shown_origin());
+                vec![row.name.clone(), description]
             }));
         }
         Some(Overlay::Palette(palette)) => {
-            out.table(
-                palette
-                    .candidates
-                    .iter()
-                    .map(|row| vec![row.words.clone(), row.explanation.clone()]),
-            );
+            let candidates = palette.candidates.iter();
+            out.push_table(candidates.map(|row| vec![row.words.clone(), row.explanation.clone()]));
         }
-        Some(Overlay::Messages(list)) => {
-            let rows = list.rows(cluster);
-            if cluster.settings.manual {
-                out.say("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
-            } else {
-                out.say(&messages::title(cluster, rows.len()));
-            }
-            for row in rows {
-                out.item(&messages::cells(cluster, names, row).join("  "));
-            }
-        }
-        Some(Overlay::Links(_)) => {
-            let ids = || cluster.nodes.iter().map(|node| node.id);
-            let all = ids().flat_map(|from| ids().map(move |to| LinkChoice { from, to }));
-            for link in all.filter(|link| link.from != link.to) {
-                out.item(&links::in_words(cluster, names, link));
-            }
-        }
+        Some(Overlay::Messages(list)) => print_message_list(list, input, out),
+        Some(Overlay::Links(_)) => print_all_links(input, out),
         Some(_) | None => {}
     }
 }
 
-fn compared(frame: &FrameInput<'_>, comparison: &Comparison, out: &mut PlainPrintout) {
-    for (side, own) in comparison.sides.iter().zip(frame.compared.into_iter().flatten()) {
+/// Prints the messages in flight. In manual mode, prints all events that can happen next.
+fn print_message_list(list: &MessageList, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let cluster = input.snapshot;
+    let events = list.rows(cluster);
+    if cluster.settings.manual {
+        out.say("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
+    } else {
+        out.say(&messages::title(cluster, events.len()));
+    }
+
+    for event in events {
+        out.push_indented(&messages::cells(cluster, input.story.names(), event).join("  "));
+    }
+}
+
+/// Prints a sentence about the link from each server to each other server.
+fn print_all_links(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let cluster = input.snapshot;
+    for sender in &cluster.nodes {
+        for receiver in cluster.nodes.iter().filter(|receiver| receiver.id != sender.id) {
+            let link = LinkChoice {
+                from: sender.id,
+                to: receiver.id,
+            };
+            out.push_indented(&links::in_words(cluster, input.story.names(), link));
+        }
+    }
+}
+
+/// Prints the Story rows and the status of each compared branch.
+fn print_branch_comparison(frame: &FrameInput<'_>, comparison: &Comparison, out: &mut PlainPrintout) {
+    let Some(branches) = frame.compared else {
+        return;
+    };
+
+    for (side, branch) in comparison.sides.iter().zip(branches) {
         out.say(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
-        for place in own.shown(comparison.parted_at(), LISTED.into()) {
-            let row = &own.story.rows().all()[place];
-            out.timed(row.place(usize::MAX).0, &row.text());
+        for row_index in branch.shown(comparison.parted_at(), MAX_LISTED_ITEMS.into()) {
+            // The row is shown in its final state, after all lines of the run.
+            let row = &branch.story.rows().all()[row_index];
+            let (time, _) = row.place(usize::MAX);
+            out.push_with_time(time, &row.text());
         }
 
-        let input = PaneInput {
+        let branch_input = PaneInput {
             snapshot: &side.snapshot,
-            story: &own.story,
+            story: &branch.story,
             journey: &PRESENT,
             ..frame.pane_input
         };
-        status::print(&FrameInput::plain(input), out);
+        status::print(&FrameInput::plain(branch_input), out);
     }
 }

@@ -20,15 +20,15 @@ use crate::state::frame::FrameInput;
 use crate::state::view::{PaneInput, View};
 
 /// The width of a line, if there is no terminal.
-const USUAL_COLUMNS: u16 = 80;
-/// The logs get at least this room, even if the terminal must then wrap the lines.
-const LOG_COLUMNS_LEAST: u16 = 20;
+const DEFAULT_LINE_WIDTH: u16 = 80;
+/// The logs get at least this width, even if the terminal must then wrap the lines.
+const MIN_LOGS_WIDTH: u16 = 20;
 /// The cell for folded entries. It is the same in ASCII, so the columns stay aligned there.
-const FOLDED: &str = "...";
-/// Maximum width of a command.
-const COMMAND_COLUMNS: u16 = 20;
+const FOLDED_CELL: &str = "...";
+/// Maximum width of a command in a cell.
+const MAX_COMMAND_WIDTH: u16 = 20;
 
-/// Returns the answer to `status` for a cluster without a screen.
+/// Returns the output of the `status` command for a cluster without a screen.
 pub fn status_of<M: Inspect + Default>(
     world: &mut World<M>,
     labels: Option<&LogTableLabels>,
@@ -47,72 +47,76 @@ pub fn status_of<M: Inspect + Default>(
     };
 
     let mut out = PlainPrintout::default();
-    out.timed(input.snapshot.now, "status:");
+    out.push_with_time(input.snapshot.now, "status:");
     print(&frame, &mut out);
     out
 }
 
+/// Prints a table of the servers and their logs, followed by the faults and the changed settings.
 pub(crate) fn print(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
-    let nodes = &input.snapshot.nodes;
+    let headings = ["id", "role", "term", "commit"];
+    let mut rows = vec![headings.map(str::to_owned).to_vec()];
+    for node in &input.snapshot.nodes {
+        rows.push(format_server_cells(input, node));
+    }
 
-    let mut rows = vec![["id", "role", "term", "commit"].map(str::to_owned).to_vec()];
-    rows.extend(nodes.iter().map(|node| describe_server(input, node)));
-    let used: u16 = (0..rows[0].len())
-        .map(|place| column_width(rows.iter().map(|row| &row[place])))
+    // The logs get the width that these columns leave.
+    let used_width: u16 = (0..headings.len())
+        .map(|column| column_width(rows.iter().map(|row| &row[column])))
         .sum();
-    let room = out.columns.unwrap_or(USUAL_COLUMNS).saturating_sub(used);
+    let line_width = out.columns.unwrap_or(DEFAULT_LINE_WIDTH);
+    let logs_width = line_width.saturating_sub(used_width).max(MIN_LOGS_WIDTH);
 
-    let spans = choose_spans(input, room.max(LOG_COLUMNS_LEAST));
+    let spans = choose_log_columns(input, logs_width);
     for span in &spans {
-        for (row, cell) in rows.iter_mut().zip(log_column(input, *span)) {
+        for (row, cell) in rows.iter_mut().zip(format_log_column(input, *span)) {
             row.push(cell);
         }
     }
-    let has_folds = rows.iter().flatten().any(|cell| cell == FOLDED);
-    out.table(rows);
+    let has_folds = rows.iter().flatten().any(|cell| cell == FOLDED_CELL);
+    out.push_table(rows);
 
     if !spans.is_empty() {
-        out.item(&legend(input, has_folds));
+        out.push_indented(&format_legend(input, has_folds));
     }
-    faults_and_settings(frame, out);
+    print_faults_and_settings(frame, out);
 }
 
-/// Returns the cells before a server's log.
-fn describe_server(input: &PaneInput<'_>, node: &NodeView) -> Vec<String> {
-    vec![
-        input.story.names().of(node.id).to_string(),
-        ServerStatus::own(node, input.snapshot).words()[0].to_owned(),
-        node.term.to_string(),
-        input
-            .commit(node)
-            .map_or_else(|| "-".to_owned(), |commit| commit.to_string()),
-    ]
+/// Returns a server's name, role, term and commit index. The last is `-` if it is not shown.
+fn format_server_cells(input: &PaneInput<'_>, node: &NodeView) -> Vec<String> {
+    let name = input.story.names().of(node.id).to_string();
+    let role = ServerStatus::own(node, input.snapshot).words()[0].to_owned();
+    let commit = match input.commit(node) {
+        Some(index) => index.to_string(),
+        None => "-".to_owned(),
+    };
+    vec![name, role, node.term.to_string(), commit]
 }
 
 /// Returns the width of a column, with the gap before it.
 fn column_width<'a>(cells: impl IntoIterator<Item = &'a String>) -> u16 {
-    width(GAP) + cells.into_iter().map(|cell| width(cell)).max().unwrap_or(0)
+    let widest_cell = cells.into_iter().map(|cell| width(cell)).max().unwrap_or(0);
+    width(GAP) + widest_cell
 }
 
-/// Chooses the columns of the logs as the screen does: it keeps those in which they differ, and folds the rest.
-fn choose_spans(input: &PaneInput<'_>, room: u16) -> Vec<IndexSpan> {
+/// Chooses the log indices of each column, as the screen does. Keeps the indices at which the logs
+/// differ, and folds the rest to fit into `max_width`.
+fn choose_log_columns(input: &PaneInput<'_>, max_width: u16) -> Vec<IndexSpan> {
     let fits = |spans: &[IndexSpan]| {
-        let widths = spans
+        let total_width: u32 = spans
             .iter()
-            .map(|span| u32::from(column_width(&log_column(input, *span))));
-        widths.sum::<u32>() <= room.into()
+            .map(|span| u32::from(column_width(&format_log_column(input, *span))))
+            .sum();
+        total_width <= u32::from(max_width)
     };
-    ImportantIndices::of(
-        &input.snapshot.nodes,
-        |node| input.commit(node),
-        std::iter::empty(),
-    )
-    .folded(fits)
+
+    let commit_index = |node: &NodeView| input.commit(node);
+    ImportantIndices::of(&input.snapshot.nodes, commit_index, std::iter::empty()).folded(fits)
 }
 
-/// Returns the heading of a column, followed by its cell for each server.
-fn log_column(input: &PaneInput<'_>, span: IndexSpan) -> Vec<String> {
+/// Returns the heading of a column, e.g. `#4` or `#1-3`, followed by its cell for each server.
+fn format_log_column(input: &PaneInput<'_>, span: IndexSpan) -> Vec<String> {
     let IndexSpan { first, last } = span;
     let heading = if span.is_folded() {
         format!("#{first}-{last}")
@@ -120,27 +124,30 @@ fn log_column(input: &PaneInput<'_>, span: IndexSpan) -> Vec<String> {
         format!("#{first}")
     };
 
-    let cells = input.snapshot.nodes.iter().map(|node| {
-        let has_entries =
-            node.log.first_index().number().max(first) <= node.log.last_index().number().min(last);
-        if span.is_folded() && has_entries {
-            FOLDED.to_owned()
+    let mut cells = vec![heading];
+    for node in &input.snapshot.nodes {
+        let overlap_start = node.log.first_index().number().max(first);
+        let overlap_end = node.log.last_index().number().min(last);
+        let has_entries_in_span = overlap_start <= overlap_end;
+        if span.is_folded() && has_entries_in_span {
+            cells.push(FOLDED_CELL.to_owned());
         } else {
-            cell(input, node, LogIndex::new(first))
+            cells.push(format_entry_cell(input, node, LogIndex::new(first)));
         }
-    });
-    [heading].into_iter().chain(cells).collect()
+    }
+    cells
 }
 
-fn legend(input: &PaneInput<'_>, has_folds: bool) -> String {
-    let bare = if input.is_board() { "a term, or " } else { "" };
-    let mut legend = format!("Each entry is {bare}term:command.");
+/// Returns e.g. `Each entry is term:command. * means not known to be committed.`
+fn format_legend(input: &PaneInput<'_>, has_folds: bool) -> String {
+    let term_only_form = if input.is_board() { "a term, or " } else { "" };
+    let mut legend = format!("Each entry is {term_only_form}term:command.");
     if !input.view.shows_values() {
         legend += " The note hides what is committed.";
     }
 
-    let mut nodes = input.snapshot.nodes.iter();
-    if nodes.any(|node| is_open(input, node, node.log.last_index())) {
+    let has_marked_tail = |node: &NodeView| is_marked_as_uncommitted(input, node, node.log.last_index());
+    if input.snapshot.nodes.iter().any(has_marked_tail) {
         legend += " * means not known to be committed.";
     }
     if has_folds {
@@ -149,53 +156,62 @@ fn legend(input: &PaneInput<'_>, has_folds: bool) -> String {
     legend
 }
 
-fn is_open(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> bool {
-    match input.commit(node) {
-        Some(commit) => index > commit,
-        // A server that is down has no commit index, but an entry without a mark would look committed.
-        None => {
-            input.view.shows_values()
-                && node.log.entry(index).is_some()
-                && !input.snapshot.is_committed(node, index)
-        }
+/// True if a server's entry gets the `*` that means "not known to be committed".
+fn is_marked_as_uncommitted(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> bool {
+    if let Some(commit_index) = input.commit(node) {
+        return index > commit_index;
     }
+
+    // A server that is down has no commit index, but an entry without a mark would look committed.
+    input.view.shows_values() && node.log.entry(index).is_some() && !input.snapshot.is_committed(node, index)
 }
 
-fn cell(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> String {
+/// Returns e.g. `2:x=1*` for an entry, `snapshot` if it was compacted, and an empty string if the
+/// log ends before `index`.
+fn format_entry_cell(input: &PaneInput<'_>, node: &NodeView, index: LogIndex) -> String {
     let Some(entry) = node.log.entry(index) else {
         let is_compacted = index < node.log.first_index();
-        return if is_compacted { "snapshot" } else { "" }.to_owned();
+        let placeholder = if is_compacted { "snapshot" } else { "" };
+        return placeholder.to_owned();
     };
 
-    let mark = if is_open(input, node, index) { "*" } else { "" };
-    if entry.payload == Payload::Noop && input.is_board() {
+    let mark = if is_marked_as_uncommitted(input, node, index) {
+        "*"
+    } else {
+        ""
+    };
+    let shows_only_term = entry.payload == Payload::Noop && input.is_board();
+    if shows_only_term {
         return format!("{}{mark}", entry.term);
     }
+
     let command = content::in_log(&node.log, index, entry, input.story);
-    format!("{}:{}{mark}", entry.term, fit(&command, COMMAND_COLUMNS))
+    format!("{}:{}{mark}", entry.term, fit(&command, MAX_COMMAND_WIDTH))
 }
 
-fn faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+/// Prints one line for each kind of fault or changed setting, e.g. `Partition: S1 S2 | S3`. Prints
+/// nothing for a healthy cluster with the default settings.
+fn print_faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     let input = &frame.pane_input;
     let cluster = input.snapshot;
     let names = input.story.names();
-    let mut list = |title: &str, items: Vec<String>, gap: &str| {
+    let mut print_list = |title: &str, items: Vec<String>, separator: &str| {
         if !items.is_empty() {
-            out.item(&format!("{title}: {}", items.join(gap)));
+            out.push_indented(&format!("{title}: {}", items.join(separator)));
         }
     };
 
     let groups = cluster.partition.iter().map(|group| list_of(names, group));
-    list("Partition", groups.collect(), " | ");
+    print_list("Partition", groups.collect(), " | ");
 
     let cuts = input.cut_links().into_iter().map(|cut| {
-        let sign = if cut.is_both_ways { '-' } else { '→' };
-        format!("{}{sign}{}", names.of(cut.from), names.of(cut.to))
+        let direction = if cut.is_both_ways { '-' } else { '→' };
+        format!("{}{direction}{}", names.of(cut.from), names.of(cut.to))
     });
-    list("Cut links", cuts.collect(), ", ");
+    print_list("Cut links", cuts.collect(), ", ");
 
     let faults = frame.faults().into_iter().map(|fault| fault.with_site(names));
-    list("Faults", faults.collect(), ", ");
+    print_list("Faults", faults.collect(), ", ");
 
     let context = ParseContext {
         cluster,
@@ -204,13 +220,11 @@ fn faults_and_settings(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
         names: ServerNameResolver::on_screen(names),
         machine_vtable: input.story.machine_vtable(),
     };
-    list("Settings", spell_changed_settings(&context), ", ");
+    print_list("Settings", spell_changed_settings(&context), ", ");
 
-    let rules = AnyRule::broken_in(cluster.settings.rules).map(|rule| rule.word().to_owned());
-    list("Rules that are off", rules.collect(), ", ");
-    list(
-        "Violated",
-        cluster.broken.iter().map(ToString::to_string).collect(),
-        ", ",
-    );
+    let disabled_rules = AnyRule::broken_in(cluster.settings.rules).map(|rule| rule.word().to_owned());
+    print_list("Rules that are off", disabled_rules.collect(), ", ");
+
+    let violated_properties = cluster.broken.iter().map(ToString::to_string);
+    print_list("Violated", violated_properties.collect(), ", ");
 }

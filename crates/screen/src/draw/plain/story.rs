@@ -21,246 +21,299 @@ use crate::draw::why::sheet;
 use crate::state::frame::FrameInput;
 use crate::state::view::PaneInput;
 
-/// Returns the number of lines of the run up to now. Unlike an index, it stays when the Story is shortened.
+/// Returns the number of Story lines that the run has produced up to the shown moment. Unlike an
+/// index, this number stays valid when the Story is shortened.
 pub(crate) fn lines_passed(input: &PaneInput<'_>) -> u64 {
-    input
-        .story
-        .history()
-        .number_of(input.journey.passed(input.story.len()))
+    let first_future_line = input.journey.passed(input.story.len());
+    input.story.history().number_of(first_future_line)
 }
 
-/// Prints the time and the situation.
+/// Prints the time and the situation, e.g. `Now: S3 leads term 4.`
 pub(crate) fn now(input: &PaneInput<'_>, out: &mut PlainPrintout) {
-    // The situation could answer the question of a note.
+    // The full situation could give away the answer to a note's question.
     let situation = if input.view.notes.ask() {
         leadership(input.snapshot, input.story.names(), true)
     } else {
         text_of(&input.situation())
     };
-    out.timed(input.snapshot.now, &format!("Now: {situation}"));
+    out.push_with_time(input.snapshot.now, &format!("Now: {situation}"));
 }
 
-pub(crate) fn event(input: &PaneInput<'_>, line: usize, out: &mut PlainPrintout) {
-    let (words, facts) = (&input.story[line], input.story.meaning(line));
+/// Prints one Story line with its time. If the line is the first effect of an AppendEntries, it is
+/// preceded by the reason why the server accepted that request.
+pub(crate) fn event(input: &PaneInput<'_>, line_index: usize, out: &mut PlainPrintout) {
+    let story = input.story;
+    let line = &story[line_index];
 
-    // Neither the deletion nor the appending says why the server has accepted the request. One request can do both.
-    let follows_deletion = || {
-        let before = line
-            .checked_sub(1)
-            .map(|before| &input.story.meaning(before).event);
-        matches!(before, Some(StoryEvent::Deleted(_)))
-    };
-    let passed_check = match &facts.decision {
+    // Neither the deletion nor the appending says why the server has accepted the request. One
+    // request can do both, and then only the deletion gets the reason.
+    let follows_deletion =
+        || line_index > 0 && matches!(story.meaning(line_index - 1).event, StoryEvent::Deleted(_));
+    let passed_check = match &story.meaning(line_index).decision {
         Some(ServerDecision::Check(check, ConsistencyCheckResult::Deleted(..))) => Some(check),
         Some(ServerDecision::Check(check, ConsistencyCheckResult::Appended(_))) if !follows_deletion() => {
             Some(check)
         }
         _ => None,
     };
-
-    if let Some((check, server)) = passed_check.zip(words.node) {
-        let reason = explain_acceptance(input.story.names().of(server), *check);
-        out.timed(words.at, reason.trim_end_matches('.'));
+    if let Some(check) = passed_check
+        && let Some(server) = line.node
+    {
+        let reason = explain_acceptance(story.names().of(server), *check);
+        out.push_with_time(line.at, reason.trim_end_matches('.'));
     }
-    out.timed(words.at, &describe_event(input.story, line));
+
+    out.push_with_time(line.at, &describe_event(story, line_index));
 }
 
-/// Describes a line. A request has the same words as in its row, such as "write" for "propose".
-fn describe_event(story: &Story, line: usize) -> String {
-    let facts = story.meaning(line);
-    let row = story
-        .history()
-        .row_of_line(line)
-        .map(|row| &story.rows().all()[row]);
-    match (&facts.event, row) {
-        (StoryEvent::Request { .. }, Some(row)) if row.first == line => row.action(),
-        // The usual line says that the entry is sent. But a leader holds it back until a follower's log is known to match.
-        (
-            StoryEvent::Appended {
-                entry,
-                purpose: AppendPurpose::Request(_),
-                ..
-            },
-            _,
-        ) => {
-            let leader = story[line]
-                .node
-                .map(|id| story.names().of(id).to_string())
-                .unwrap_or_default();
-            format!(
-                "{leader} appends {} as entry {}. It is not on disk yet",
-                entry.name, entry.position.index
-            )
+/// Returns the sentence for a Story line, e.g. `S1 appends x=1 as entry 2. It is not on disk yet`.
+fn describe_event(story: &Story, line_index: usize) -> String {
+    let line = &story[line_index];
+    let meaning = story.meaning(line_index);
+
+    // A request has the same words as in its row, such as "write" for "propose".
+    if matches!(meaning.event, StoryEvent::Request { .. })
+        && let Some(row_index) = story.history().row_of_line(line_index)
+    {
+        let row = &story.rows().all()[row_index];
+        if row.first == line_index {
+            return row.action();
         }
-        _ => text_of(&of_event(&story[line], facts)[0]),
     }
+
+    // The usual sentence says that the entry is sent. But a leader holds it back until a follower's
+    // log is known to match.
+    if let StoryEvent::Appended {
+        entry,
+        purpose: AppendPurpose::Request(_),
+        ..
+    } = &meaning.event
+    {
+        let leader = line
+            .node
+            .map(|id| story.names().of(id).to_string())
+            .unwrap_or_default();
+        return format!(
+            "{leader} appends {} as entry {}. It is not on disk yet",
+            entry.name, entry.position.index
+        );
+    }
+
+    let longest_wording = &of_event(line, meaning)[0];
+    text_of(longest_wording)
 }
 
-/// Prints each event after this number of lines of the run, for a user who has chosen the step. `known_message` is
-/// the latest message from before that step.
+/// Prints all that a single step has caused: its events, the sent messages and the lost requests.
+///
+/// `printed_lines` is the number of lines in the run before the step, and `newest_old_message` is
+/// the newest message that was in flight then.
 pub(crate) fn step(
     input: &PaneInput<'_>,
-    lines: u64,
-    known_message: Option<MessageId>,
+    printed_lines: u64,
+    newest_old_message: Option<MessageId>,
     out: &mut PlainPrintout,
 ) {
-    let new_lines = lines_after(input, lines);
-    for line in new_lines.clone() {
-        event(input, line, out);
+    let new_lines = unprinted_line_range(input, printed_lines);
+    if new_lines.is_empty() {
+        return;
     }
 
-    if !new_lines.is_empty() {
-        sent_messages(input, known_message, out);
+    for line_index in new_lines.clone() {
+        event(input, line_index, out);
     }
+    print_sent_messages(input, newest_old_message, out);
+    if !input.view.notes.ask() {
+        print_lost_requests(input, &new_lines, out);
+    }
+}
 
-    // No event says that a request is lost.
-    for (_, row) in changed_rows(input, &new_lines) {
-        let status_after = |lines| row.after(lines).requests().last().map(TrackedRequest::status);
+/// Prints the requests that became doomed or lost during `new_lines`. No event reports that.
+fn print_lost_requests(input: &PaneInput<'_>, new_lines: &Range<usize>, out: &mut PlainPrintout) {
+    for (_, row) in find_changed_rows(input, new_lines) {
+        let status_after = |line_count| {
+            row.after(line_count)
+                .requests()
+                .last()
+                .map(TrackedRequest::status)
+        };
         let status = status_after(new_lines.end);
-        let is_news = row.first >= new_lines.start || status != status_after(new_lines.start);
-        if is_news
-            && matches!(status, Some(RequestStatus::Doomed | RequestStatus::Lost))
-            && !input.view.notes.ask()
-        {
-            out.timed(input.snapshot.now, &row.follow_up(new_lines.end));
+        let is_lost = matches!(status, Some(RequestStatus::Doomed | RequestStatus::Lost));
+
+        let is_new_row = row.first >= new_lines.start;
+        let is_new_status = is_new_row || status != status_after(new_lines.start);
+        if is_lost && is_new_status {
+            out.push_with_time(input.snapshot.now, &row.follow_up(new_lines.end));
         }
     }
 }
 
-/// Prints the messages after `known_message` that were sent just now, with one line for all receivers of the same
-/// one. A request for votes has an event of its own.
-fn sent_messages(input: &PaneInput<'_>, known_message: Option<MessageId>, out: &mut PlainPrintout) {
+/// Prints the messages after `newest_old_message` that were sent just now, e.g. `S2 sends
+/// “AppendEntries accepted” to S1`. Consecutive messages of one sender and kind share a line.
+fn print_sent_messages(
+    input: &PaneInput<'_>,
+    newest_old_message: Option<MessageId>,
+    out: &mut PlainPrintout,
+) {
     let names = input.story.names();
     let now = input.snapshot.now;
 
-    let mut sent = Vec::new();
-    for view in &input.snapshot.messages {
-        let is_new = Some(view.id) > known_message && view.sent == now;
-        let has_event = matches!(
-            view.envelope.message,
+    let mut new_messages = Vec::new();
+    for message in &input.snapshot.messages {
+        let is_new = Some(message.id) > newest_old_message && message.sent == now;
+        // The Story already has an event for each request for votes.
+        let has_story_event = matches!(
+            message.envelope.message,
             Message::RequestVote(_) | Message::RequestPreVote(_)
         );
-        if is_new && !has_event {
-            sent.push(view);
+        if is_new && !has_story_event {
+            new_messages.push(message);
         }
     }
-    sent.sort_by_key(|view| view.id);
+    new_messages.sort_by_key(|message| message.id);
 
-    let subject = |view: &MessageView| (view.envelope.from, message::name(&view.envelope.message));
-    for group in sent.chunk_by(|one, next| subject(one) == subject(next)) {
-        let (sender, name) = subject(group[0]);
-        let receivers: Vec<_> = group.iter().map(|view| view.envelope.to).collect();
+    let sender_and_kind =
+        |message: &MessageView| (message.envelope.from, message::name(&message.envelope.message));
+    for group in new_messages.chunk_by(|message, next| sender_and_kind(message) == sender_and_kind(next)) {
+        let (sender, kind) = sender_and_kind(group[0]);
+        let receivers: Vec<_> = group.iter().map(|message| message.envelope.to).collect();
         let text = format!(
-            "{} sends “{name}” to {}",
+            "{} sends “{kind}” to {}",
             names.of(sender),
             list_of(names, &receivers)
         );
-        out.timed(now, &text);
+        out.push_with_time(now, &text);
     }
 }
 
-/// Returns the indices of the lines that have passed since this number of lines of the run.
-fn lines_after(input: &PaneInput<'_>, lines: u64) -> Range<usize> {
-    input.story.history().passed(lines)..input.journey.passed(input.story.len())
+/// Returns the indices of the Story lines after the first `printed_lines` of the run, up to the
+/// shown moment.
+fn unprinted_line_range(input: &PaneInput<'_>, printed_lines: u64) -> Range<usize> {
+    let start = input.story.history().passed(printed_lines);
+    let end = input.journey.passed(input.story.len());
+    start..end
 }
 
-/// Returns the rows that have begun or changed in these lines, with their places.
-fn changed_rows<'a>(
-    input: &PaneInput<'a>,
-    lines: &Range<usize>,
-) -> impl Iterator<Item = (usize, &'a StoryRow)> + use<'a> {
-    let Range {
-        start: before,
-        end: passed,
-    } = *lines;
-    let rows = &input.story.rows().all()[..input.story.history().begun(passed)];
-    let closed = rows.partition_point(|row| !row.is_open_after(before));
+/// Returns the rows that have begun or changed during `new_lines`, each with its index. `new_lines`
+/// must not be empty.
+fn find_changed_rows<'a>(input: &PaneInput<'a>, new_lines: &Range<usize>) -> Vec<(usize, &'a StoryRow)> {
+    let Range { start, end } = *new_lines;
+    let begun_rows = &input.story.rows().all()[..input.story.history().begun(end)];
 
-    let has_changed = move |row: &StoryRow| {
-        row.first >= before
-            || row.after(before) != row.after(passed) && row.follow_up(before) != row.follow_up(passed)
-    };
-    rows.iter()
-        .enumerate()
-        .skip(closed)
-        .filter(move |(_, row)| before < passed && has_changed(row))
+    // A row that was closed before the new lines can't have changed.
+    let closed_count = begun_rows.partition_point(|row| !row.is_open_after(start));
+
+    let mut changed_rows = Vec::new();
+    for (row_index, row) in begun_rows.iter().enumerate().skip(closed_count) {
+        let is_new = row.first >= start;
+        // A new state counts only if its description differs, too.
+        let has_changed = || row.after(start) != row.after(end) && row.follow_up(start) != row.follow_up(end);
+        if is_new || has_changed() {
+            changed_rows.push((row_index, row));
+        }
+    }
+    changed_rows
 }
 
+/// Prints the Story from its beginning, followed by the current situation.
 pub(crate) fn whole(input: &PaneInput<'_>, out: &mut PlainPrintout) {
     news(input, 0, out);
     now(input, out);
 }
 
-/// Prints the rows that have begun or changed after this number of lines of the run. With a filter, prints
-/// the events that match.
-pub(crate) fn news(input: &PaneInput<'_>, lines: u64, out: &mut PlainPrintout) {
+/// Prints the rows that have begun or changed after the first `printed_lines` lines of the run.
+/// With a filter, prints the new events that match it instead.
+pub(crate) fn news(input: &PaneInput<'_>, printed_lines: u64, out: &mut PlainPrintout) {
     let story = input.story;
-    let new_lines = lines_after(input, lines);
+    let new_lines = unprinted_line_range(input, printed_lines);
     if new_lines.is_empty() {
         return;
     }
 
     if story.filter().is_some() {
-        for line in story.shown(story.shown_before(new_lines.start)..story.shown_before(new_lines.end)) {
-            event(input, line, out);
+        let new_matches = story.shown_before(new_lines.start)..story.shown_before(new_lines.end);
+        for line_index in story.shown(new_matches) {
+            event(input, line_index, out);
         }
         return;
     }
 
-    // An election's row begins before its result, so the order of the rows is not that of their times.
-    let changed = changed_rows(input, &new_lines);
-    let mut sentences: Vec<_> = changed
-        .flat_map(|(place, row)| describe_change(input, place, row, &new_lines))
-        .collect();
-    sentences.sort_by_key(|(at, _)| *at);
-    for (at, text) in sentences {
-        out.timed(at, &text);
+    let mut sentences = Vec::new();
+    for (row_index, row) in find_changed_rows(input, &new_lines) {
+        sentences.extend(describe_row_change(input, row_index, row, &new_lines));
+    }
+
+    // An election's row begins before its result, so the rows are not in the order of their times.
+    sentences.sort_by_key(|(time, _)| *time);
+    for (time, text) in sentences {
+        out.push_with_time(time, &text);
     }
 }
 
-/// Returns the times and the sentences for what these lines have added to a row.
-fn describe_change(
+/// Describes what `new_lines` have added to a row. Returns sentences, each with its time.
+fn describe_row_change(
     input: &PaneInput<'_>,
-    place: usize,
+    row_index: usize,
     row: &StoryRow,
-    lines: &Range<usize>,
+    new_lines: &Range<usize>,
 ) -> Vec<(VirtualTime, String)> {
     let story = input.story;
-    let (at, text) = if row.first >= lines.start {
-        (row.place(lines.end).0, text_of(&row.sentences(lines.end)[0]))
-    } else if let RowContent::Actions(_) = row.after(lines.end) {
-        // The row would name the earlier commands again.
-        let added = row
-            .lines
-            .iter()
-            .filter(|line| lines.contains(line) && story[**line].weight == Weight::Act);
-        return added
-            .map(|line| (story[*line].at, describe_event(story, *line)))
-            .collect();
+    let Range { start, end } = *new_lines;
+    let is_new_row = row.first >= start;
+
+    // The sentence for a whole row of commands would name the earlier commands again.
+    if !is_new_row && matches!(row.after(end), RowContent::Actions(_)) {
+        return describe_new_commands(story, row, new_lines);
+    }
+
+    // A new row is described in full, and an older one only by its new state.
+    let (time, mut text) = if is_new_row {
+        let (time, _) = row.place(end);
+        (time, text_of(&row.sentences(end)[0]))
     } else {
-        let line = row.deciding_line(lines.end).clamp(lines.start, lines.end - 1);
-        (story[line].at, row.follow_up(lines.end))
+        let deciding_line = row.deciding_line(end).clamp(start, end - 1);
+        (story[deciding_line].at, row.follow_up(end))
     };
 
-    match why::reason(story, place, lines.end, &input.outlook()) {
-        Some(reason) if !input.view.notes.ask() && !text.contains(&reason) => {
-            vec![(at, format!("{text} ({reason})"))]
+    // Add why the row is stuck or has failed, unless a note asks the user for a prediction.
+    if let Some(reason) = why::reason(story, row_index, end, &input.outlook())
+        && !input.view.notes.ask()
+        && !text.contains(&reason)
+    {
+        text = format!("{text} ({reason})");
+    }
+    vec![(time, text)]
+}
+
+/// Returns the time and the sentence for each of a row's commands within `new_lines`.
+fn describe_new_commands(
+    story: &Story,
+    row: &StoryRow,
+    new_lines: &Range<usize>,
+) -> Vec<(VirtualTime, String)> {
+    let mut sentences = Vec::new();
+    for &line_index in &row.lines {
+        if new_lines.contains(&line_index) && story[line_index].weight == Weight::Act {
+            sentences.push((story[line_index].at, describe_event(story, line_index)));
         }
-        Some(_) | None => vec![(at, text)],
     }
+    sentences
 }
 
-/// Prints the open explanation.
-pub(super) fn explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+/// Prints the open explanation: a chain of causes, or the details of one event or object.
+pub(super) fn print_explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     if let Some(explanation) = frame.explanation {
-        return chain(&frame.pane_input, explanation, out);
+        print_cause_chain(&frame.pane_input, explanation, out);
+        return;
     }
-    for line in sheet::of_single(frame, u16::MAX) {
-        out.item(line.text().trim_start());
+
+    // The printout wraps its text later, so the width is unlimited here.
+    for line in sheet::lay_out_single_explanation(frame, u16::MAX) {
+        out.push_indented(line.to_plain_text().trim_start());
     }
 }
 
-fn chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
+/// Prints the steps that led to an outcome, followed by the verdict or the rule of the last step.
+fn print_cause_chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
     if let Some(title) = explanation.titles.first() {
         out.say(&format!("Why? {title}"));
     }
@@ -269,13 +322,13 @@ fn chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPri
             "" => step.text.clone(),
             section => format!("{} ({section})", step.text),
         };
-        out.timed(input.story[step.line].at, &text);
+        out.push_with_time(input.story[step.line].at, &text);
     }
 
-    let rule = &input.story[explanation.last_line()].why.rule;
-    match &explanation.verdict {
-        Some(verdict) => out.say(verdict),
-        None if rule.is_empty() => {}
-        None => out.say(&format!("About the last step: {rule}")),
+    let last_rule = &input.story[explanation.last_line()].why.rule;
+    if let Some(verdict) = &explanation.verdict {
+        out.say(verdict);
+    } else if !last_rule.is_empty() {
+        out.say(&format!("About the last step: {last_rule}"));
     }
 }

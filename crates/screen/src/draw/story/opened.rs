@@ -1,67 +1,96 @@
-//! The Story while a row is open: its chain stands beneath it, and its neighbours get the room that is left.
+//! The Story while a row is open. The row's chain of causes is shown beneath it, and the
+//! neighbouring rows get the space that is left.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{LIFELINES_FROM, LifelineColumns, StoryPaneItem, draw_line, parts};
+use super::{
+    LifelineColumns, MIN_HEIGHT_FOR_LIFELINES, StoryPaneItem, draw_item_with_cursor_state,
+    lay_out_lifelines_and_list,
+};
 use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::RowExplanation;
 use crate::draw::text::Pen;
 use crate::draw::theme::Theme;
-use crate::draw::why::chain::ChainText;
+use crate::draw::why::chain::ChainLayout;
 use crate::draw::why::sheet::ExplanationLine;
 use crate::draw::{pane, why};
 use crate::state::view::PaneInput;
 
-/// Height that the rows above leave to the open one. They are the same for each step, so nothing jumps.
-const OPEN_ROWS: usize = 16;
+/// Height that the earlier rows leave to the open row and its chain. It is the same for each
+/// selected step, so that nothing jumps.
+const RESERVED_HEIGHT: usize = 16;
+/// The width or the height of two opposite borders of a pane.
+const FRAME_SIZE: u16 = 2;
 
-/// A line of the pane.
+/// One screen line of the pane.
 enum ExpandedStoryLine {
-    Row(usize),
-    /// A line of the open row. The first one has its signs.
-    Title(ExplanationLine, bool),
+    /// A row other than the open one, by index.
+    ClosedRow(usize),
+    /// A line of the open row's title. Only the first one has signs on the lifelines.
+    Title {
+        line: ExplanationLine,
+        is_first: bool,
+    },
     Chain(ExplanationLine),
 }
 
-fn parts_of(input: &PaneInput<'_>, explanation: &RowExplanation, area: Rect) -> Vec<ExpandedStoryLine> {
-    let (lifelines, list) = parts(input, area);
-    let room = usize::from(list.height);
-    let open = explanation.row;
+/// Returns the pane's lines from top to bottom: earlier rows, the open row's title, its chain of
+/// causes, and later rows.
+fn lay_out_pane_lines(
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
+    area: Rect,
+) -> Vec<ExpandedStoryLine> {
+    let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
+    let height = usize::from(list_area.height);
+    let open_row = explanation.row;
 
-    let mut shown: Vec<ExpandedStoryLine> = (open.saturating_sub(room.saturating_sub(OPEN_ROWS))..open)
-        .map(ExpandedStoryLine::Row)
-        .collect();
-    let title = why::title(
-        explanation,
-        list.width - lifelines.as_ref().map_or(0, LifelineColumns::width),
+    let max_earlier_rows = height.saturating_sub(RESERVED_HEIGHT);
+    let earlier_rows = open_row.saturating_sub(max_earlier_rows)..open_row;
+    let mut lines: Vec<ExpandedStoryLine> = earlier_rows.map(ExpandedStoryLine::ClosedRow).collect();
+
+    let title_width = list_area.width - lifelines.as_ref().map_or(0, LifelineColumns::width);
+    for (index, line) in why::lay_out_title(explanation, title_width)
+        .into_iter()
+        .enumerate()
+    {
+        let is_first = index == 0;
+        lines.push(ExpandedStoryLine::Title { line, is_first });
+    }
+
+    let chain = ChainLayout::new(input, explanation, why::text_width_in_pane(area.width));
+    let chain_lines = chain.fit_into_rows(height.saturating_sub(lines.len()));
+    lines.extend(chain_lines.into_iter().map(ExpandedStoryLine::Chain));
+
+    let later_rows = open_row + 1..input.story.rows().all().len();
+    lines.extend(
+        later_rows
+            .take(height.saturating_sub(lines.len()))
+            .map(ExpandedStoryLine::ClosedRow),
     );
-    shown.extend(
-        title
-            .into_iter()
-            .enumerate()
-            .map(|(place, line)| ExpandedStoryLine::Title(line, place == 0)),
-    );
-
-    let chain =
-        ChainText::new(input, explanation, why::columns(area.width)).lines(room.saturating_sub(shown.len()));
-    shown.extend(chain.into_iter().map(ExpandedStoryLine::Chain));
-
-    let later = (open + 1..input.story.rows().all().len()).map(ExpandedStoryLine::Row);
-    shown.into_iter().chain(later).take(room).collect()
+    lines.truncate(height);
+    lines
 }
 
-/// Returns the height of a pane that shows the user's commands and the chosen step, whichever that is.
-pub(in crate::draw) fn least_height(input: &PaneInput<'_>, explanation: &RowExplanation, width: u16) -> u16 {
-    let title = why::title(explanation, width.saturating_sub(2)).len();
-    let chain = ChainText::new(input, explanation, why::columns(width)).least_rows();
-    let rows = u16::try_from(title + chain).unwrap_or(u16::MAX);
+/// Returns the height that a pane needs for the user's commands and the selected step, whichever
+/// step that is. The height includes the frame.
+pub(in crate::draw) fn least_height(
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
+    pane_width: u16,
+) -> u16 {
+    let title_rows = why::lay_out_title(explanation, pane_width.saturating_sub(FRAME_SIZE)).len();
+    let chain_rows = ChainLayout::new(input, explanation, why::text_width_in_pane(pane_width)).min_height();
+    let text_rows = u16::try_from(title_rows + chain_rows).unwrap_or(u16::MAX);
+    let height = text_rows + FRAME_SIZE;
 
-    // A high pane has a row for the numbers of the lifelines, and their columns can wrap the title.
-    let for_lifelines = if rows + 2 > LIFELINES_FROM { 2 } else { 0 };
-    rows + for_lifelines + 2
+    // A tall pane has lifelines. Their numbers take a row, and their columns can wrap the title.
+    let rows_for_lifelines = if height > MIN_HEIGHT_FOR_LIFELINES { 2 } else { 0 };
+    height + rows_for_lifelines
 }
 
+/// Draws the Story pane with the explained row open.
 pub(in crate::draw) fn draw(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
@@ -69,36 +98,34 @@ pub(in crate::draw) fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let chosen = ChainText::new(input, explanation, area.width).chosen();
-    let position = format!("step {} of {}", chosen + 1, explanation.steps.len());
-    let inner = pane::draw("Story", &position, theme, area, buffer);
+    let selected_step = ChainLayout::new(input, explanation, area.width).selected_step();
+    let step_counter = format!("step {} of {}", selected_step + 1, explanation.steps.len());
+    let inner = pane::draw("Story", &step_counter, theme, area, buffer);
     pane::foot("↑↓ step · Esc back", theme, area, buffer);
 
-    let (lifelines, list) = parts(input, area);
+    let (lifelines, list_area) = lay_out_lifelines_and_list(input, area);
     if let Some(lifelines) = &lifelines {
         lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
     }
 
     let history = input.story.history();
-    let servers = history.lifelines(explanation.row, explanation.passed);
-    for (y, expanded_story_line) in (0..).zip(parts_of(input, explanation, area)) {
-        let pen = &mut Pen::new(buffer, list, y);
-        match expanded_story_line {
-            ExpandedStoryLine::Row(row) => {
-                draw_line(
-                    input,
-                    &StoryPaneItem::Row(row),
-                    false,
-                    lifelines.as_ref(),
-                    theme,
-                    pen,
-                );
+    let server_states = history.lifelines(explanation.row, explanation.passed);
+    for (y, pane_line) in (0..).zip(lay_out_pane_lines(input, explanation, area)) {
+        let pen = &mut Pen::new(buffer, list_area, y);
+        match pane_line {
+            ExpandedStoryLine::ClosedRow(row) => {
+                let item = StoryPaneItem::Row(row);
+                let has_cursor = false;
+                draw_item_with_cursor_state(input, &item, has_cursor, lifelines.as_ref(), theme, pen);
             }
-            ExpandedStoryLine::Title(line, is_first) => {
+            ExpandedStoryLine::Title { line, is_first } => {
                 if let Some(lifelines) = &lifelines {
-                    let signs =
-                        is_first.then(|| RowLifelineSigns::of(history, explanation.row, explanation.passed));
-                    lifelines.draw(servers, &signs.unwrap_or_default(), None, theme, pen);
+                    let signs = if is_first {
+                        RowLifelineSigns::of(history, explanation.row, explanation.passed)
+                    } else {
+                        RowLifelineSigns::default()
+                    };
+                    lifelines.draw_row(server_states, &signs, None, theme, pen);
                 }
                 line.draw(theme, pen);
             }
@@ -107,39 +134,46 @@ pub(in crate::draw) fn draw(
     }
 }
 
-fn part_at(
+/// Returns the pane's line that is drawn at a position on the screen.
+fn pane_line_at_position(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
-    at: Position,
+    position: Position,
 ) -> Option<ExpandedStoryLine> {
-    let (_, list) = parts(input, area);
-    let y = list.contains(at).then(|| at.y - list.y)?;
-    parts_of(input, explanation, area).into_iter().nth(y.into())
+    let (_, list_area) = lay_out_lifelines_and_list(input, area);
+    if !list_area.contains(position) {
+        return None;
+    }
+
+    let index = usize::from(position.y - list_area.y);
+    lay_out_pane_lines(input, explanation, area)
+        .into_iter()
+        .nth(index)
 }
 
-/// Returns the line of the step at a position.
-pub(in crate::draw) fn step_at(
+/// Returns the index of the Story line whose step is drawn at a position on the screen.
+pub(in crate::draw) fn step_line_at_position(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
-    at: Position,
+    position: Position,
 ) -> Option<usize> {
-    match part_at(input, explanation, area, at)? {
-        ExpandedStoryLine::Chain(line) => line.step,
-        ExpandedStoryLine::Row(_) | ExpandedStoryLine::Title(..) => None,
+    match pane_line_at_position(input, explanation, area, position)? {
+        ExpandedStoryLine::Chain(line) => line.click_target,
+        ExpandedStoryLine::ClosedRow(_) | ExpandedStoryLine::Title { .. } => None,
     }
 }
 
-/// Returns the closed row at a position.
+/// Returns the index of the closed row that is drawn at a position on the screen.
 pub(in crate::draw) fn row_at(
     input: &PaneInput<'_>,
     explanation: &RowExplanation,
     area: Rect,
-    at: Position,
+    position: Position,
 ) -> Option<usize> {
-    match part_at(input, explanation, area, at)? {
-        ExpandedStoryLine::Row(row) => Some(row),
-        ExpandedStoryLine::Chain(_) | ExpandedStoryLine::Title(..) => None,
+    match pane_line_at_position(input, explanation, area, position)? {
+        ExpandedStoryLine::ClosedRow(row) => Some(row),
+        ExpandedStoryLine::Chain(_) | ExpandedStoryLine::Title { .. } => None,
     }
 }

@@ -1,4 +1,5 @@
-//! The visible part of the Story. Finding it takes as long for an hour as for a second.
+//! Chooses the visible part of the Story. The time for that doesn't grow with the length of the
+//! run.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -9,11 +10,11 @@ use crate::draw::text::wrap_rows;
 use crate::state::view::{Pace, PaneInput};
 
 /// Number of events that a row unfolds while the user steps at the present.
-const LATEST_EVENTS: usize = 2;
+const UNFOLDED_EVENTS_AT_PRESENT: usize = 2;
 /// Maximum number of lines for the reason beneath a row.
-const REASON_LINES: u16 = 2;
+const MAX_REASON_LINES: u16 = 2;
 
-/// A line on the screen.
+/// One screen line of the Story pane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::draw) enum StoryPaneItem {
     /// An outcome, by the index of its row.
@@ -22,25 +23,33 @@ pub(in crate::draw) enum StoryPaneItem {
     Event(usize),
     /// A line that matches the filter, by index.
     Match(usize),
-    /// The space before this row, which is an action of the user.
+    /// The empty line before this row, which is an action of the user.
     Gap(usize),
     /// A line of the reason beneath this row.
     Reason(usize, String),
 }
 
-/// Returns the highlighted line: the explained one, or else the last line up to now.
-pub(super) fn cursor(input: &PaneInput<'_>) -> Option<usize> {
-    let newest = input.story.len().checked_sub(1)?;
-    let explained = input.view.explained().map(|line| line.min(newest));
-    explained.or(input.journey.here(input.story.len()))
+/// The reason that gets its space before any row does.
+struct MainReason {
+    row: usize,
+    lines: Vec<StoryPaneItem>,
 }
 
-/// Returns the row with the cursor, unless an event has it.
-pub(super) fn chosen_row(input: &PaneInput<'_>) -> Option<usize> {
-    input
-        .story
-        .chosen_row()
-        .filter(|_| input.view.explained().is_none())
+/// Returns the index of the highlighted line: the explained one, or else the current one.
+pub(super) fn cursor_line(input: &PaneInput<'_>) -> Option<usize> {
+    let newest_line = input.story.len().checked_sub(1)?;
+    match input.view.explained() {
+        Some(line) => Some(line.min(newest_line)),
+        None => input.journey.here(input.story.len()),
+    }
+}
+
+/// Returns the index of the row with the cursor, or `None` if an event has the cursor.
+pub(super) fn selected_row(input: &PaneInput<'_>) -> Option<usize> {
+    if input.view.explained().is_some() {
+        return None;
+    }
+    input.story.chosen_row()
 }
 
 /// True if the user has gone to a line, or asks about one.
@@ -48,196 +57,277 @@ fn is_browsing(input: &PaneInput<'_>) -> bool {
     input.view.explained().is_some() || input.journey.past.is_some() || input.journey.cursor.is_some()
 }
 
-/// True if the cursor is shown, and unfolds its row. A pause alone does not ask for that.
-pub(super) fn has_cursor(input: &PaneInput<'_>) -> bool {
-    is_browsing(input) || input.view.pace == Pace::ToNextLine || input.snapshot.settings.manual
+/// True if the cursor is shown, and unfolds its row. Pausing alone doesn't show it.
+pub(super) fn is_cursor_shown(input: &PaneInput<'_>) -> bool {
+    let is_stepping = input.view.pace == Pace::ToNextLine || input.snapshot.settings.manual;
+    is_browsing(input) || is_stepping
 }
 
-/// Returns the visible items, from top to bottom. The reason beneath a row has up to `columns` columns.
-pub(super) fn visible(input: &PaneInput<'_>, height: u16, columns: u16) -> Vec<StoryPaneItem> {
-    let (story, room) = (input.story, usize::from(height));
-    if story.row_count() == 0 || room == 0 {
+/// Returns up to `height` items, from top to bottom. Reasons are wrapped to `reason_width`.
+pub(super) fn choose_visible_items(
+    input: &PaneInput<'_>,
+    height: u16,
+    reason_width: u16,
+) -> Vec<StoryPaneItem> {
+    let story = input.story;
+    let max_items = usize::from(height);
+    if story.row_count() == 0 || max_items == 0 {
         return Vec::new();
     }
 
-    // One reason always has its room: that of the row with the cursor, or else that of the latest outcome.
-    let passed = input.journey.passed(story.len());
-    let has_reasons = story.filter().is_none() && !input.view.notes.ask() && height > 2 * REASON_LINES;
-    let main = chosen_row(input).or_else(|| subject::latest(story, passed).filter(|_| !is_browsing(input)));
-    let main = main
-        .filter(|_| has_reasons)
-        .map(|row| (row, reason(input, row, columns)));
-    let mut main = main.filter(|(_, lines)| !lines.is_empty());
+    // Reserve space for the main reason.
+    let shows_reasons = story.filter().is_none() && !input.view.notes.ask() && height > 2 * MAX_REASON_LINES;
+    let mut main_reason = if shows_reasons {
+        find_main_reason(input, reason_width)
+    } else {
+        None
+    };
+    let unreserved_items = max_items - main_reason.as_ref().map_or(0, |reason| reason.lines.len());
 
-    let left = room - main.as_ref().map_or(0, |(_, lines)| lines.len());
     let is_searching = is_browsing(input) || input.view.story_scroll.is_some() || story.filter().is_some();
     let mut items = if is_searching {
-        around_cursor(input, left)
+        choose_items_around_cursor(input, unreserved_items)
     } else {
-        present(input, left)
+        choose_important_recent_items(input, unreserved_items)
     };
-    if main
-        .as_ref()
-        .is_some_and(|(row, _)| !items.contains(&StoryPaneItem::Row(*row)))
-        && !is_searching
+
+    // If the main reason's row was not chosen, other rows can use the reserved space.
+    if !is_searching
+        && let Some(reason) = &main_reason
+        && !items.contains(&StoryPaneItem::Row(reason.row))
     {
-        (items, main) = (present(input, room), None);
+        items = choose_important_recent_items(input, max_items);
+        main_reason = None;
     }
-    if has_reasons {
-        add_reasons(input, &mut items, main, (room, columns));
+
+    if shows_reasons {
+        insert_reasons(input, &mut items, main_reason, max_items, reason_width);
     }
-    with_gaps(input, items, room)
+    add_gaps_before_user_actions(input, items, max_items)
 }
 
-/// Returns the lines that say why a row is stuck or has gone wrong. The row with the cursor names its cause.
-fn reason(input: &PaneInput<'_>, row: usize, columns: u16) -> Vec<StoryPaneItem> {
-    let story = input.story;
-    let passed = input.journey.passed(story.len());
-    let cause = || {
-        chosen_row(input).filter(|chosen| *chosen == row)?;
-        RowExplanation::of(story, row, passed, &input.outlook()).brief(story)
+/// Returns the reason of the selected row. Without a selection, returns that of the latest outcome,
+/// unless the user is browsing.
+fn find_main_reason(input: &PaneInput<'_>, reason_width: u16) -> Option<MainReason> {
+    let row = match selected_row(input) {
+        Some(row) => row,
+        None if is_browsing(input) => return None,
+        None => subject::latest(input.story, input.journey.passed(input.story.len()))?,
     };
 
-    let text = why::reason(story, row, passed, &input.outlook()).or_else(cause);
-    let lines = text
-        .into_iter()
-        .flat_map(|text| wrap_rows(&text, columns, REASON_LINES));
-    lines.map(|line| StoryPaneItem::Reason(row, line)).collect()
+    let lines = lay_out_reason(input, row, reason_width);
+    if lines.is_empty() {
+        return None;
+    }
+    Some(MainReason { row, lines })
 }
 
-/// Puts reasons beneath their rows: the main one, and then those of the newest rows while there is room.
-fn add_reasons(
+/// Returns the lines that say why a row is stuck or has gone wrong. If neither is the case, only
+/// the selected row gets lines, which name its cause.
+fn lay_out_reason(input: &PaneInput<'_>, row: usize, reason_width: u16) -> Vec<StoryPaneItem> {
+    let story = input.story;
+    let passed_lines = input.journey.passed(story.len());
+
+    let mut reason = why::reason(story, row, passed_lines, &input.outlook());
+    if reason.is_none() && selected_row(input) == Some(row) {
+        reason = RowExplanation::of(story, row, passed_lines, &input.outlook()).brief(story);
+    }
+    let Some(reason) = reason else {
+        return Vec::new();
+    };
+
+    let lines = wrap_rows(&reason, reason_width, MAX_REASON_LINES);
+    lines
+        .into_iter()
+        .map(|line| StoryPaneItem::Reason(row, line))
+        .collect()
+}
+
+/// Inserts reasons beneath their rows: the main reason, and as many others as fit into `max_items`,
+/// starting with the newest row.
+fn insert_reasons(
     input: &PaneInput<'_>,
     items: &mut Vec<StoryPaneItem>,
-    mut main: Option<(usize, Vec<StoryPaneItem>)>,
-    (room, columns): (usize, u16),
+    mut main_reason: Option<MainReason>,
+    max_items: usize,
+    reason_width: u16,
 ) {
-    let mut spare = room - items.len() - main.as_ref().map_or(0, |(_, lines)| lines.len());
-    for place in (0..items.len()).rev() {
-        let StoryPaneItem::Row(row) = items[place] else {
+    let reserved_lines = main_reason.as_ref().map_or(0, |reason| reason.lines.len());
+    let mut spare_lines = max_items - items.len() - reserved_lines;
+
+    // Going upwards, an insertion doesn't move the items that are still to be visited.
+    for index in (0..items.len()).rev() {
+        let StoryPaneItem::Row(row) = items[index] else {
             continue;
         };
-        let lines = match main.take_if(|(own, _)| *own == row) {
-            Some((_, lines)) => lines,
-            None if spare == 0 => continue,
-            None => {
-                let lines = reason(input, row, columns);
-                let Some(left) = spare.checked_sub(lines.len()) else {
-                    continue;
-                };
-                spare = left;
-                lines
+        let below_row = index + 1;
+
+        let main_reason_of_row = main_reason.take_if(|reason| reason.row == row);
+        if let Some(reason) = main_reason_of_row {
+            items.splice(below_row..below_row, reason.lines);
+        } else if spare_lines > 0 {
+            let lines = lay_out_reason(input, row, reason_width);
+            if lines.len() <= spare_lines {
+                spare_lines -= lines.len();
+                items.splice(below_row..below_row, lines);
             }
-        };
-        let below = place + 1;
-        items.splice(below..below, lines);
+        }
     }
 }
 
-/// Returns the items while the user looks for something.
-fn around_cursor(input: &PaneInput<'_>, room: usize) -> Vec<StoryPaneItem> {
-    let story = input.story;
-    let count = story.row_count();
+/// Returns up to `max_items` items of consecutive rows, for a user who browses, scrolls or filters.
+fn choose_items_around_cursor(input: &PaneInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
+    let (anchor_row, wanted_items_below) = choose_anchor_row(input, max_items);
+    let mut items = VecDeque::from(expand_row(input, anchor_row, max_items));
 
-    // The line that must be visible, and the number of items below it.
-    let (line, below) = match (input.view.explained(), input.view.story_scroll) {
-        (Some(line), _) => (Some(line), room / 2),
-        (None, Some(line)) => (Some(line), 0),
-        (None, None) if is_browsing(input) => (cursor(input).or(Some(0)), room / 3),
-        (None, None) => (cursor(input).filter(|_| has_cursor(input)), room),
-    };
-    let chosen = chosen_row(input).filter(|_| input.view.story_scroll.is_none());
-    let anchor = chosen.unwrap_or_else(|| line.map_or(count - 1, |line| story.row_at(line)));
+    // Add the wanted items below the anchor.
+    let later_rows = anchor_row + 1..input.story.row_count();
+    let mut later_items = later_rows.flat_map(|row| expand_row(input, row, max_items));
+    let count_below = wanted_items_below.min(max_items - items.len());
+    items.extend(later_items.by_ref().take(count_below));
 
-    let mut shown = VecDeque::from(items(input, anchor, room));
-    let mut later = (anchor + 1..count).flat_map(|row| items(input, row, room));
-    shown.extend(later.by_ref().take(below.min(room - shown.len())));
-    for row in (0..anchor).rev() {
-        let own = items(input, row, room);
-        if shown.len() + own.len() > room {
+    // Add earlier rows as long as they fit completely.
+    for row in (0..anchor_row).rev() {
+        let row_items = expand_row(input, row, max_items);
+        if items.len() + row_items.len() > max_items {
             break;
         }
-        for item in own.into_iter().rev() {
-            shown.push_front(item);
+        for item in row_items.into_iter().rev() {
+            items.push_front(item);
         }
     }
-    shown.extend(later.take(room - shown.len()));
-    shown.into()
+
+    // Fill the remaining space with more later items.
+    items.extend(later_items.take(max_items - items.len()));
+    items.into()
 }
 
-/// Returns the items while the user looks for nothing. If they are too many, the less important give way.
-fn present(input: &PaneInput<'_>, room: usize) -> Vec<StoryPaneItem> {
-    let rows = input.story.rows();
-    let count = rows.all().len();
+/// Returns the index of the row that must be visible, and the number of items to show below it.
+fn choose_anchor_row(input: &PaneInput<'_>, max_items: usize) -> (usize, usize) {
+    let (anchor_line, items_below) = if let Some(explained_line) = input.view.explained() {
+        (Some(explained_line), max_items / 2)
+    } else if let Some(scroll_line) = input.view.story_scroll {
+        (Some(scroll_line), 0)
+    } else if is_browsing(input) {
+        (Some(cursor_line(input).unwrap_or(0)), max_items / 3)
+    } else if is_cursor_shown(input) {
+        (cursor_line(input), max_items)
+    } else {
+        (None, max_items)
+    };
 
-    // The newest row never gives way, and neither does the one that the user steps through.
-    let mut chosen = BTreeSet::from([count - 1]);
-    if has_cursor(input) {
-        chosen.insert(input.story.row_at(input.story.len() - 1));
+    // A selected row takes precedence, unless the user has scrolled. The default is the newest row.
+    let has_scrolled = input.view.story_scroll.is_some();
+    let anchor_row = match (selected_row(input), anchor_line) {
+        (Some(row), _) if !has_scrolled => row,
+        (_, Some(line)) => input.story.row_at(line),
+        (_, None) => input.story.row_count() - 1,
+    };
+    (anchor_row, items_below)
+}
+
+/// Returns up to `max_items` items for a user who follows the present. If there are more rows, the
+/// less important ones are left out.
+fn choose_important_recent_items(input: &PaneInput<'_>, max_items: usize) -> Vec<StoryPaneItem> {
+    let rows = input.story.rows();
+    let row_count = rows.all().len();
+
+    // The newest row is always shown, and so is the row that the user steps through.
+    let mut required_rows = BTreeSet::from([row_count - 1]);
+    if is_cursor_shown(input) {
+        required_rows.insert(input.story.row_at(input.story.len() - 1));
     }
 
-    let used: usize = chosen.iter().map(|row| items(input, *row, room).len()).sum();
-    let wanted = chosen.len() + room.saturating_sub(used);
-    let with_others = |most| &chosen | &rows.most_important(0..count, most).into_iter().collect();
-    let chosen = (0..=wanted)
-        .rev()
-        .map(with_others)
-        .find(|all| all.len() <= wanted);
+    // A required row can be unfolded. Each other row takes one item.
+    let required_items: usize = required_rows
+        .iter()
+        .map(|row| expand_row(input, *row, max_items).len())
+        .sum();
+    let max_rows = required_rows.len() + max_items.saturating_sub(required_items);
 
-    let mut shown: Vec<StoryPaneItem> = chosen
+    // The most important rows may or may not include the required ones, so ask for fewer and fewer
+    // until all of them fit together.
+    let mut chosen_rows = BTreeSet::new();
+    for important_count in (0..=max_rows).rev() {
+        let important_rows = rows.most_important(0..row_count, important_count);
+        chosen_rows = required_rows.iter().copied().chain(important_rows).collect();
+        if chosen_rows.len() <= max_rows {
+            break;
+        }
+    }
+
+    let mut items: Vec<StoryPaneItem> = chosen_rows
         .into_iter()
-        .flatten()
-        .flat_map(|row| items(input, row, room))
+        .flat_map(|row| expand_row(input, row, max_items))
         .collect();
-    shown.split_off(shown.len().saturating_sub(room))
+    let first_visible = items.len().saturating_sub(max_items);
+    items.split_off(first_visible)
 }
 
-/// Returns a row, and some of its events if it has the cursor. They are at most `room` items.
-fn items(input: &PaneInput<'_>, row: usize, room: usize) -> Vec<StoryPaneItem> {
+/// Returns up to `max_items` items for a row: the row itself, and some of its events if one of them
+/// has the cursor. With a filter, each row is one matching line.
+fn expand_row(input: &PaneInput<'_>, row: usize, max_items: usize) -> Vec<StoryPaneItem> {
     let story = input.story;
     if story.filter().is_some() {
-        return story
-            .shown_at(row)
-            .map(StoryPaneItem::Match)
-            .into_iter()
-            .collect();
+        return match story.shown_at(row) {
+            Some(line) => vec![StoryPaneItem::Match(line)],
+            None => Vec::new(),
+        };
     }
 
-    let lines = &story.rows().all()[row].lines;
-    let here = cursor(input).filter(|_| has_cursor(input) && chosen_row(input).is_none() && lines.len() > 1);
-    let Some(place) = here.and_then(|line| lines.binary_search(&line).ok()) else {
-        return vec![StoryPaneItem::Row(row)];
+    let mut items = vec![StoryPaneItem::Row(row)];
+    let row_lines = &story.rows().all()[row].lines;
+    let can_unfold = is_cursor_shown(input) && selected_row(input).is_none() && row_lines.len() > 1;
+    if !can_unfold {
+        return items;
+    }
+    let Some(cursor_offset) = cursor_line(input).and_then(|line| row_lines.binary_search(&line).ok()) else {
+        return items;
     };
 
-    let most = if is_browsing(input) {
-        room / 2
+    // Show a window of the row's events, with two thirds of it before the cursor.
+    let max_events = if is_browsing(input) {
+        max_items / 2
     } else {
-        LATEST_EVENTS
+        UNFOLDED_EVENTS_AT_PRESENT
     };
-    let count = most.min(room - 1).min(lines.len());
-    let first = place.saturating_sub(count * 2 / 3).min(lines.len() - count);
-    let events = lines[first..first + count]
-        .iter()
-        .map(|line| StoryPaneItem::Event(*line));
-    [StoryPaneItem::Row(row)].into_iter().chain(events).collect()
+    let event_count = max_events.min(max_items - 1).min(row_lines.len());
+    let last_possible_start = row_lines.len() - event_count;
+    let start = cursor_offset
+        .saturating_sub(event_count * 2 / 3)
+        .min(last_possible_start);
+    for &line in &row_lines[start..start + event_count] {
+        items.push(StoryPaneItem::Event(line));
+    }
+    items
 }
 
-/// Lets each action of the user begin a paragraph, if that hides nothing.
-fn with_gaps(input: &PaneInput<'_>, items: Vec<StoryPaneItem>, room: usize) -> Vec<StoryPaneItem> {
-    let story = input.story;
-    let is_action = |row: usize| story.rows().all()[row].weight() == Weight::Act;
-
-    let mut spaced = Vec::new();
-    for item in &items {
-        if let StoryPaneItem::Row(row @ 1..) = *item
-            && is_action(row)
-        {
-            spaced.push(StoryPaneItem::Gap(row));
-        }
-        spaced.push(item.clone());
+/// Adds an empty line before each action of the user, if that hides nothing: the items must begin
+/// with the Story's first row, and still fit into `max_items`.
+fn add_gaps_before_user_actions(
+    input: &PaneInput<'_>,
+    items: Vec<StoryPaneItem>,
+    max_items: usize,
+) -> Vec<StoryPaneItem> {
+    let starts_at_first_row = items.first() == Some(&StoryPaneItem::Row(0));
+    if !starts_at_first_row {
+        return items;
     }
-    if spaced.len() <= room && items.first() == Some(&StoryPaneItem::Row(0)) {
-        spaced
+
+    let is_user_action = |row: usize| input.story.rows().all()[row].weight() == Weight::Act;
+    let mut items_with_gaps = Vec::new();
+    for item in &items {
+        if let StoryPaneItem::Row(row) = *item
+            && row > 0
+            && is_user_action(row)
+        {
+            items_with_gaps.push(StoryPaneItem::Gap(row));
+        }
+        items_with_gaps.push(item.clone());
+    }
+
+    if items_with_gaps.len() <= max_items {
+        items_with_gaps
     } else {
         items
     }

@@ -1,44 +1,48 @@
 //! Fits a chain of causes into a pane.
 //!
-//! The user's commands, the chosen step and the verdict are always shown. With little room, the values of the
-//! chosen step go first, then its rule, then the other steps. At last, each command is cut to one line,
-//! and the chosen step is shortened. The headline tells that step, too.
+//! The user's commands, the selected step and the verdict are always shown. If space is short, the
+//! values of the selected step are dropped first, then its rule, then the other steps. Finally,
+//! each command is cut to one line, and the selected step is shortened. The headline describes that
+//! step, too.
+//!
+//! In this module, a `step` is an index into the steps of the explanation.
 
 use std::cmp::Reverse;
+use std::ops::Range;
 
 use raft_simulator::__private::story::RowContent;
 use raft_simulator::playground::Weight;
 
-use super::sheet::{ExplanationLine, ExplanationTextRole, details, paragraph};
-use crate::describe::why::RowExplanation;
+use super::sheet::{ExplanationLine, ExplanationTextRole, lay_out_event_details, wrap_paragraph};
+use crate::describe::why::{CauseStep, RowExplanation};
 use crate::draw::text::{fit, longest, width, wrap_rows};
 use crate::draw::theme::glyph;
 use crate::state::view::PaneInput;
 
 /// Width from which each step begins with its time.
-const TIME_FROM: u16 = 46;
+const MIN_WIDTH_FOR_TIME: u16 = 46;
 
-/// Number of rows to which the chosen step may be cut.
-const CHOSEN_ROWS_MIN: usize = 2;
+/// Number of rows to which the selected step may be cut.
+const MIN_SELECTED_STEP_ROWS: usize = 2;
 
-/// How much a step says.
+/// How much of a step is shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum StepDetail {
-    Whole,
+    FullSentence,
     /// Its sentence, and the section of the paper in place of its rule.
     WithSection,
-    /// Its sentence, in up to this number of rows.
-    Cut(usize),
+    /// Its sentence, cut to at most this number of rows.
+    MaxRows(usize),
 }
 
-/// A chain, for a text of a certain width.
-pub(in crate::draw) struct ChainText<'a> {
+/// Lays out a chain of causes for a given width.
+pub(in crate::draw) struct ChainLayout<'a> {
     input: &'a PaneInput<'a>,
     explanation: &'a RowExplanation,
     columns: u16,
 }
 
-impl<'a> ChainText<'a> {
+impl<'a> ChainLayout<'a> {
     pub(in crate::draw) const fn new(
         input: &'a PaneInput<'a>,
         explanation: &'a RowExplanation,
@@ -51,228 +55,290 @@ impl<'a> ChainText<'a> {
         }
     }
 
-    /// Returns the index of the chosen step.
-    pub(in crate::draw) fn chosen(&self) -> usize {
-        let line = self.input.view.explained();
-        line.and_then(|line| self.explanation.place_of(line)).unwrap_or(0)
+    /// Returns the index of the step that the user has selected, or else of the first step.
+    pub(in crate::draw) fn selected_step(&self) -> usize {
+        let explained_line = self.input.view.explained();
+        explained_line
+            .and_then(|line| self.explanation.place_of(line))
+            .unwrap_or(0)
     }
 
-    /// Returns the number of rows that is enough for any chosen step. So the layout is the same for all.
-    pub(in crate::draw) fn least_rows(&self) -> usize {
-        let commands = self.steps().filter(|step| self.is_essential(*step)).count();
-        let rows_as_chosen = |step| {
-            let rows = self
-                .step_lines(step, step, StepDetail::Cut(CHOSEN_ROWS_MIN))
-                .len();
-            rows - usize::from(self.is_essential(step))
-        };
-        commands + self.steps().map(rows_as_chosen).max().unwrap_or(0) + self.verdict_lines().len()
+    /// Returns the number of rows that the most compact layout needs, whichever step is selected.
+    /// So the pane keeps its size while the user moves through the steps.
+    pub(in crate::draw) fn min_height(&self) -> usize {
+        // Each essential step takes one row, and the selected step takes some more.
+        let mut essential_rows = 0;
+        let mut max_extra_rows = 0;
+        for step in self.step_indices() {
+            let compact_detail = StepDetail::MaxRows(MIN_SELECTED_STEP_ROWS);
+            let mut extra_rows_if_selected = self.lay_out_step(step, step, compact_detail).len();
+            if self.is_essential_step(step) {
+                essential_rows += 1;
+                extra_rows_if_selected -= 1;
+            }
+            max_extra_rows = max_extra_rows.max(extra_rows_if_selected);
+        }
+
+        essential_rows + max_extra_rows + self.lay_out_verdict().len()
     }
 
-    /// Returns up to `rows` lines.
-    pub(in crate::draw) fn lines(&self, rows: usize) -> Vec<ExplanationLine> {
-        let chosen = self.chosen();
-        self.with_rule(chosen, rows)
-            .or_else(|| self.folded(chosen, rows, StepDetail::Whole))
-            .or_else(|| self.folded(chosen, rows, StepDetail::Cut(1)))
-            .unwrap_or_else(|| self.shortest(chosen, rows))
+    /// Returns the most detailed layout of the chain that has up to `max_rows` lines.
+    pub(in crate::draw) fn fit_into_rows(&self, max_rows: usize) -> Vec<ExplanationLine> {
+        let selected = self.selected_step();
+        self.try_layout_with_rule(selected, max_rows)
+            .or_else(|| self.try_folded_layout(selected, max_rows, StepDetail::FullSentence))
+            .or_else(|| self.try_folded_layout(selected, max_rows, StepDetail::MaxRows(1)))
+            .unwrap_or_else(|| self.lay_out_essential_steps(selected, max_rows))
     }
 
-    /// Returns all steps, with the rule of the chosen one and as many of its values as fit.
-    fn with_rule(&self, chosen: usize, rows: usize) -> Option<Vec<ExplanationLine>> {
-        let lines_of = |step| self.step_lines(step, chosen, StepDetail::Whole);
-        let mut lines: Vec<ExplanationLine> = (0..=chosen).flat_map(lines_of).collect();
-        let later_steps = self.steps().skip(chosen + 1).flat_map(lines_of);
-        let below: Vec<ExplanationLine> = later_steps.chain(self.verdict_lines()).collect();
+    /// Lays out all steps, with the rule of the selected step and as many of its values as fit.
+    /// Returns `None` if the steps and the rule need more than `max_rows`.
+    fn try_layout_with_rule(&self, selected: usize, max_rows: usize) -> Option<Vec<ExplanationLine>> {
+        // The details go between the selected step and the next one.
+        let mut lines = Vec::new();
+        let mut lines_below_details = Vec::new();
+        for step in self.step_indices() {
+            let step_lines = self.lay_out_step(step, selected, StepDetail::FullSentence);
+            if step <= selected {
+                lines.extend(step_lines);
+            } else {
+                lines_below_details.extend(step_lines);
+            }
+        }
+        lines_below_details.extend(self.lay_out_verdict());
 
-        let event = &self.input.story[self.explanation.steps[chosen].line];
-        let mut paragraphs = details(event, &self.indent(), self.columns).into_iter();
-        lines.extend(paragraphs.next()?);
+        // The rule must fit.
+        let event = &self.input.story[self.explanation.steps[selected].line];
+        let mut details = lay_out_event_details(event, &self.blank_margin(), self.columns).into_iter();
+        let rule = details.next()?;
+        lines.extend(rule);
+        let mut spare_rows = max_rows.checked_sub(lines.len() + lines_below_details.len())?;
 
-        let mut spare = rows.checked_sub(lines.len() + below.len())?;
-        for paragraph in paragraphs {
-            let Some(left) = spare.checked_sub(paragraph.len()) else {
+        // The other details are optional.
+        for paragraph in details {
+            if paragraph.len() > spare_rows {
                 break;
-            };
-            spare = left;
+            }
+            spare_rows -= paragraph.len();
             lines.extend(paragraph);
         }
-        lines.extend(below);
+
+        lines.extend(lines_below_details);
         Some(lines)
     }
 
-    /// Returns the steps without a rule. If that is too much, the least important ones are folded.
-    /// `of_commands` is the detail of the steps that can't be folded.
-    fn folded(&self, chosen: usize, rows: usize, of_commands: StepDetail) -> Option<Vec<ExplanationLine>> {
-        let mut optional: Vec<usize> = self
-            .steps()
-            .filter(|step| *step != chosen && !self.is_essential(*step))
+    /// Lays out the steps without a rule, and folds as few of them as possible. `essential_detail`
+    /// applies to the steps that can't be folded. Returns `None` if `max_rows` is still too little.
+    fn try_folded_layout(
+        &self,
+        selected: usize,
+        max_rows: usize,
+        essential_detail: StepDetail,
+    ) -> Option<Vec<ExplanationLine>> {
+        // Fold the least important steps first. Among equals, begin far from the selected step.
+        let mut foldable_steps: Vec<usize> = self
+            .step_indices()
+            .filter(|step| *step != selected && !self.is_essential_step(*step))
             .collect();
-        optional.sort_by_key(|step| (self.weight(*step), Reverse(step.abs_diff(chosen))));
+        foldable_steps.sort_by_key(|step| (self.step_weight(*step), Reverse(step.abs_diff(selected))));
 
-        let mut forms =
-            (0..=optional.len()).map(|count| self.without_steps(&optional[..count], chosen, of_commands));
-        forms.find(|lines| lines.len() <= rows)
+        for fold_count in 0..=foldable_steps.len() {
+            let lines = self.lay_out_with_folds(&foldable_steps[..fold_count], selected, essential_detail);
+            if lines.len() <= max_rows {
+                return Some(lines);
+            }
+        }
+        None
     }
 
-    fn without_steps(
+    /// Lays out the steps and the verdict. Each run of adjacent `folded_steps` becomes one mark.
+    fn lay_out_with_folds(
         &self,
-        folded: &[usize],
-        chosen: usize,
-        of_commands: StepDetail,
+        folded_steps: &[usize],
+        selected: usize,
+        essential_detail: StepDetail,
     ) -> Vec<ExplanationLine> {
-        let steps: Vec<usize> = self.steps().collect();
+        // A group is either a run of folded steps, or one step that is not folded.
+        let steps: Vec<usize> = self.step_indices().collect();
+        let groups = steps.chunk_by(|step, next| folded_steps.contains(step) && folded_steps.contains(next));
+
         let mut lines = Vec::new();
-        for run in steps.chunk_by(|one, next| folded.contains(one) && folded.contains(next)) {
-            let step = run[0];
-            let detail = if step == chosen {
+        for group in groups {
+            let step = group[0];
+            let detail = if step == selected {
                 StepDetail::WithSection
-            } else if self.is_essential(step) {
-                of_commands
+            } else if self.is_essential_step(step) {
+                essential_detail
             } else {
-                StepDetail::Whole
+                StepDetail::FullSentence
             };
-            let step_lines = self.step_lines(step, chosen, detail);
+            let step_lines = self.lay_out_step(step, selected, detail);
 
             // A mark would save nothing in place of a single line.
-            if !folded.contains(&step) || (run.len() == 1 && step_lines.len() == 1) {
+            let is_single_line = group.len() == 1 && step_lines.len() == 1;
+            if folded_steps.contains(&step) && !is_single_line {
+                lines.extend(self.with_click_target(step, self.lay_out_fold_mark(group.len())));
+            } else {
                 lines.extend(step_lines);
-                continue;
             }
-            lines.extend(self.leading_to(step, self.fold_mark(run.len())));
         }
-        lines.extend(self.verdict_lines());
+
+        lines.extend(self.lay_out_verdict());
         lines
     }
 
-    fn fold_mark(&self, count: usize) -> Vec<ExplanationLine> {
-        let noun = if count == 1 { "step" } else { "steps" };
-        let mark = format!("{} {count} more {noun}", glyph::ELLIPSIS);
-        paragraph(&self.indent(), &mark, ExplanationTextRole::Aside, self.columns)
+    /// Lays out the mark that replaces folded steps, e.g. `… 3 more steps`.
+    fn lay_out_fold_mark(&self, step_count: usize) -> Vec<ExplanationLine> {
+        let noun = if step_count == 1 { "step" } else { "steps" };
+        let mark = format!("{} {step_count} more {noun}", glyph::ELLIPSIS);
+        wrap_paragraph(
+            &self.blank_margin(),
+            &mark,
+            ExplanationTextRole::Aside,
+            self.columns,
+        )
     }
 
-    /// Returns only what is always shown. If even that is too much, the chosen step stays in view.
-    fn shortest(&self, chosen: usize, rows: usize) -> Vec<ExplanationLine> {
-        let commands = self
-            .steps()
-            .filter(|step| *step != chosen && self.is_essential(*step))
+    /// Lays out only the essential steps, the selected step and the verdict. If even those need
+    /// more than `max_rows`, scrolls so that the selected step stays in view.
+    fn lay_out_essential_steps(&self, selected: usize, max_rows: usize) -> Vec<ExplanationLine> {
+        // The selected step gets the rows that the verdict and the other essential steps leave.
+        let verdict = self.lay_out_verdict();
+        let other_essential_count = self
+            .step_indices()
+            .filter(|step| *step != selected && self.is_essential_step(*step))
             .count();
-        let rows_of_chosen = rows
-            .saturating_sub(commands + self.verdict_lines().len())
-            .max(CHOSEN_ROWS_MIN);
+        let selected_step_rows = max_rows
+            .saturating_sub(other_essential_count + verdict.len())
+            .max(MIN_SELECTED_STEP_ROWS);
 
         let mut lines = Vec::new();
-        let mut end_of_chosen = 0;
-        let mut first_fold = None;
-        for step in self.steps() {
-            if step == chosen {
-                lines.extend(self.step_lines(step, chosen, StepDetail::Cut(rows_of_chosen)));
-                end_of_chosen = lines.len();
-            } else if self.is_essential(step) {
-                lines.extend(self.step_lines(step, chosen, StepDetail::Cut(1)));
-            } else {
-                first_fold.get_or_insert(lines.len());
+        let mut selected_step_end = 0;
+        let mut first_fold_position = None;
+        for step in self.step_indices() {
+            if step == selected {
+                lines.extend(self.lay_out_step(step, selected, StepDetail::MaxRows(selected_step_rows)));
+                selected_step_end = lines.len();
+            } else if self.is_essential_step(step) {
+                lines.extend(self.lay_out_step(step, selected, StepDetail::MaxRows(1)));
+            } else if first_fold_position.is_none() {
+                first_fold_position = Some(lines.len());
             }
         }
-        lines.extend(self.verdict_lines());
+        lines.extend(verdict);
 
-        if let Some(place) = first_fold
-            && lines.len() < rows
+        // If a row is left, one mark stands for all folded steps.
+        if let Some(position) = first_fold_position
+            && lines.len() < max_rows
         {
-            let folded = self.steps().len() - commands - 1;
-            lines.splice(place..place, self.fold_mark(folded));
+            let folded_count = self.step_indices().len() - other_essential_count - 1;
+            lines.splice(position..position, self.lay_out_fold_mark(folded_count));
         }
-        lines
-            .into_iter()
-            .skip(end_of_chosen.saturating_sub(rows))
-            .take(rows)
-            .collect()
+
+        let first_visible = selected_step_end.saturating_sub(max_rows);
+        lines.into_iter().skip(first_visible).take(max_rows).collect()
     }
 
-    fn steps(&self) -> std::ops::Range<usize> {
+    fn step_indices(&self) -> Range<usize> {
         0..self.explanation.steps.len()
     }
 
-    fn weight(&self, step: usize) -> Weight {
+    /// Returns the importance of a step's Story line.
+    fn step_weight(&self, step: usize) -> Weight {
         self.input.story[self.explanation.steps[step].line].weight
     }
 
-    /// True for a command of the user, unless the title names it, and for the step that a broken rule has allowed.
-    fn is_essential(&self, step: usize) -> bool {
+    /// True if a step must never be folded: a command of the user that the title doesn't name, or
+    /// the step that a broken rule has allowed.
+    fn is_essential_step(&self, step: usize) -> bool {
         let story = self.input.story;
         let row = &story.rows().all()[self.explanation.row];
-        let line = self.explanation.steps[step].line;
+        let line_index = self.explanation.steps[step].line;
+        let is_command = self.step_weight(step) == Weight::Act;
 
-        let is_command = self.weight(step) == Weight::Act;
         match row.latest() {
-            RowContent::Request(_) => is_command && line != row.first,
+            // The title already names the command that began a request's row.
+            RowContent::Request(_) => is_command && line_index != row.first,
             RowContent::Violation(violation) => {
-                is_command || violation.line.and_then(|id| story.history().line_of(id)) == Some(line)
+                let broken_rule_line = || story.history().line_of(violation.line?);
+                is_command || broken_rule_line() == Some(line_index)
             }
             _ => is_command,
         }
     }
 
-    fn margin(&self, step: usize, sign: char) -> String {
-        if self.columns < TIME_FROM {
-            return format!(" {sign}");
+    /// Returns the text before a step: `marker` and, if there is room, the time, e.g. ` ▸1.250 s `.
+    fn format_step_margin(&self, step: usize, marker: char) -> String {
+        if self.columns < MIN_WIDTH_FOR_TIME {
+            return format!(" {marker}");
         }
+
+        // The last step has the latest time, and so the widest one.
         let story = self.input.story;
-        let digits = story[self.explanation.last_line()].at.to_string().len();
+        let time_width = story[self.explanation.last_line()].at.to_string().len();
         let time = story[self.explanation.steps[step].line].at.to_string();
-        format!(" {sign}{time:>digits$} s ")
+        format!(" {marker}{time:>time_width$} s ")
     }
 
-    fn indent(&self) -> String {
-        " ".repeat(width(&self.margin(0, ' ')).into())
+    /// Returns as many spaces as the margin of a step is wide.
+    fn blank_margin(&self) -> String {
+        let margin_width = width(&self.format_step_margin(0, ' '));
+        " ".repeat(margin_width.into())
     }
 
-    fn step_lines(&self, step: usize, chosen: usize, detail: StepDetail) -> Vec<ExplanationLine> {
-        let (sign, role) = match self.weight(step) {
-            _ if step == chosen => (glyph::HERE, ExplanationTextRole::Main),
-            Weight::Act => (' ', ExplanationTextRole::User),
-            _ => (' ', ExplanationTextRole::Plain),
+    /// Returns the lines of one step. The step is highlighted if it is the `selected` one.
+    fn lay_out_step(&self, step: usize, selected: usize, detail: StepDetail) -> Vec<ExplanationLine> {
+        let (marker, role) = if step == selected {
+            (glyph::HERE, ExplanationTextRole::Main)
+        } else if self.step_weight(step) == Weight::Act {
+            (' ', ExplanationTextRole::User)
+        } else {
+            (' ', ExplanationTextRole::Plain)
         };
-        let margin = self.margin(step, sign);
 
-        let room = self.columns.saturating_sub(width(&margin));
+        let margin = self.format_step_margin(step, marker);
+        let text_width = self.columns.saturating_sub(width(&margin));
+        let text = format_step_text(&self.explanation.steps[step], detail, text_width);
 
-        let cause = &self.explanation.steps[step];
-        let sentence = |text: &String| format!("{}.", text.trim_end_matches('.'));
-        let text = match detail {
-            StepDetail::Whole => sentence(&cause.text),
-            StepDetail::WithSection => format!("{} {}", sentence(&cause.text), cause.section),
-            StepDetail::Cut(1) => {
-                let forms: Vec<String> = [&cause.text]
-                    .into_iter()
-                    .chain(&cause.short_texts)
-                    .map(sentence)
-                    .collect();
-                longest(&forms, room)
-            }
-            StepDetail::Cut(rows) => {
-                let lines = wrap_rows(
-                    &sentence(&cause.text),
-                    room,
-                    u16::try_from(rows).unwrap_or(u16::MAX),
-                );
-                let lines: Vec<_> = lines.iter().map(|line| fit(line, room)).collect();
-                lines.join(" ")
-            }
-        };
-        self.leading_to(step, paragraph(&margin, text.trim_end(), role, self.columns))
+        let lines = wrap_paragraph(&margin, text.trim_end(), role, self.columns);
+        self.with_click_target(step, lines)
     }
 
-    /// Makes a click on these lines choose a step.
-    fn leading_to(&self, step: usize, mut lines: Vec<ExplanationLine>) -> Vec<ExplanationLine> {
+    /// Returns `lines`, changed so that a click on any of them selects `step`.
+    fn with_click_target(&self, step: usize, mut lines: Vec<ExplanationLine>) -> Vec<ExplanationLine> {
         for line in &mut lines {
-            line.step = Some(self.explanation.steps[step].line);
+            line.click_target = Some(self.explanation.steps[step].line);
         }
         lines
     }
 
-    fn verdict_lines(&self) -> Vec<ExplanationLine> {
+    /// Returns the lines of the sentence after the steps. They are empty if there is no verdict.
+    fn lay_out_verdict(&self) -> Vec<ExplanationLine> {
         let verdict = self.explanation.verdict.as_deref().unwrap_or_default();
-        paragraph("  ", verdict, ExplanationTextRole::Main, self.columns)
+        wrap_paragraph("  ", verdict, ExplanationTextRole::Main, self.columns)
+    }
+}
+
+/// Returns a step's sentence, extended or shortened as `detail` says. The caller wraps it to
+/// `text_width`.
+fn format_step_text(cause: &CauseStep, detail: StepDetail, text_width: u16) -> String {
+    let with_full_stop = |text: &str| format!("{}.", text.trim_end_matches('.'));
+    let sentence = with_full_stop(&cause.text);
+
+    match detail {
+        StepDetail::FullSentence => sentence,
+        StepDetail::WithSection => format!("{sentence} {}", cause.section),
+        // A shorter wording is better than a truncated sentence.
+        StepDetail::MaxRows(1) => {
+            let mut wordings = vec![sentence];
+            wordings.extend(cause.short_texts.iter().map(|text| with_full_stop(text)));
+            longest(&wordings, text_width)
+        }
+        // The last line holds all remaining text, so it can need truncating.
+        StepDetail::MaxRows(max_rows) => {
+            let lines = wrap_rows(&sentence, text_width, u16::try_from(max_rows).unwrap_or(u16::MAX));
+            let truncated_lines: Vec<_> = lines.iter().map(|line| fit(line, text_width)).collect();
+            truncated_lines.join(" ")
+        }
     }
 }

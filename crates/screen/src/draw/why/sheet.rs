@@ -1,4 +1,5 @@
-//! The lines of an explanation: an event with its rule and its values, or a thing in the picture.
+//! Lays out the text of an explanation: an event with its rule and its values, or an object in the
+//! picture.
 
 use raft_simulator::playground::{Mark, StoryLine};
 use ratatui::style::{Modifier, Style};
@@ -14,7 +15,7 @@ use crate::state::view::{Overlay, PaneInput};
 pub(super) enum ExplanationTextRole {
     Main,
     Plain,
-    /// A command of the user, or the thing that the user has asked about.
+    /// A command of the user, or the object that the user has asked about.
     User,
     Rule,
     Aside,
@@ -32,43 +33,47 @@ impl ExplanationTextRole {
     }
 }
 
-/// A line on the screen.
+/// One screen line of an explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::draw) struct ExplanationLine {
-    /// The line of the Story that a click chooses.
-    pub(in crate::draw) step: Option<usize>,
+    /// The index of the Story line that a click on this line selects.
+    pub(in crate::draw) click_target: Option<usize>,
     /// The time before a step, or as many spaces.
     margin: String,
     text: String,
-    purpose: ExplanationTextRole,
+    role: ExplanationTextRole,
 }
 
 impl ExplanationLine {
-    /// Returns the line without styles.
-    pub(in crate::draw) fn text(&self) -> String {
+    /// Returns the margin and the text, without styles.
+    pub(in crate::draw) fn to_plain_text(&self) -> String {
         format!("{}{}", self.margin, self.text)
     }
 
+    /// Draws the margin and the text in the styles of the line's role.
     pub(in crate::draw) fn draw(&self, theme: &Theme, pen: &mut Pen<'_>) {
-        let margin = if self.purpose == ExplanationTextRole::Main {
+        let margin_style = if self.role == ExplanationTextRole::Main {
             theme.accent
         } else {
             theme.faint
         };
-        pen.write(&self.margin, margin);
+        pen.write(&self.margin, margin_style);
 
-        match self.purpose {
-            ExplanationTextRole::Aside => pen.write(&self.text, theme.faint),
-            purpose => pen.prose(&self.text, purpose.style(theme), theme),
-        };
+        // `prose` highlights the names of servers and the terms, but an aside stays faint.
+        if self.role == ExplanationTextRole::Aside {
+            pen.write(&self.text, theme.faint);
+        } else {
+            pen.prose(&self.text, self.role.style(theme), theme);
+        }
     }
 }
 
-/// Wraps a text. `margin` stands before its first line, and the others are indented as far.
-pub(super) fn paragraph(
+/// Wraps a text to `columns`. `margin` precedes the first line, and the other lines are indented by
+/// its width. An empty text has no lines.
+pub(super) fn wrap_paragraph(
     margin: &str,
     text: &str,
-    purpose: ExplanationTextRole,
+    role: ExplanationTextRole,
     columns: u16,
 ) -> Vec<ExplanationLine> {
     if text.is_empty() {
@@ -76,36 +81,51 @@ pub(super) fn paragraph(
     }
 
     let indent = " ".repeat(width(margin).into());
-    let margins = [margin].into_iter().chain(std::iter::repeat(&*indent));
-    let texts = wrap(text, columns.saturating_sub(width(margin)));
-    let line = |(text, margin): (String, &str)| ExplanationLine {
-        step: None,
-        margin: margin.to_owned(),
-        text,
-        purpose,
-    };
-    texts.into_iter().zip(margins).map(line).collect()
+    let text_width = columns.saturating_sub(width(margin));
+
+    let mut lines = Vec::new();
+    for line_text in wrap(text, text_width) {
+        let line_margin = if lines.is_empty() { margin } else { &indent };
+        lines.push(ExplanationLine {
+            click_target: None,
+            margin: line_margin.to_owned(),
+            text: line_text,
+            role,
+        });
+    }
+    lines
 }
 
-/// Returns the paragraphs about an event: its rule, its values, and what would have changed it.
-pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<ExplanationLine>> {
-    let why = &line.why;
+/// Returns the paragraphs about an event: its rule, each of its values, and what would have changed
+/// it. The rule is always the first paragraph, even if it has no lines.
+pub(super) fn lay_out_event_details(
+    event: &StoryLine,
+    indent: &str,
+    columns: u16,
+) -> Vec<Vec<ExplanationLine>> {
+    let why = &event.why;
     let rule = format!("{} {}", why.rule, why.section);
-    let bullet = format!("{indent}{} ", glyph::DOT);
+    let mut paragraphs = vec![wrap_paragraph(
+        indent,
+        rule.trim(),
+        ExplanationTextRole::Rule,
+        columns,
+    )];
 
-    let mut paragraphs = vec![paragraph(indent, rule.trim(), ExplanationTextRole::Rule, columns)];
-    // The sentence of a violation has all its values.
-    let values = if line.mark == Some(Mark::Violation) {
-        &[][..]
-    } else {
-        &why.values
-    };
-    paragraphs.extend(
-        values
-            .iter()
-            .map(|value| paragraph(&bullet, value, ExplanationTextRole::Aside, columns)),
-    );
-    paragraphs.push(paragraph(
+    // The sentence of a violation already contains all its values.
+    if event.mark != Some(Mark::Violation) {
+        let bullet = format!("{indent}{} ", glyph::DOT);
+        for value in &why.values {
+            paragraphs.push(wrap_paragraph(
+                &bullet,
+                value,
+                ExplanationTextRole::Aside,
+                columns,
+            ));
+        }
+    }
+
+    paragraphs.push(wrap_paragraph(
         indent,
         &why.otherwise,
         ExplanationTextRole::Aside,
@@ -114,58 +134,76 @@ pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<E
     paragraphs
 }
 
-/// Returns the lines about a single event, or about a thing in the picture.
-pub(in crate::draw) fn of_single(frame: &FrameInput<'_>, columns: u16) -> Vec<ExplanationLine> {
-    match &frame.pane_input.view.overlay {
-        Some(Overlay::Why(line)) => of_event(&frame.pane_input, *line, columns).concat(),
-        Some(Overlay::Because(because)) => of_thing(frame, because, columns).concat(),
+/// Returns the lines that explain a single event, or an object in the picture. They are empty if
+/// the user has asked about neither.
+pub(in crate::draw) fn lay_out_single_explanation(
+    frame: &FrameInput<'_>,
+    columns: u16,
+) -> Vec<ExplanationLine> {
+    let input = &frame.pane_input;
+    match &input.view.overlay {
+        Some(Overlay::Why(line_index)) => lay_out_event_explanation(input, *line_index, columns).concat(),
+        Some(Overlay::Because(because)) => lay_out_object_explanation(frame, because, columns).concat(),
         Some(_) | None => Vec::new(),
     }
 }
 
-fn of_event(input: &PaneInput<'_>, line: usize, columns: u16) -> Vec<Vec<ExplanationLine>> {
-    let Some(told) = input.story.get(line) else {
+/// Returns the paragraphs that explain a Story line: a headline with its time, and its details.
+fn lay_out_event_explanation(
+    input: &PaneInput<'_>,
+    line_index: usize,
+    columns: u16,
+) -> Vec<Vec<ExplanationLine>> {
+    let Some(event) = input.story.get(line_index) else {
         return Vec::new();
     };
 
-    let mut paragraphs = vec![paragraph(
-        " ",
-        &format!("{} s {}", told.at, told.long),
-        ExplanationTextRole::Main,
-        columns,
-    )];
-    paragraphs.extend(details(told, " ", columns));
+    let headline = format!("{} s {}", event.at, event.long);
+    let mut paragraphs = vec![wrap_paragraph(" ", &headline, ExplanationTextRole::Main, columns)];
+    paragraphs.extend(lay_out_event_details(event, " ", columns));
     paragraphs
 }
 
-fn of_thing(frame: &FrameInput<'_>, because: &Because, columns: u16) -> Vec<Vec<ExplanationLine>> {
-    let plain = |text: &str, purpose| paragraph(" ", text, purpose, columns);
-    let mut paragraphs = vec![plain(&because.thing, ExplanationTextRole::User)];
+/// Returns the paragraphs that explain an object in the picture: its description and its cause. For
+/// a message, they can end with the steps of Figure 2 that its arrival would trigger.
+fn lay_out_object_explanation(
+    frame: &FrameInput<'_>,
+    because: &Because,
+    columns: u16,
+) -> Vec<Vec<ExplanationLine>> {
+    let input = &frame.pane_input;
+    let mut paragraphs = vec![wrap_paragraph(
+        " ",
+        &because.thing,
+        ExplanationTextRole::User,
+        columns,
+    )];
 
     match &because.cause {
-        // The steps of Figure 2 take the place of the values.
-        Cause::Line(line) if frame.arrival.is_some() => {
-            paragraphs.extend(of_event(&frame.pane_input, *line, columns).into_iter().take(1));
+        Cause::Line(line_index) => {
+            let mut event_paragraphs = lay_out_event_explanation(input, *line_index, columns);
+            // The steps of Figure 2 take the place of the details, so only the headline stays.
+            if frame.arrival.is_some() {
+                event_paragraphs.truncate(1);
+            }
+            paragraphs.extend(event_paragraphs);
         }
-        Cause::Line(line) => paragraphs.extend(of_event(&frame.pane_input, *line, columns)),
-        Cause::Untold(text) => {
-            paragraphs.extend(text.lines().map(|text| plain(text, ExplanationTextRole::Plain)));
+        Cause::Untold(reason) => {
+            for text in reason.lines() {
+                paragraphs.push(wrap_paragraph(" ", text, ExplanationTextRole::Plain, columns));
+            }
         }
     }
 
-    let steps = frame
-        .arrival
-        .iter()
-        .flat_map(|arrival| arrival.lines(frame.pane_input.story.names()));
-    paragraphs.extend(steps.map(|(text, decides)| {
-        plain(
-            &text,
-            if decides {
+    if let Some(arrival) = &frame.arrival {
+        for (text, is_deciding_step) in arrival.lines(input.story.names()) {
+            let role = if is_deciding_step {
                 ExplanationTextRole::Main
             } else {
                 ExplanationTextRole::Plain
-            },
-        )
-    }));
+            };
+            paragraphs.push(wrap_paragraph(" ", &text, role, columns));
+        }
+    }
     paragraphs
 }

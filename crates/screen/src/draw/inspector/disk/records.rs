@@ -2,107 +2,123 @@
 //! failure can lose.
 
 use raft_consensus::types::{Entry, LogIndex};
-use raft_server::storage::wal::{ListedRecord, Says, SegmentNumber, TornTail};
+use raft_server::storage::wal::{Says, SegmentNumber, TornTail};
 use raft_simulator::playground::{DiskRecords, Fate, WrittenBatch};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use super::super::super::text::{Pen, fit, width};
-use super::super::node::short;
+use super::super::node::format_duration;
 use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Width from which the end of each sync is shown.
-const WIDE_FROM: u16 = 96;
-/// Widths of the columns: number of the write, offset in the segment, kind of the record, and size.
-const NUMBER: usize = 6;
-const PLACE: usize = 8;
-const KIND: usize = 9;
-const BYTES: usize = 7;
+/// Width from which the table has a column for the end of each sync.
+const MIN_WIDTH_FOR_SYNC_COLUMN: u16 = 96;
 /// Height from which the table has a header.
-const HEAD_FROM: u16 = 4;
-/// Width of the column with the end of the sync.
-const UNTIL: u16 = 24;
+const MIN_HEIGHT_FOR_HEADER: u16 = 4;
+
+// The widths of the columns, from left to right. A record's content gets the remaining width.
+const WRITE_NUMBER_WIDTH: usize = 6;
+const OFFSET_WIDTH: usize = 8;
+const KIND_WIDTH: usize = 9;
+const SIZE_WIDTH: usize = 7;
+const SYNC_WIDTH: u16 = 24;
 
 /// A row of the table.
 #[derive(Clone, Copy)]
 enum DiskRecordRow<'a> {
     /// The number of earlier writes that are not listed.
-    Earlier(u64),
-    /// The start of a segment.
-    Segment(u64),
-    /// A record, as the index of its write and its index within the write.
-    Record(usize, usize),
-    /// The mark. Everything above it is synced.
-    Mark,
+    EarlierWrites(u64),
+    /// The start of the segment file with this number.
+    SegmentStart(u64),
+    /// A record, by the index of its write and its index within that write.
+    Record { write_index: usize, record_index: usize },
+    /// A line across the table. Everything above it is synced.
+    SyncMark,
     /// An unreadable end of the log.
-    Torn(&'a TornTail),
+    TornTail(&'a TornTail),
 }
 
-fn rows(records: &DiskRecords) -> Vec<DiskRecordRow<'_>> {
+impl DiskRecordRow<'_> {
+    /// Returns the index of the row's write, if the row shows a record.
+    const fn write_index(self) -> Option<usize> {
+        match self {
+            Self::Record { write_index, .. } => Some(write_index),
+            Self::EarlierWrites(_) | Self::SegmentStart(_) | Self::SyncMark | Self::TornTail(_) => None,
+        }
+    }
+}
+
+/// Returns all rows of the table, oldest first.
+fn build_table_rows(records: &DiskRecords) -> Vec<DiskRecordRow<'_>> {
     let mut rows = Vec::new();
     if records.earlier > 0 {
-        rows.push(DiskRecordRow::Earlier(records.earlier));
+        rows.push(DiskRecordRow::EarlierWrites(records.earlier));
     }
-    let safe = records.safe();
-    let mut segment = None;
-    for (place, write) in records.writes.iter().enumerate() {
-        if place == safe {
-            rows.push(DiskRecordRow::Mark);
+
+    let synced_write_count = records.safe();
+    let mut current_segment = None;
+    for (write_index, write) in records.writes.iter().enumerate() {
+        if write_index == synced_write_count {
+            rows.push(DiskRecordRow::SyncMark);
         }
-        if segment.replace(write.segment) != Some(write.segment) {
-            rows.push(DiskRecordRow::Segment(write.segment));
+        if current_segment != Some(write.segment) {
+            current_segment = Some(write.segment);
+            rows.push(DiskRecordRow::SegmentStart(write.segment));
         }
-        rows.extend((0..write.records.len()).map(|record| DiskRecordRow::Record(place, record)));
+        for record_index in 0..write.records.len() {
+            rows.push(DiskRecordRow::Record {
+                write_index,
+                record_index,
+            });
+        }
     }
-    if safe == records.writes.len() {
-        rows.push(DiskRecordRow::Mark);
+
+    if synced_write_count == records.writes.len() {
+        rows.push(DiskRecordRow::SyncMark);
     }
-    rows.extend(records.torn.as_ref().map(DiskRecordRow::Torn));
+    if let Some(torn_tail) = &records.torn {
+        rows.push(DiskRecordRow::TornTail(torn_tail));
+    }
     rows
 }
 
 /// Returns the visible rows: the newest, or those up to the write that the user has scrolled to.
-fn in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<DiskRecordRow<'_>> {
-    let mut rows = rows(records);
-    let height = usize::from(inner.height - head_rows(inner));
-    let last =
-        scroll.map(|scroll| usize::try_from(scroll.saturating_sub(records.earlier)).unwrap_or(usize::MAX));
-    let is_past = |row: &DiskRecordRow<'_>| match (row, last) {
-        (DiskRecordRow::Record(write, _), Some(last)) => *write > last,
-        (
-            DiskRecordRow::Record(..)
-            | DiskRecordRow::Earlier(_)
-            | DiskRecordRow::Segment(_)
-            | DiskRecordRow::Mark
-            | DiskRecordRow::Torn(_),
-            _,
-        ) => false,
-    };
-    let end = rows.iter().position(is_past).unwrap_or(rows.len());
-    rows.truncate(end.max(height));
-    rows.split_off(rows.len().saturating_sub(height))
+/// `scroll` is that write, counted from the start of the disk's log.
+fn visible_rows(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<DiskRecordRow<'_>> {
+    let mut rows = build_table_rows(records);
+    let height = usize::from(inner.height - header_height(inner));
+
+    // Drop the rows after the write that the user has scrolled to, but keep the pane full.
+    if let Some(scroll) = scroll {
+        let last_write_index = usize::try_from(scroll.saturating_sub(records.earlier)).unwrap_or(usize::MAX);
+        let first_later_row = rows
+            .iter()
+            .position(|row| row.write_index().is_some_and(|index| index > last_write_index));
+        if let Some(end) = first_later_row {
+            rows.truncate(end.max(height));
+        }
+    }
+
+    let first_visible = rows.len().saturating_sub(height);
+    rows.split_off(first_visible)
 }
 
 /// Returns the first and the last visible write, counted from the start of the disk's log.
 pub fn writes_in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Option<(u64, u64)> {
-    let rows = in_view(records, scroll, inner);
-    let writes = || {
-        rows.iter().filter_map(|row| match row {
-            DiskRecordRow::Record(write, _) => Some(records.earlier + *write as u64),
-            DiskRecordRow::Earlier(_)
-            | DiskRecordRow::Segment(_)
-            | DiskRecordRow::Mark
-            | DiskRecordRow::Torn(_) => None,
-        })
-    };
-    Some((writes().min()?, writes().max()?))
+    let rows = visible_rows(records, scroll, inner);
+    let first_index = rows.iter().filter_map(|row| row.write_index()).min()?;
+    let last_index = rows.iter().filter_map(|row| row.write_index()).max()?;
+    Some((
+        records.earlier + first_index as u64,
+        records.earlier + last_index as u64,
+    ))
 }
 
-/// Draws the header and as many rows as fit.
+/// Draws the table's header and as many rows as fit.
 pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     if let Some(reason) = &records.unreadable {
         Pen::new(buffer, inner, 0).skip(1).prose(reason, theme.bad, theme);
@@ -114,118 +130,153 @@ pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: 
             .write("The log has no records yet", theme.faint);
         return;
     }
-    let head = head_rows(inner);
-    if head > 0 {
-        draw_head(theme, &mut Pen::new(buffer, inner, 0));
+
+    let header_rows = header_height(inner);
+    if header_rows > 0 {
+        draw_header(theme, &mut Pen::new(buffer, inner, 0));
     }
-    for (line, row) in (head..inner.height).zip(in_view(records, input.view.disk_scroll, inner)) {
-        let mut pen = Pen::new(buffer, inner, line);
+
+    let rows = visible_rows(records, input.view.disk_scroll, inner);
+    for (y, row) in (header_rows..inner.height).zip(rows) {
+        let mut pen = Pen::new(buffer, inner, y);
         match row {
-            DiskRecordRow::Earlier(count) => {
-                let text = format!("  {count} earlier writes");
-                pen.write(&text, theme.faint);
+            DiskRecordRow::EarlierWrites(count) => {
+                pen.write(&format!("  {count} earlier writes"), theme.faint);
             }
-            DiskRecordRow::Segment(number) => {
-                let name = SegmentNumber::new(number).file_name();
-                pen.write(&format!(" file {name}"), theme.faint);
+            DiskRecordRow::SegmentStart(number) => {
+                let file_name = SegmentNumber::new(number).file_name();
+                pen.write(&format!(" file {file_name}"), theme.faint);
             }
-            DiskRecordRow::Record(write, record) => {
-                let write = &records.writes[write];
-                draw_record(input, write, record, theme, &mut pen);
+            DiskRecordRow::Record {
+                write_index,
+                record_index,
+            } => {
+                draw_record(input, &records.writes[write_index], record_index, theme, &mut pen);
             }
-            DiskRecordRow::Mark => draw_mark(records, inner.width, theme, &mut pen),
-            DiskRecordRow::Torn(torn) => {
-                let TornTail {
-                    offset,
-                    bytes,
-                    reason,
-                    ..
-                } = torn;
-                let text = format!(
-                    "{:>after$}  torn: {bytes} bytes of an incomplete write ({reason}); the next start cuts them away",
-                    offset,
-                    after = 2 + NUMBER + PLACE,
-                );
-                pen.write(&text, theme.warn);
-            }
+            DiskRecordRow::SyncMark => draw_sync_mark(records, inner.width, theme, &mut pen),
+            DiskRecordRow::TornTail(torn_tail) => draw_torn_tail(torn_tail, theme, &mut pen),
         }
     }
 }
 
-/// Returns the height of the header.
-fn head_rows(inner: Rect) -> u16 {
-    u16::from(inner.height >= HEAD_FROM)
+/// Draws the row about an incomplete write at the end of the log.
+fn draw_torn_tail(torn_tail: &TornTail, theme: &Theme, pen: &mut Pen<'_>) {
+    let TornTail {
+        offset,
+        bytes,
+        reason,
+        ..
+    } = torn_tail;
+    let offset_column_end = 2 + WRITE_NUMBER_WIDTH + OFFSET_WIDTH;
+    let text = format!(
+        "{offset:>offset_column_end$}  torn: {bytes} bytes of an incomplete write ({reason}); \
+         the next start cuts them away"
+    );
+    pen.write(&text, theme.warn);
 }
 
-fn draw_head(theme: &Theme, pen: &mut Pen<'_>) {
-    let head = format!(
-        "  {:>NUMBER$}{:>PLACE$}  {:<KIND$}what it says",
+/// Returns 1, or 0 if the area is too low for a header.
+fn header_height(inner: Rect) -> u16 {
+    let has_header = inner.height >= MIN_HEIGHT_FOR_HEADER;
+    u16::from(has_header)
+}
+
+/// Draws the headings of the columns.
+fn draw_header(theme: &Theme, pen: &mut Pen<'_>) {
+    let left_headings = format!(
+        "  {:>WRITE_NUMBER_WIDTH$}{:>OFFSET_WIDTH$}  {:<KIND_WIDTH$}what it says",
         "write", "at byte", "record"
     );
-    pen.write(&head, theme.faint);
-    let is_wide = pen.left() + width(&head) >= WIDE_FROM;
-    let after = if is_wide { UNTIL } else { 0 };
-    let bytes = format!("{:>BYTES$}", "bytes");
-    pen.align_right(width(&bytes) + 1 + after)
-        .write(&bytes, theme.faint);
+    pen.write(&left_headings, theme.faint);
+
+    let has_sync_column = pen.left() + width(&left_headings) >= MIN_WIDTH_FOR_SYNC_COLUMN;
+    let sync_width = if has_sync_column { SYNC_WIDTH } else { 0 };
+    let size_heading = format!("{:>SIZE_WIDTH$}", "bytes");
+    pen.align_right(width(&size_heading) + 1 + sync_width)
+        .write(&size_heading, theme.faint);
 }
 
-fn draw_record(input: &PaneInput<'_>, write: &WrittenBatch, record: usize, theme: &Theme, pen: &mut Pen<'_>) {
-    let ListedRecord { bytes, says } = &write.records[record];
-    let columns = pen.left();
-    let (lead, style, faint) = match write.fate {
+/// Draws the row of one record. The first record of a write also shows the write's number, its
+/// offset and the end of its sync.
+fn draw_record(
+    input: &PaneInput<'_>,
+    write: &WrittenBatch,
+    record_index: usize,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
+    let record = &write.records[record_index];
+    let is_first_record = record_index == 0;
+    let has_sync_column = pen.left() >= MIN_WIDTH_FOR_SYNC_COLUMN;
+    let (marker, text_style, number_style) = match write.fate {
         Fate::Safe => (' ', theme.base, theme.faint),
         Fate::AtRisk { .. } => (glyph::PENDING, theme.warn, theme.warn),
     };
-    let is_first = record == 0;
-    let number = write
-        .sequence
-        .filter(|_| is_first)
-        .map_or_else(String::new, |sequence| sequence.number().to_string());
-    let place = if is_first {
-        write.place.start.to_string()
-    } else {
-        String::new()
-    };
-    // The header of a write is counted with its first record.
-    let of_records: u64 = write.records.iter().map(|record| record.bytes).sum();
-    let header = (write.place.end - write.place.start).saturating_sub(of_records);
-    let bytes = bytes + if is_first { header } else { 0 };
-    let (kind, text) = in_words(says, input.story);
+
+    let mut write_number = String::new();
+    let mut offset = String::new();
+    let mut bytes = record.bytes;
+    if is_first_record {
+        if let Some(sequence) = write.sequence {
+            write_number = sequence.number().to_string();
+        }
+        offset = write.place.start.to_string();
+        // The header of a write is counted with its first record.
+        bytes += count_header_bytes(write);
+    }
+
+    // Draw the columns to the left of the content.
+    let (kind, description) = describe_record(&record.says, input.story);
+    let kind_style = record_kind_style(&record.says, text_style, theme);
     pen.skip(1)
-        .put(lead, theme.warn)
-        .write(&format!("{number:>NUMBER$}{place:>PLACE$}  "), faint)
-        .write(&format!("{kind:<KIND$}"), kind_style(says, style, theme));
-    let until = match write.fate {
-        Fate::AtRisk { until } if columns >= WIDE_FROM => Some(until),
-        Fate::AtRisk { .. } | Fate::Safe => None,
-    };
-    let after = if columns >= WIDE_FROM { UNTIL } else { 0 };
-    let bytes = format!("{bytes:>BYTES$}");
-    let room = pen.left().saturating_sub(width(&bytes) + 2 + after);
-    let text = fit(&text, room).into_owned();
-    pen.prose(&text, style, theme);
-    pen.align_right(width(&bytes) + 1 + after).write(&bytes, faint);
-    if let Some(until) = until.filter(|_| is_first) {
-        let text = until.map_or_else(
-            || "no sync under way".to_owned(),
-            |until| format!("its sync ends in {}", short(until.since(input.snapshot.now))),
-        );
-        pen.align_right(UNTIL).write(&text, theme.warn);
+        .put(marker, theme.warn)
+        .write(
+            &format!("{write_number:>WRITE_NUMBER_WIDTH$}{offset:>OFFSET_WIDTH$}  "),
+            number_style,
+        )
+        .write(&format!("{kind:<KIND_WIDTH$}"), kind_style);
+
+    // Shorten the content, so that the columns to its right still fit.
+    let sync_width = if has_sync_column { SYNC_WIDTH } else { 0 };
+    let size = format!("{bytes:>SIZE_WIDTH$}");
+    let description_width = pen.left().saturating_sub(width(&size) + 2 + sync_width);
+    pen.prose(&fit(&description, description_width), text_style, theme);
+    pen.align_right(width(&size) + 1 + sync_width)
+        .write(&size, number_style);
+
+    if has_sync_column
+        && is_first_record
+        && let Fate::AtRisk { until: sync_end } = write.fate
+    {
+        let sync_status = match sync_end {
+            Some(time) => format!(
+                "its sync ends in {}",
+                format_duration(time.since(input.snapshot.now))
+            ),
+            None => "no sync under way".to_owned(),
+        };
+        pen.align_right(SYNC_WIDTH).write(&sync_status, theme.warn);
     }
 }
 
-fn kind_style(says: &Says, style: Style, theme: &Theme) -> Style {
-    match says {
-        Says::Ballot(_) | Says::Append { .. } => style,
-        Says::Snapshot { .. } | Says::Compact(_) | Says::Truncate(_) => style.patch(theme.accent),
+/// Returns the number of bytes in a write that belong to none of its records.
+fn count_header_bytes(write: &WrittenBatch) -> u64 {
+    let total_bytes = write.place.end - write.place.start;
+    let record_bytes: u64 = write.records.iter().map(|record| record.bytes).sum();
+    total_bytes.saturating_sub(record_bytes)
+}
+
+/// Returns the style of the `record` column. Snapshots, compactions and truncations stand out.
+fn record_kind_style(record: &Says, row_style: Style, theme: &Theme) -> Style {
+    match record {
+        Says::Ballot(_) | Says::Append { .. } => row_style,
+        Says::Snapshot { .. } | Says::Compact(_) | Says::Truncate(_) => row_style.patch(theme.accent),
     }
 }
 
-/// Draws the mark. A power failure can lose everything below it.
-fn draw_mark(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'_>) {
-    let line = |count: u16| glyph::LINE.to_string().repeat(usize::from(count));
-    let (words, style) = match records.bytes_at_risk() {
+/// Draws the labelled line below the synced records. A power failure can lose everything below it.
+fn draw_sync_mark(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'_>) {
+    let (label, style) = match records.bytes_at_risk() {
         0 => (
             " everything above is synced: a power failure loses nothing ".to_owned(),
             theme.good,
@@ -235,53 +286,57 @@ fn draw_mark(records: &DiskRecords, columns: u16, theme: &Theme, pen: &mut Pen<'
             theme.warn,
         ),
     };
-    let before = 2;
-    let after = columns.saturating_sub(before + width(&words));
-    pen.write(&line(before), style)
-        .write(&words, style)
-        .write(&line(after), style);
+
+    let horizontal_line = |length: u16| glyph::LINE.to_string().repeat(usize::from(length));
+    let left_length = 2;
+    let right_length = columns.saturating_sub(left_length + width(&label));
+    pen.write(&horizontal_line(left_length), style)
+        .write(&label, style)
+        .write(&horizontal_line(right_length), style);
 }
 
-/// Returns the kind and the content of a record.
-fn in_words(says: &Says, story: &Story) -> (&'static str, String) {
-    match says {
+/// Returns the kind and the content of a record, e.g. `vote` and `term 1, vote for S1`.
+fn describe_record(record: &Says, story: &Story) -> (&'static str, String) {
+    match record {
         Says::Ballot(metadata) => {
-            let vote = metadata.vote.map_or_else(
-                || "no vote".to_owned(),
-                |vote| format!("vote for {}", story.names().of(vote)),
-            );
+            let vote = match metadata.vote {
+                Some(candidate) => format!("vote for {}", story.names().of(candidate)),
+                None => "no vote".to_owned(),
+            };
             ("vote", format!("term {}, {vote}", metadata.term))
         }
-        Says::Append { first, entries } => ("append", appended(*first, entries, story)),
-        Says::Truncate(from) => ("truncate", format!("deletes the entries from {from} on")),
+        Says::Append { first, entries } => ("append", format_appended_entries(*first, entries, story)),
+        Says::Truncate(first_deleted) => ("truncate", format!("deletes the entries from {first_deleted} on")),
         Says::Snapshot { file, last, bytes } => (
             "snapshot",
             format!("up to entry {}, {bytes} bytes in {file}", last.index),
         ),
-        Says::Compact(through) => (
+        Says::Compact(last_discarded) => (
             "compact",
             format!(
                 "discards the entries up to {}: the snapshot contains them",
-                through.index
+                last_discarded.index
             ),
         ),
     }
 }
 
-/// Formats entries as `entry 3: x=1, entry 4: x=2 (term 2)`. The term is only shown where it changes.
-fn appended(first: LogIndex, entries: &[Entry], story: &Story) -> String {
-    let indices = (first.number()..).zip(entries);
-    let texts = indices.enumerate().map(|(place, (index, entry))| {
-        let next = entries.get(place + 1).map(|entry| entry.term);
-        let text = format!(
-            "entry {index}: {}",
-            content::entry(entry, story.machine_vtable(), story.names())
-        );
-        if next == Some(entry.term) {
-            text
+/// Returns e.g. `entry 3: x=1, entry 4: x=2 (term 2)`. Only the last entry of a term names it.
+fn format_appended_entries(first_index: LogIndex, entries: &[Entry], story: &Story) -> String {
+    let mut descriptions = Vec::new();
+    for (offset, entry) in entries.iter().enumerate() {
+        let index = first_index.number() + offset as u64;
+        let command = content::entry(entry, story.machine_vtable(), story.names());
+        let description = format!("entry {index}: {command}");
+
+        let next_has_same_term = entries
+            .get(offset + 1)
+            .is_some_and(|next| next.term == entry.term);
+        if next_has_same_term {
+            descriptions.push(description);
         } else {
-            format!("{text} (term {})", entry.term)
+            descriptions.push(format!("{description} (term {})", entry.term));
         }
-    });
-    texts.collect::<Vec<_>>().join(", ")
+    }
+    descriptions.join(", ")
 }

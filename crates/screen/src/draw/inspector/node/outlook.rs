@@ -1,4 +1,5 @@
-//! The words for whether a server can commit and win.
+//! Answers two questions about a server: why its next entry is not committed, and whether it can
+//! win an election.
 
 use std::collections::BTreeSet;
 
@@ -8,42 +9,58 @@ use raft_simulator::__private::explain::{
     CampaignObstacle, ClusterOutlook, Feasibility, NextCommitStatus, ReplicationStage, UncertaintyFactor,
     VoteProspect, list_of,
 };
-use raft_simulator::playground::{NodeView, Place, RoleView};
+use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView};
 
-use super::{QuestionAndAnswer, short};
+use super::{QuestionAndAnswer, format_duration};
 use crate::describe::prediction::{Count, known};
 use crate::describe::server::copies_and_knowledge;
 
-/// A predicate as it is said of one server, and of several.
-type SingularAndPlural = [String; 2];
-
-fn predicate(one: &str, many: &str, rest: &str) -> SingularAndPlural {
-    [one, many].map(|verb| format!("{verb} {rest}"))
+/// The part of a sentence after its subject, e.g. `is down` and `are down`.
+#[derive(PartialEq, Eq)]
+struct VerbPhrase {
+    singular: String,
+    plural: String,
 }
 
-/// Returns a clause for each predicate, with all servers that have it, in the order of their states.
-fn clauses<S: Copy + Ord>(
+impl VerbPhrase {
+    fn new(singular_verb: &str, plural_verb: &str, complement: &str) -> Self {
+        Self {
+            singular: format!("{singular_verb} {complement}"),
+            plural: format!("{plural_verb} {complement}"),
+        }
+    }
+}
+
+/// Groups servers by the description of their states, and returns a clause for each group, e.g.
+/// `S2 is frozen` and `S4 S5 are down`. The clauses are in the order of the states.
+fn describe_servers_by_state<S: Copy + Ord>(
     states: impl IntoIterator<Item = (NodeId, S)>,
-    words: impl Fn(S) -> SingularAndPlural,
+    describe_state: impl Fn(S) -> VerbPhrase,
     names: &ServerNames,
 ) -> Vec<String> {
-    let sorted: BTreeSet<(S, NodeId)> = states.into_iter().map(|(id, state)| (state, id)).collect();
-    let worded: Vec<_> = sorted.into_iter().map(|(state, id)| (words(state), id)).collect();
-    let clause = |alike: &[(SingularAndPlural, NodeId)]| {
-        let servers: BTreeSet<NodeId> = alike.iter().map(|(_, id)| *id).collect();
-        format!(
-            "{} {}",
-            list_of(names, &servers),
-            alike[0].0[usize::from(alike.len() > 1)]
-        )
-    };
-    worded
-        .chunk_by(|one, other| one.0 == other.0)
-        .map(clause)
-        .collect()
+    let sorted_states: BTreeSet<(S, NodeId)> = states.into_iter().map(|(id, state)| (state, id)).collect();
+    let phrases: Vec<(VerbPhrase, NodeId)> = sorted_states
+        .into_iter()
+        .map(|(state, id)| (describe_state(state), id))
+        .collect();
+
+    let mut clauses = Vec::new();
+    for group in phrases.chunk_by(|(phrase, _), (next_phrase, _)| phrase == next_phrase) {
+        let servers: BTreeSet<NodeId> = group.iter().map(|(_, id)| *id).collect();
+        let (phrase, _) = &group[0];
+        let predicate = if group.len() > 1 {
+            &phrase.plural
+        } else {
+            &phrase.singular
+        };
+        clauses.push(format!("{} {predicate}", list_of(names, &servers)));
+    }
+    clauses
 }
 
-pub(super) fn why_not_committed(
+/// Explains the status of the entry after a server's commit index. The question depends on that
+/// status, e.g. `Why is entry 4 not committed?` with `S3, its leader, has not committed it yet`.
+pub(super) fn explain_commit_status(
     node: &NodeView,
     outlook: &ClusterOutlook<'_>,
     names: &ServerNames,
@@ -51,173 +68,220 @@ pub(super) fn why_not_committed(
     let cluster = outlook.cluster;
     let name = names.of(node.id);
     let index = node.commit.next();
+    let ask_if_committed = |answer| (format!("Is entry {index} committed?"), answer);
+    let ask_why_not_committed = |answer| (format!("Why is entry {index} not committed?"), answer);
 
-    let whether = |answer| (format!("Is entry {index} committed?"), answer);
-    let copies = |index| {
-        let (fact, knowledge) = copies_and_knowledge(node, index, cluster, names);
-        format!("{fact}{knowledge}, and {}", known(node, index, cluster).goal())
-    };
-
-    let answer = match outlook.commit(node) {
+    match outlook.commit(node) {
         NextCommitStatus::Complete => {
-            let answer = if node.log.last_index() == LogIndex::GENESIS {
-                "the log is empty"
-            } else {
-                "yes"
-            };
-            return ("Is its whole log committed?".to_owned(), answer.to_owned());
+            let is_log_empty = node.log.last_index() == LogIndex::GENESIS;
+            let answer = if is_log_empty { "the log is empty" } else { "yes" };
+            ("Is its whole log committed?".to_owned(), answer.to_owned())
         }
         NextCommitStatus::Down => {
             let answer =
                 "unknown: a server does not save its commit index. When it restarts, the leader tells it";
-            return ("What is committed?".to_owned(), answer.to_owned());
+            ("What is committed?".to_owned(), answer.to_owned())
         }
         NextCommitStatus::NoLeader => {
-            return whether(format!("{name} can't know until it hears from a leader"));
+            ask_if_committed(format!("{name} can't know until it hears from a leader"))
         }
         NextCommitStatus::Unannounced(_) => {
-            return whether(format!("yes, but {name} won't know until a leader tells it"));
+            ask_if_committed(format!("yes, but {name} won't know until a leader tells it"))
         }
-        NextCommitStatus::Differs(leader) => format!(
+        NextCommitStatus::Differs(leader) => ask_why_not_committed(format!(
             "{}, its leader, has a different entry there, or none",
             names.of(leader)
-        ),
-        NextCommitStatus::AtLeader(leader) => {
-            format!("{}, its leader, has not committed it yet", names.of(leader))
-        }
-        NextCommitStatus::EarlierTerm(own) => {
-            let own = match own {
-                Some(own) => format!("entry {own} (§5.4.2), which has {}", copies(own)),
+        )),
+        NextCommitStatus::AtLeader(leader) => ask_why_not_committed(format!(
+            "{}, its leader, has not committed it yet",
+            names.of(leader)
+        )),
+        // A leader commits an entry of an earlier term only together with one of its current term.
+        NextCommitStatus::EarlierTerm(first_in_current_term) => {
+            let awaited_entry = match first_in_current_term {
+                Some(awaited_index) => {
+                    let copies = describe_copies_and_majority(node, awaited_index, cluster, names);
+                    format!("entry {awaited_index} (§5.4.2), which has {copies}")
+                }
                 None => format!("an entry of term {} (§5.4.2)", node.term),
             };
             if cluster.is_committed(node, index) {
-                return whether(format!("yes, but {name} does not know yet. It waits for {own}"));
+                return ask_if_committed(format!(
+                    "yes, but {name} does not know yet. It waits for {awaited_entry}"
+                ));
             }
 
-            let (fact, _) = copies_and_knowledge(node, index, cluster, names);
+            let (copies, _) = copies_and_knowledge(node, index, cluster, names);
             let term = node.log.term_at(index).unwrap_or(node.term);
-            format!(
-                "it has {fact}, but it is from term {term}, so {name} may not commit it yet. \
-                 It waits for {own}"
-            )
+            ask_why_not_committed(format!(
+                "it has {copies}, but it is from term {term}, so {name} may not commit it yet. \
+                 It waits for {awaited_entry}"
+            ))
         }
         NextCommitStatus::Awaits(_) if cluster.is_committed(node, index) => {
-            return whether(format!("yes, by another leader, but {name} does not know that"));
+            ask_if_committed(format!("yes, by another leader, but {name} does not know that"))
         }
-        NextCommitStatus::Awaits(stages) => format!(
-            "it has {}: {}",
-            copies(index),
-            clauses(stages, of_stage, names).join(", ")
-        ),
-    };
-    (format!("Why is entry {index} not committed?"), answer)
-}
-
-fn of_stage(stage: ReplicationStage) -> SingularAndPlural {
-    let being = |words| predicate("is", "are", words);
-    match stage {
-        ReplicationStage::Disk(left) => {
-            predicate("will", "will", &format!("have it on disk in {}", short(left)))
+        NextCommitStatus::Awaits(stages) => {
+            let copies = describe_copies_and_majority(node, index, cluster, names);
+            let awaited_voters = describe_servers_by_state(stages, describe_replication_stage, names);
+            ask_why_not_committed(format!("it has {copies}: {}", awaited_voters.join(", ")))
         }
-        ReplicationStage::Answer(left) => {
-            predicate("will", "will", &format!("confirm it in {}", short(left)))
-        }
-        ReplicationStage::Request(left) => predicate("gets", "get", &format!("it in {}", short(left))),
-        ReplicationStage::Held => predicate("depends", "depend", "on a message that is held"),
-        ReplicationStage::Lost => predicate("needs", "need", "another try after a lost message"),
-        ReplicationStage::Unsent => being("waiting for the leader's next message"),
-        ReplicationStage::IgnoresTerm => predicate("ignores", "ignore", "this term"),
-        ReplicationStage::LaterTerm => being("in a later term"),
-        ReplicationStage::Unheard => being("not heard"),
-        ReplicationStage::Frozen => being("frozen"),
-        ReplicationStage::Unreached => being("cut off"),
-        ReplicationStage::Down => being("down"),
-        ReplicationStage::Unknown => being("missing"),
     }
 }
 
-/// Predicts an election. For a leader, predicts that of the server whose timer expires next.
-pub(super) fn can_win(
+/// Returns e.g. `2 copies, but S1 knows of only 1, and needs 3`.
+fn describe_copies_and_majority(
+    leader: &NodeView,
+    index: LogIndex,
+    cluster: &ClusterView,
+    names: &ServerNames,
+) -> String {
+    let (copies, leader_knowledge) = copies_and_knowledge(leader, index, cluster, names);
+    let majority = known(leader, index, cluster).goal();
+    format!("{copies}{leader_knowledge}, and {majority}")
+}
+
+/// Describes how far an entry has come on its way to a voter and back, e.g. `gets it in 12 ms`.
+fn describe_replication_stage(stage: ReplicationStage) -> VerbPhrase {
+    match stage {
+        ReplicationStage::Disk(time_left) => VerbPhrase::new(
+            "will",
+            "will",
+            &format!("have it on disk in {}", format_duration(time_left)),
+        ),
+        ReplicationStage::Answer(time_left) => VerbPhrase::new(
+            "will",
+            "will",
+            &format!("confirm it in {}", format_duration(time_left)),
+        ),
+        ReplicationStage::Request(time_left) => {
+            VerbPhrase::new("gets", "get", &format!("it in {}", format_duration(time_left)))
+        }
+        ReplicationStage::Held => VerbPhrase::new("depends", "depend", "on a message that is held"),
+        ReplicationStage::Lost => VerbPhrase::new("needs", "need", "another try after a lost message"),
+        ReplicationStage::Unsent => VerbPhrase::new("is", "are", "waiting for the leader's next message"),
+        ReplicationStage::IgnoresTerm => VerbPhrase::new("ignores", "ignore", "this term"),
+        ReplicationStage::LaterTerm => VerbPhrase::new("is", "are", "in a later term"),
+        ReplicationStage::Unheard => VerbPhrase::new("is", "are", "not heard"),
+        ReplicationStage::Frozen => VerbPhrase::new("is", "are", "frozen"),
+        ReplicationStage::Unreached => VerbPhrase::new("is", "are", "cut off"),
+        ReplicationStage::Down => VerbPhrase::new("is", "are", "down"),
+        ReplicationStage::Unknown => VerbPhrase::new("is", "are", "missing"),
+    }
+}
+
+/// Answers whether `node` can win an election now. For a leader, answers that for the voter whose
+/// timer expires next, and returns `None` if there is no such voter.
+pub(super) fn predict_election(
     node: &NodeView,
     outlook: &ClusterOutlook<'_>,
     names: &ServerNames,
 ) -> Option<QuestionAndAnswer> {
     let cluster = outlook.cluster;
-    let leads = |node: &NodeView| matches!(node.role, RoleView::Leader { .. });
-    if !leads(node) {
+    let is_leader = |server: &NodeView| matches!(server.role, RoleView::Leader { .. });
+    if !is_leader(node) {
         let question = format!("Can {} win an election now?", names.of(node.id));
-        return Some((question, chances(node, outlook, names)));
+        return Some((question, describe_election_chances(node, outlook, names)));
     }
 
-    let can_start = |other: &&NodeView| {
-        other.is_up() && !leads(other) && cluster.place_in(other.id, node) == Place::Voter
+    let can_campaign = |other: &&NodeView| {
+        other.is_up() && !is_leader(other) && cluster.place_in(other.id, node) == Place::Voter
     };
-    let others = cluster.nodes.iter().filter(can_start);
-    let next = others.min_by_key(|other| other.timer.map(|timer| timer.deadline))?;
+    let challengers = cluster.nodes.iter().filter(can_campaign);
+    let next_challenger = challengers.min_by_key(|other| other.timer.map(|timer| timer.deadline))?;
+
+    let question = format!("Can {} replace it now?", names.of(next_challenger.id));
     Some((
-        format!("Can {} replace it now?", names.of(next.id)),
-        chances(next, outlook, names),
+        question,
+        describe_election_chances(next_challenger, outlook, names),
     ))
 }
 
-fn chances(candidate: &NodeView, outlook: &ClusterOutlook<'_>, names: &ServerNames) -> String {
+/// Returns e.g. `no: in term 4, S1 S2 would vote for it (2 votes, needs 3); S3 S4 S5 can't be
+/// reached`.
+fn describe_election_chances(
+    candidate: &NodeView,
+    outlook: &ClusterOutlook<'_>,
+    names: &ServerNames,
+) -> String {
     let forecast = outlook.forecast_election(candidate);
-    let verdict = match (forecast.obstacle, forecast.chance) {
-        (Some(CampaignObstacle::NotRunning), _) => return "no: it is not running".to_owned(),
-        (Some(CampaignObstacle::NoVoter), _) => {
-            return "no: it is not a voter in its configuration (§6)".to_owned();
-        }
-        (Some(CampaignObstacle::Waits), _) => {
-            return "no: it waits after a heartbeat or a restart (thesis §4.2.3)".to_owned();
-        }
-        (Some(CampaignObstacle::Unsaved), _) => {
-            return "no: it times out before its disk has saved its own vote".to_owned();
-        }
-        (None, Feasibility::Yes) => "yes",
-        (None, Feasibility::Depends(UncertaintyFactor::Loss)) => "yes, unless messages are lost",
-        (None, Feasibility::Depends(UncertaintyFactor::Timing)) => "timing decides",
-        (None, Feasibility::Depends(UncertaintyFactor::Disk)) => "perhaps, but a disk can fail",
-        (None, Feasibility::No) => "no",
+    if let Some(obstacle) = forecast.obstacle {
+        return describe_campaign_obstacle(obstacle).to_owned();
+    }
+    let verdict = match forecast.chance {
+        Feasibility::Yes => "yes",
+        Feasibility::Depends(UncertaintyFactor::Loss) => "yes, unless messages are lost",
+        Feasibility::Depends(UncertaintyFactor::Timing) => "timing decides",
+        Feasibility::Depends(UncertaintyFactor::Disk) => "perhaps, but a disk can fail",
+        Feasibility::No => "no",
     };
 
-    let is_running = matches!(candidate.role, RoleView::Candidate { .. });
-    let counted = if is_running {
+    // During a campaign, count the votes that have arrived. Before it, count the willing voters.
+    let is_campaigning = matches!(candidate.role, RoleView::Candidate { .. });
+    let supporting_prospect = if is_campaigning {
         VoteProspect::Counted
     } else {
         VoteProspect::Willing
     };
-    let (votes, others): (Vec<_>, Vec<_>) = forecast
-        .prospects
-        .into_iter()
-        .partition(|(_, own)| *own == counted);
-    let votes: BTreeSet<NodeId> = votes.into_iter().map(|(id, _)| id).collect();
+    let mut supporters = BTreeSet::new();
+    let mut other_voters = Vec::new();
+    for (voter, prospect) in forecast.prospects {
+        if prospect == supporting_prospect {
+            supporters.insert(voter);
+        } else {
+            other_voters.push((voter, prospect));
+        }
+    }
 
-    let (term, givers) = (forecast.term, list_of(names, &votes));
-    let count = Count::within(&outlook.members(candidate), &votes);
-    let count = format!("{}, {}", count.with_noun("vote", "votes"), count.goal());
-    let votes = match (votes.is_empty(), is_running) {
-        (true, _) => format!("{verdict}: no votes yet in term {term}"),
-        (false, true) => format!("{verdict}: in term {term}, it has the votes of {givers} ({count})"),
-        (false, false) => format!("{verdict}: in term {term}, {givers} would vote for it ({count})"),
+    let term = forecast.term;
+    let supporter_names = list_of(names, &supporters);
+    let count = Count::within(&outlook.members(candidate), &supporters);
+    let tally = format!("{}, {}", count.with_noun("vote", "votes"), count.goal());
+    let summary = if supporters.is_empty() {
+        format!("{verdict}: no votes yet in term {term}")
+    } else if is_campaigning {
+        format!("{verdict}: in term {term}, it has the votes of {supporter_names} ({tally})")
+    } else {
+        format!("{verdict}: in term {term}, {supporter_names} would vote for it ({tally})")
     };
-    [vec![votes], clauses(others, of_prospect, names)]
-        .concat()
-        .join("; ")
+
+    let mut clauses = vec![summary];
+    clauses.extend(describe_servers_by_state(
+        other_voters,
+        describe_vote_prospect,
+        names,
+    ));
+    clauses.join("; ")
 }
 
-fn of_prospect(prospect: VoteProspect) -> SingularAndPlural {
+/// Says why a server can't win an election, whatever the other servers do.
+const fn describe_campaign_obstacle(obstacle: CampaignObstacle) -> &'static str {
+    match obstacle {
+        CampaignObstacle::NotRunning => "no: it is not running",
+        CampaignObstacle::NoVoter => "no: it is not a voter in its configuration (§6)",
+        CampaignObstacle::Waits => "no: it waits after a heartbeat or a restart (thesis §4.2.3)",
+        CampaignObstacle::Unsaved => "no: it times out before its disk has saved its own vote",
+    }
+}
+
+/// Describes whether a voter can vote for the candidate, e.g. `has a newer log (§5.4.1)`.
+fn describe_vote_prospect(prospect: VoteProspect) -> VerbPhrase {
     match prospect {
-        VoteProspect::Counted => predicate("has", "have", "voted for it"),
-        VoteProspect::Saving => predicate("is", "are", "still saving the vote"),
-        VoteProspect::Travelling => predicate("has", "have", "voted for it, and the response is on its way"),
-        VoteProspect::Loyal => predicate("ignores", "ignore", "candidates for now (thesis §4.2.3)"),
-        VoteProspect::Willing => predicate("can", "can", "still vote for it"),
-        VoteProspect::Late => predicate("would", "would", "be heard only after its timeout"),
-        VoteProspect::Missed => predicate("was", "were", "asked, but no vote is on its way"),
-        VoteProspect::NewerLog => predicate("has a newer log", "have newer logs", "(§5.4.1)"),
-        VoteProspect::Taken => predicate("is", "are", "in a later term, or voted for another server"),
-        VoteProspect::IgnoresTerm => predicate("ignores", "ignore", "higher terms, because that rule is off"),
-        VoteProspect::Unheard => predicate("is", "are", "not heard"),
-        VoteProspect::Unreached => predicate("can't", "can't", "be reached"),
+        VoteProspect::Counted => VerbPhrase::new("has", "have", "voted for it"),
+        VoteProspect::Saving => VerbPhrase::new("is", "are", "still saving the vote"),
+        VoteProspect::Travelling => {
+            VerbPhrase::new("has", "have", "voted for it, and the response is on its way")
+        }
+        VoteProspect::Loyal => VerbPhrase::new("ignores", "ignore", "candidates for now (thesis §4.2.3)"),
+        VoteProspect::Willing => VerbPhrase::new("can", "can", "still vote for it"),
+        VoteProspect::Late => VerbPhrase::new("would", "would", "be heard only after its timeout"),
+        VoteProspect::Missed => VerbPhrase::new("was", "were", "asked, but no vote is on its way"),
+        VoteProspect::NewerLog => VerbPhrase::new("has a newer log", "have newer logs", "(§5.4.1)"),
+        VoteProspect::Taken => VerbPhrase::new("is", "are", "in a later term, or voted for another server"),
+        VoteProspect::IgnoresTerm => {
+            VerbPhrase::new("ignores", "ignore", "higher terms, because that rule is off")
+        }
+        VoteProspect::Unheard => VerbPhrase::new("is", "are", "not heard"),
+        VoteProspect::Unreached => VerbPhrase::new("can't", "can't", "be reached"),
     }
 }
