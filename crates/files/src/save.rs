@@ -35,17 +35,17 @@
 //! exactly like the original. The term, vote and log of each node are readable. The bytes of its
 //! disk follow at the end, and must contain the same.
 //!
-//! A [`SavedRun`] also has the [`Past`] that led to this state. A comment after the title describes both for
-//! people.
+//! A [`SavedRun`] also has the [`Past`] that led to this state. A comment after the title
+//! summarizes both for human readers.
 //!
 //! A save is written to a temporary file and then renamed, so there is always a complete file. A
-//! save can come from anyone. So the reader limits its size, lists, numbers and texts, and creates
+//! save is untrusted input. So the parser limits its size, lists, numbers and texts, and creates
 //! a [`World`](raft_simulator::playground::World) from it to check that it is possible.
 //!
 //! Writers check the limits of the readers, so the program never writes a file that it can't read.
 //!
-//! A save does not contain the memory of the checks. Without its past, they trust the state that they find.
-//! With broken rules, they can miss a violation that began before the save.
+//! A save does not contain the state of the safety checks. If it has no past, the checks trust the
+//! loaded state. With broken rules, they can then miss a violation that began before the save.
 
 #[doc(hidden)]
 pub mod document;
@@ -109,6 +109,7 @@ pub use self::shelf::{
 #[doc(hidden)]
 pub use self::shelf::{SCENES, shipped, shipped_names, shipped_text};
 pub use self::text::TextError;
+use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::Step;
 use crate::notation::{only_part, part_of};
 #[doc(hidden)]
@@ -116,10 +117,11 @@ pub use crate::notation::{ron_options, scalar, seconds};
 
 /// The latest version of the format. This build also reads all earlier ones.
 ///
-/// A save gets the lowest version that can express it, so that earlier programs read as many as possible. It
-/// needs this one for a line with several commands, or for a note that waits for a condition such as `logs match`.
+/// A save gets the lowest version that can express it, so that older builds can read as many saves
+/// as possible. This version is needed for a line with several commands, or for a note that waits
+/// for a condition such as `logs match`.
 pub const SAVE_VERSION: u64 = 6;
-/// Version of a save that has labels or its own state machine, or that follows plain Figure 2.
+/// Version of a save that has labels or a custom state machine, or that follows plain Figure 2.
 const LABELS_VERSION: u64 = 5;
 /// Version of a save with a past that is running, or that has a redo.
 const POSE_VERSION: u64 = 4;
@@ -128,7 +130,7 @@ const PAST_VERSION: u64 = 3;
 /// Version of a save without a past, which earlier programs can read.
 const STATE_VERSION: u64 = 2;
 /// The shortest valid save.
-const EXAMPLE: &str = "(nodes: 5)";
+const SHORTEST_SAVE: &str = "(nodes: 5)";
 /// Maximum size of a save in bytes, for writing and reading. `--save-limit` changes it.
 pub const BYTES_MAX: u64 = 128 << 20;
 
@@ -143,12 +145,12 @@ pub struct Save {
     pub image: WorldImage,
     /// Commands to execute later, with their times. Usually empty.
     pub then: Vec<TimedCommand>,
-    /// The user's solution of a task up to this moment, if this is a task. The screen repeats it from
-    /// the start of the task, so that the user can go back in time.
+    /// The user's solution up to this moment, if this is a task. The screen replays it from the
+    /// start of the task, so that the user can go back in time.
     pub solution: Option<Box<Script>>,
 }
 
-/// Reads a save. Errors use `name` for the file.
+/// Parses a save, e.g. `(nodes: 5)`. `name` identifies the file in errors.
 ///
 /// # Errors
 ///
@@ -158,25 +160,33 @@ pub fn parse(text: &str, name: &str) -> Result<Save, SaveError> {
 }
 
 impl SavedRun {
-    /// Reads a save with its past. Errors use `name` for the file.
+    /// Parses a save, e.g. `(nodes: 5)`, with its past if it has one. `name` identifies the file
+    /// in errors.
     ///
     /// # Errors
     ///
-    /// Those of [`parse`].
+    /// The same as [`parse`].
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
         parse_run(text, name, MachineVtable::key_value())
     }
 
-    /// Like [`parse_run`], without a limit for the length.
-    fn parse_any(text: &str, name: &str, vtable: &'static MachineVtable) -> Result<Self, SaveError> {
+    /// Like [`parse_run`], for callers that have already checked the size of the text.
+    fn parse_without_size_limit(
+        text: &str,
+        name: &str,
+        vtable: &'static MachineVtable,
+    ) -> Result<Self, SaveError> {
         let mut file = file_of(text, name)?;
-        let past = take_past(&mut file, text, name, vtable)?;
+        let (past, pose) = take_past(&mut file, text, name, vtable)?.unzip();
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
-        // In released saves, `S1` and `1` mean the first server, whatever the field `labels` calls the others.
-        file.labels.take_if(|labels| labels.hide_usual_names());
+
+        // In released saves, `S1` and `1` always mean the first server. So commands and conditions
+        // must ignore a `labels` field that gives such a name to a server.
+        if file.labels.as_ref().is_some_and(LogTableLabels::hide_usual_names) {
+            file.labels = None;
+        }
         let save = save_of(file, text, name, vtable)?;
 
-        let (past, pose) = past.unzip();
         Ok(Self {
             save,
             past,
@@ -186,25 +196,28 @@ impl SavedRun {
         })
     }
 
-    /// Returns the text. Checks that a reader with a limit of `most` bytes can read it.
+    /// Serializes the run as the text of a save, which must fit into `max_bytes`.
     ///
     /// # Errors
     ///
-    /// Those of [`text_of`].
-    pub fn text(&self, most: u64) -> Result<String, SaveError> {
-        let file = self.file()?;
+    /// The same as [`text_of`].
+    pub fn text(&self, max_bytes: u64) -> Result<String, SaveError> {
+        let file = self.to_save_file()?;
         let past = self.past.as_ref().map(|past| (past, &self.pose.joined));
-        let overview = SaveOverview::new(&file, past).comment(&self.save);
-        checked_text(&file, Some(&overview), most)
+        let overview = SaveOverview::new(&file, past).format_file_comment(&self.save);
+        render_within_limits(&file, Some(&overview), max_bytes)
     }
 
-    fn file(&self) -> Result<SaveFile, SaveError> {
+    /// Converts the run to the stored format, with the lowest version that can express it.
+    fn to_save_file(&self) -> Result<SaveFile, SaveError> {
         let mut file = to_file::file_of(&self.save, self.machine_vtable);
+
         if let Some(past) = &self.past {
-            let written = PastFile::of(past, &self.pose, self.machine_vtable)?;
-            file.version = file.version.max(Some(written.version(past)));
-            file.past = Some(written);
+            let past_file = PastFile::of(past, &self.pose, self.machine_vtable)?;
+            file.version = file.version.max(Some(past_file.version(past)));
+            file.past = Some(past_file);
         }
+
         if let Some(labels) = &self.labels {
             file.version = file.version.max(Some(LABELS_VERSION));
             file.labels = Some(labels.clone());
@@ -213,144 +226,203 @@ impl SavedRun {
     }
 }
 
-/// Takes the past out of the structure of a save.
+/// Removes the `past` field from `file`, and validates it. `text` is the source of `file`.
 fn take_past(
     file: &mut SaveFile,
     text: &str,
     name: &str,
     vtable: &MachineVtable,
 ) -> Result<Option<(Past, past::Pose)>, SaveError> {
-    let Some(past) = file.past.take() else {
+    let Some(past_file) = file.past.take() else {
         return Ok(None);
     };
-    past.into_past(vtable)
-        .map(Some)
-        .map_err(|problem| SaveError::Scene {
+    match past_file.into_past(vtable) {
+        Ok(past_and_pose) => Ok(Some(past_and_pose)),
+        Err(problem) => Err(SaveError::Scene {
             name: name.to_owned(),
             place: place_of(text, "past"),
             problem: format!("{problem}. Delete `past` to open only the cluster"),
-        })
+        }),
+    }
 }
 
-/// Reads the structure of a save.
-fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
-    let without_nodes = |problem: &str| SaveError::Scene {
+/// Returns an error about the save as a whole, without a position in its text.
+fn whole_save_error(name: &str, problem: impl Into<String>) -> SaveError {
+    SaveError::Scene {
         name: name.to_owned(),
         place: String::new(),
-        problem: problem.to_owned(),
-    };
+        problem: problem.into(),
+    }
+}
+
+/// Parses a text such as `(nodes: 5)` into the stored format. Does not check whether its cluster
+/// is possible.
+fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
+    // The header tells whether the text is a save at all.
     let header = head_of(text, name).map_err(|error| match error {
-        SaveError::Syntax(_) if text.contains("```raft") => without_nodes(
+        SaveError::Syntax(_) if text.contains("```raft") => whole_save_error(
+            name,
             "this is a lecture, not a save. `raft-play --lecture` presents it, and `raft-play check` plays it",
         ),
         error => error,
     })?;
     let has_nodes = header.nodes.is_some();
-    if let Some(other) = other_kind(text).filter(|_| !has_nodes) {
-        return Err(without_nodes(other));
+    if !has_nodes && let Some(explanation) = explain_wrong_file_kind(text) {
+        return Err(whole_save_error(name, explanation));
     }
+
+    // Try the current format first, then version 1.
     let file = match typed::read(text) {
         Ok(file) => file,
-        Err(error) => {
-            migrated(&header, text, name)?.ok_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE))?
-        }
+        Err(error) => match try_parse_as_version_1(&header, text, name)? {
+            Some(file) => file,
+            None => return Err(SyntaxError::of(&error, text, name, SHORTEST_SAVE).into()),
+        },
     };
-    check_numbers(text).map_err(|(at, problem)| {
-        let (line, column) = position(text, at);
-        SaveError::Scene {
+
+    if let Err(OversizedNumber { offset, problem }) = check_number_sizes(text) {
+        let (line, column) = position(text, offset);
+        return Err(SaveError::Scene {
             name: name.to_owned(),
             place: format!("line {line}, column {column}: "),
             problem,
-        }
-    })?;
+        });
+    }
     if !has_nodes {
-        return Err(without_nodes(
+        return Err(whole_save_error(
+            name,
             "it has no `nodes`. The shortest save is (nodes: 5)",
         ));
     }
     Ok(file)
 }
 
-/// Reads a text as version 1. Returns `None` if it has another version. Scenes of both releases state
-/// version 1 or none, so only their form tells.
-fn migrated(header: &SaveHeader, text: &str, name: &str) -> Result<Option<SaveFile>, SaveError> {
+/// Parses a text as a save of version 1. Returns `None` if it is in another format.
+///
+/// Scenes of both releases state version 1 or no version, so only parsing can tell them apart.
+fn try_parse_as_version_1(
+    header: &SaveHeader,
+    text: &str,
+    name: &str,
+) -> Result<Option<SaveFile>, SaveError> {
     if header.version.is_some_and(|version| version > 1) {
         return Ok(None);
     }
-    let read = |text: String| {
-        check_numbers(&text).map_err(|(_, problem)| problem)?;
-        typed::read(&text).map_err(|error| SyntaxError::of(&error, &text, name, EXAMPLE).problem)
-    };
-    let text = migration::save_1::migrate(text).ok_or_else(|| "a part has the wrong form".to_owned());
-    match text.and_then(read) {
-        // The reader of today's version would blame the first line that differs between the versions.
-        Err(problem) if header.version.is_some() && header.trace.is_some() => Err(SaveError::Scene {
-            name: name.to_owned(),
-            place: String::new(),
-            problem: format!("this save of version 1 is damaged: {problem}"),
-        }),
-        file => Ok(file.ok()),
+
+    let is_written_by_program = header.version.is_some() && header.trace.is_some();
+    match migrate_version_1(text, name) {
+        Ok(file) => Ok(Some(file)),
+        // The current parser would blame the first line that differs between the versions.
+        Err(problem) if is_written_by_program => Err(whole_save_error(
+            name,
+            format!("this save of version 1 is damaged: {problem}"),
+        )),
+        Err(_) => Ok(None),
     }
 }
 
-/// Refuses numbers above [`COUNT_MAX`], so that counting on from them can't overflow. Only a seed and
-/// the numbers in commands can be larger. The number of `nodes` has its own limit. Errors contain the
-/// position in bytes.
-fn check_numbers(text: &str) -> Result<(), (usize, String)> {
-    let is_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-    let (mut rest, mut field) = (text, "");
-    // The depth of brackets, and that of the field with commands around this place.
-    let (mut depth, mut commands) = (0_usize, None);
-    while let Some(letter) = rest.chars().next() {
-        let after = past(rest, letter);
-        let is_text = after.len() + letter.len_utf8() < rest.len();
-        if is_text || !is_word(letter) {
-            match letter {
-                '(' | '[' | '{' => depth += 1,
-                ')' | ']' | '}' => depth = depth.saturating_sub(1),
+/// Rewrites a text of version 1 in the current format, and parses the result.
+fn migrate_version_1(text: &str, name: &str) -> Result<SaveFile, String> {
+    let Some(migrated) = migration::save_1::migrate(text) else {
+        return Err("a part has the wrong form".to_owned());
+    };
+    check_number_sizes(&migrated).map_err(|number| number.problem)?;
+    typed::read(&migrated).map_err(|error| SyntaxError::of(&error, &migrated, name, SHORTEST_SAVE).problem)
+}
+
+/// A number above [`COUNT_MAX`] in the text of a save.
+struct OversizedNumber {
+    /// Position in the text, in bytes.
+    offset: usize,
+    /// Message for the user.
+    problem: String,
+}
+
+/// Rejects numbers above [`COUNT_MAX`] in RON text, so that incrementing them can't overflow.
+///
+/// Seeds and the numbers in commands may be larger. The number of `nodes` has a separate limit.
+fn check_number_sizes(text: &str) -> Result<(), OversizedNumber> {
+    let is_word_character = |character: char| character.is_ascii_alphanumeric() || character == '_';
+
+    let mut rest = text;
+    let mut previous_word = "";
+    let mut bracket_depth = 0_usize;
+    // The bracket depth of the enclosing `then` or `do` field, while the scan is inside one.
+    let mut command_field_depth: Option<usize> = None;
+
+    while let Some(character) = rest.chars().next() {
+        // Skip strings, comments and punctuation, but keep track of the nesting.
+        let after_token = past(rest, character);
+        let is_string_or_comment = after_token.len() + character.len_utf8() < rest.len();
+        if is_string_or_comment || !is_word_character(character) {
+            match character {
+                '(' | '[' | '{' => bracket_depth += 1,
+                ')' | ']' | '}' => bracket_depth = bracket_depth.saturating_sub(1),
                 _ => {}
             }
-            commands = commands.filter(|begin| depth > *begin || depth == *begin && letter != ',');
-            rest = after;
+            let ends_command_field = command_field_depth
+                .is_some_and(|depth| bracket_depth < depth || bracket_depth == depth && character == ',');
+            if ends_command_field {
+                command_field_depth = None;
+            }
+            rest = after_token;
             continue;
         }
-        let (word, after) = rest.split_at(rest.find(|letter| !is_word(letter)).unwrap_or(rest.len()));
-        if ["then", "do"].contains(&word) {
-            commands = commands.or(Some(depth));
+
+        // A word is an identifier or a number.
+        let word_length = rest.find(|next| !is_word_character(next)).unwrap_or(rest.len());
+        let (word, after_word) = rest.split_at(word_length);
+        if command_field_depth.is_none() && ["then", "do"].contains(&word) {
+            command_field_depth = Some(bracket_depth);
         }
-        let is_free = commands.is_some() || ["seed", "nodes", "servers"].contains(&field);
-        if !is_free && number_of(word).is_some_and(|number| number > COUNT_MAX) {
-            let problem = format!("{word} is too large. The maximum is {COUNT_MAX}");
-            return Err((text.len() - rest.len(), problem));
+
+        let is_exempt =
+            command_field_depth.is_some() || ["seed", "nodes", "servers"].contains(&previous_word);
+        if !is_exempt && parse_ron_integer(word).is_some_and(|number| number > COUNT_MAX) {
+            return Err(OversizedNumber {
+                offset: text.len() - rest.len(),
+                problem: format!("{word} is too large. The maximum is {COUNT_MAX}"),
+            });
         }
-        (rest, field) = (after, word);
+        previous_word = word;
+        rest = after_word;
     }
     Ok(())
 }
 
-/// Returns the value of a number in RON, such as `12`, `0x1f` or `1_000u64`.
-fn number_of(word: &str) -> Option<u64> {
-    let prefixes = [("0x", 16), ("0o", 8), ("0b", 2), ("", 10)];
-    let mut prefixes = prefixes.into_iter();
-    let (digits, radix) = prefixes.find_map(|(prefix, radix)| Some((word.strip_prefix(prefix)?, radix)))?;
-    let digits = digits.chars().filter(|digit| *digit != '_');
-    let digits: String = digits.take_while(|digit| digit.is_digit(radix)).collect();
+/// Parses an integer literal such as `12`, `0x1f` or `1_000u64`.
+fn parse_ron_integer(literal: &str) -> Option<u64> {
+    let (unprefixed, radix) = match literal.split_at_checked(2) {
+        Some(("0x", rest)) => (rest, 16),
+        Some(("0o", rest)) => (rest, 8),
+        Some(("0b", rest)) => (rest, 2),
+        _ => (literal, 10),
+    };
+
+    // Drop the separators, and a type suffix such as `u64`.
+    let digits: String = unprefixed
+        .chars()
+        .filter(|character| *character != '_')
+        .take_while(|character| character.is_digit(radix))
+        .collect();
     u64::from_str_radix(&digits, radix).ok()
 }
 
-/// Whether the cluster of a save must be started once, to see that it is possible.
+/// Whether the cluster of a save must be started once, to check that it is possible.
 #[derive(Clone, Copy)]
 enum ClusterStartValidation {
     Needed,
-    /// It has started with another seed. A seed only draws times, and a start costs as much as a short run.
+    /// The cluster has already started with another seed. A seed only affects random times, and a
+    /// start costs as much as a short run.
     Done,
 }
 
-/// Creates a save from its structure. Errors contain the position in the text.
+/// Validates a parsed file, and converts it to a save. Errors point into `text`, its source.
 fn save_of(file: SaveFile, text: &str, name: &str, vtable: &MachineVtable) -> Result<Save, SaveError> {
     build_save(file, text, name, vtable, ClusterStartValidation::Needed)
 }
 
+/// Like [`save_of`], but the caller decides whether to start the cluster as a check.
 fn build_save(
     file: SaveFile,
     text: &str,
@@ -358,110 +430,133 @@ fn build_save(
     vtable: &MachineVtable,
     validation: ClusterStartValidation,
 ) -> Result<Save, SaveError> {
-    let refused = |problem: String| SaveError::Scene {
+    let error_at = |location: Option<SaveProblemLocation>, problem: String| SaveError::Scene {
         name: name.to_owned(),
-        place: String::new(),
+        place: place_in(text, location),
         problem,
     };
-    vtable
-        .check_name(file.machine.as_deref())
-        .map_err(|error| refused(error.to_string()))?;
+    let error_at_note =
+        |index: usize, problem: String| error_at(Some(SaveProblemLocation::Element("notes", index)), problem);
 
-    let mut parts = typed::UnresolvedSaveParts::of(&file);
-    parts.name_servers().map_err(|(place, error)| SaveError::Scene {
-        name: name.to_owned(),
-        place: place_in(text, Some(SaveProblemLocation::Element("notes", place))),
-        problem: error.to_string(),
-    })?;
-    if vtable.is_custom_machine() && parts.is_typed() {
-        return Err(refused(
-            "only raft-play itself reads typed commands in a save. Use a script".to_owned(),
+    check_machine_name(&file, name, vtable)?;
+
+    // Notes and scheduled commands may be typed commands, which need the cluster. Set them aside.
+    let mut unresolved = typed::UnresolvedSaveParts::of(&file);
+    unresolved
+        .name_servers()
+        .map_err(|(index, error)| error_at_note(index, error.to_string()))?;
+    if vtable.is_custom_machine() && unresolved.is_typed() {
+        return Err(whole_save_error(
+            name,
+            "only raft-play itself reads typed commands in a save. Use a script",
         ));
     }
 
     let title = file.title.as_deref().map(neutralised);
     let solution = file.solution.clone();
-    let is_continued = file.trace.is_some();
-    let image =
-        from_file::image_of(file).map_err(|LocatedSaveProblem { location, problem }| SaveError::Scene {
-            name: name.to_owned(),
-            place: place_in(text, location),
-            problem: problem.0,
-        })?;
-    let objection = match validation {
-        ClusterStartValidation::Needed => (vtable.try_image)(image.clone()).map(Some),
-        ClusterStartValidation::Done => Ok(None),
+    let is_running_cluster = file.trace.is_some();
+
+    // Build the cluster. Starting it shows that it is possible, and yields a command validator.
+    let image = from_file::image_of(file)
+        .map_err(|LocatedSaveProblem { location, problem }| error_at(location, problem.0))?;
+    let command_validator = match validation {
+        ClusterStartValidation::Needed => {
+            let validator = (vtable.try_image)(image.clone()).map_err(|source| SaveError::Image {
+                name: name.to_owned(),
+                place: place_in(text, source.node().map(SaveProblemLocation::Node)),
+                source: Box::new(source),
+            })?;
+            Some(validator)
+        }
+        ClusterStartValidation::Done => None,
     };
-    let objection = objection.map_err(|source| SaveError::Image {
-        name: name.to_owned(),
-        place: place_in(text, source.node().map(SaveProblemLocation::Node)),
-        source: Box::new(source),
-    })?;
-    let (notes, then) = parts.resolve(&image).map_err(|error| SaveError::Scene {
+
+    let (notes, scheduled_commands) = unresolved.resolve(&image).map_err(|error| SaveError::Scene {
         name: name.to_owned(),
         place: format!("line {}: ", error.line),
         problem: error.problem,
     })?;
+
     // The notes of a running cluster can be about servers that joined or will join.
-    if !is_continued
-        && let Some(objection) = objection
-        && let Some((place, problem)) = impossible_note(&notes, &objection, image.nodes.len() as u64)
+    if !is_running_cluster
+        && let Some(validator) = command_validator
+        && let Some((index, problem)) = find_impossible_note(&notes, &validator, image.nodes.len() as u64)
     {
-        return Err(SaveError::Scene {
-            name: name.to_owned(),
-            place: place_in(text, Some(SaveProblemLocation::Element("notes", place))),
-            problem,
-        });
+        return Err(error_at_note(index, problem));
     }
-    if let Some(first) = then.first().filter(|first| first.at < image.now) {
-        return Err(SaveError::Scene {
-            name: name.to_owned(),
-            place: place_in(text, Some(SaveProblemLocation::Field("then"))),
-            problem: format!(
-                "the save is at {} s, but `then` contains a command for {} s. Delete it",
-                image.now, first.at
-            ),
-        });
+
+    if let Some(earliest) = scheduled_commands.first()
+        && earliest.at < image.now
+    {
+        let problem = format!(
+            "the save is at {} s, but `then` contains a command for {} s. Delete it",
+            image.now, earliest.at
+        );
+        return Err(error_at(Some(SaveProblemLocation::Field("then")), problem));
     }
+
     Ok(Save {
         title,
         notes,
         image,
-        then,
+        then: scheduled_commands,
         solution,
     })
 }
 
-/// Describes the first note that waits for a server that can't exist, or that has a command that
-/// can never be executed. Also returns its position in the list, from 0.
-fn impossible_note(
+/// Fails if `file` was saved with another state machine than that of `vtable`.
+fn check_machine_name(file: &SaveFile, name: &str, vtable: &MachineVtable) -> Result<(), SaveError> {
+    vtable
+        .check_name(file.machine.as_deref())
+        .map_err(|error| whole_save_error(name, error.to_string()))
+}
+
+/// Finds the first note that waits for a server that can't exist, or that has a command that can
+/// never be executed. Returns its index and a description of the problem.
+fn find_impossible_note(
     notes: &[Step],
-    objection: &dyn Fn(&Command) -> Option<CommandError>,
-    size: u64,
+    validate_command: &dyn Fn(&Command) -> Option<CommandError>,
+    node_count: u64,
 ) -> Option<(usize, String)> {
-    let can_grow = notes.iter().any(Step::adds_servers);
-    let in_lecture = size..=if can_grow { NODES_MAX } else { size };
-    notes.iter().enumerate().find_map(|(place, note)| {
-        // On the screen, the user can add servers while a note waits.
-        let shown = note
-            .until
-            .as_ref()
-            .and_then(|until| until.impossible_with(&(size..=NODES_MAX)));
-        let condition = shown.or_else(|| {
-            note.lecture
-                .as_ref()?
-                .until
-                .as_ref()?
-                .impossible_with(&in_lecture)
-        });
-        let commands = || note.lecture.iter().flat_map(|lecture| &lecture.commands);
-        let command = || {
-            let error = commands().find_map(objection)?;
-            let is_known = !can_grow || !matches!(error, CommandError::NoSuchNode(..));
-            is_known.then(|| format!("a command of this note can't be executed: {error}"))
-        };
-        Some((place, condition.or_else(command)?))
-    })
+    let can_cluster_grow = notes.iter().any(Step::adds_servers);
+    for (index, note) in notes.iter().enumerate() {
+        if let Some(problem) = find_problem_in_note(note, validate_command, node_count, can_cluster_grow) {
+            return Some((index, problem));
+        }
+    }
+    None
+}
+
+/// Returns why a note is impossible, or `None`. `can_cluster_grow` is true if any note of the save
+/// adds servers.
+fn find_problem_in_note(
+    note: &Step,
+    validate_command: &dyn Fn(&Command) -> Option<CommandError>,
+    node_count: u64,
+    can_cluster_grow: bool,
+) -> Option<String> {
+    // On the screen, the user can add servers while a note waits.
+    if let Some(condition) = &note.until
+        && let Some(problem) = condition.impossible_with(&(node_count..=NODES_MAX))
+    {
+        return Some(problem);
+    }
+
+    // In a lecture, only the notes add servers.
+    let lecture = note.lecture.as_ref()?;
+    let max_node_count = if can_cluster_grow { NODES_MAX } else { node_count };
+    if let Some(condition) = &lecture.until
+        && let Some(problem) = condition.impossible_with(&(node_count..=max_node_count))
+    {
+        return Some(problem);
+    }
+
+    let error = lecture.commands.iter().find_map(validate_command)?;
+    let may_server_join_later = can_cluster_grow && matches!(error, CommandError::NoSuchNode(..));
+    if may_server_join_later {
+        return None;
+    }
+    Some(format!("a command of this note can't be executed: {error}"))
 }
 
 /// A save that can start with any seed.
@@ -472,14 +567,16 @@ pub struct Template {
 }
 
 impl Template {
-    /// Reads a save. Errors use `name` for the file.
+    /// Parses a save, e.g. `(nodes: 5)`. `name` identifies the file in errors.
     ///
     /// # Errors
     ///
-    /// Those of [`parse`].
+    /// The same as [`parse`].
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
-        check_length(text.len() as u64, name, BYTES_MAX)?;
+        check_text_size(text, name, BYTES_MAX)?;
         let file = file_of(text, name)?;
+
+        // Validate the cluster once, so that `with_seed` does not have to start it.
         save_of(file.clone(), text, name, MachineVtable::key_value())?;
         Ok(Self {
             file: Arc::new(file),
@@ -487,8 +584,10 @@ impl Template {
         })
     }
 
-    /// Reads the starting state in a larger file: a save, the name of one that is part of the
-    /// program, or typed logs. `start` must be a part of `text`, so that errors contain its position.
+    /// Parses the `start` field of a larger file: a save such as `(nodes: 5)`, the name of a
+    /// built-in scene such as `"figure-8"`, or typed logs such as `"1 1 2 / 1"`.
+    ///
+    /// `start` must be a slice of `text`, so that errors contain its position.
     ///
     /// # Errors
     ///
@@ -496,40 +595,48 @@ impl Template {
     #[doc(hidden)]
     pub fn parse_start(start: &RawValue, text: &str, name: &str) -> Result<Self, SaveError> {
         let start = start.trim().get_ron();
-        if let Ok(shipped) = ron::from_str::<String>(start) {
-            return match (shipped_text(&shipped), typed::start_of(&shipped)) {
-                (Some(save), _) => Self::parse(save, &shipped),
-                (None, Some(start)) => {
-                    Self::parse(&start, name).map_err(|error| typed::at_start(error, place_of(text, "start")))
-                }
-                (None, None) => Err(SaveError::Scene {
-                    name: name.to_owned(),
-                    place: place_of(text, "start"),
-                    problem: format!(
-                        "`{}` is not a scene. The scenes are {}",
-                        scalar::brief(&shipped),
-                        shipped_names().collect::<Vec<_>>().join(", ")
-                    ),
-                }),
-            };
+        if let Ok(shorthand) = ron::from_str::<String>(start) {
+            return Self::parse_start_shorthand(&shorthand, text, name);
         }
         match part_of(text, start) {
-            Some(part) => Self::parse(&only_part(text, part), name),
+            Some(range) => Self::parse(&only_part(text, range), name),
             None => Self::parse(start, name),
         }
     }
 
-    /// Returns the save with its own seed.
+    /// Parses a start that is written as a string, e.g. `figure-8`, `nodes 5` or `1 1 2 / 1`.
+    /// Errors point to the `start` field of `text`.
+    fn parse_start_shorthand(shorthand: &str, text: &str, name: &str) -> Result<Self, SaveError> {
+        if let Some(scene_text) = shipped_text(shorthand) {
+            return Self::parse(scene_text, shorthand);
+        }
+        if let Some(save_text) = typed::start_of(shorthand) {
+            return Self::parse(&save_text, name)
+                .map_err(|error| typed::at_start(error, place_of(text, "start")));
+        }
+
+        Err(SaveError::Scene {
+            name: name.to_owned(),
+            place: place_of(text, "start"),
+            problem: format!(
+                "`{}` is not a scene. The scenes are {}",
+                scalar::brief(shorthand),
+                shipped_names().collect::<Vec<_>>().join(", ")
+            ),
+        })
+    }
+
+    /// Builds the save with the seed from its file.
     ///
     /// # Errors
     ///
-    /// None in practice, because reading the template has created the same save.
+    /// None in practice, because parsing the template has already built the same save.
     pub fn save(&self) -> Result<Save, SaveError> {
         self.with_seed(self.file.seed)
     }
 
-    /// Returns the save with another seed. Everything random depends on it, also the timers of new
-    /// nodes.
+    /// Builds the save with another seed. All random values depend on the seed, including the
+    /// timers of new nodes.
     ///
     /// # Errors
     ///
@@ -539,9 +646,12 @@ impl Template {
             seed,
             ..(*self.file).clone()
         };
+
+        // A template does not keep its source text, so errors have no position.
+        let source_text = "";
         build_save(
             file,
-            "",
+            source_text,
             &self.name,
             MachineVtable::key_value(),
             ClusterStartValidation::Done,
@@ -549,7 +659,7 @@ impl Template {
     }
 }
 
-/// Returns the text of a save. Equal saves produce equal texts.
+/// Serializes a save as RON. Equal saves produce equal texts.
 ///
 /// # Panics
 ///
@@ -558,95 +668,97 @@ pub fn render(save: &Save) -> String {
     text_of(save, u64::MAX).expect("the save is within the limits of the format")
 }
 
-/// Returns the text of a save. Checks that a reader with a limit of `most` bytes can read it.
+/// Serializes a save as RON, which must fit into `max_bytes`.
 ///
 /// # Errors
 ///
 /// Describes the part that exceeds the limits of the format.
-pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
-    text_for(save, most, MachineVtable::key_value())
+pub fn text_of(save: &Save, max_bytes: u64) -> Result<String, SaveError> {
+    render_for_machine(save, max_bytes, MachineVtable::key_value())
 }
 
-/// Like [`text_of`], for a save of this state machine.
-fn text_for(save: &Save, most: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
+/// Like [`text_of`], for a save of any state machine.
+fn render_for_machine(save: &Save, max_bytes: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
     let file = to_file::file_of(save, vtable);
-    let overview = SaveOverview::new(&file, None).comment(save);
-    checked_text(&file, Some(&overview), most)
+    let overview = SaveOverview::new(&file, None).format_file_comment(save);
+    render_within_limits(&file, Some(&overview), max_bytes)
 }
 
-/// Like [`text_for`], without comments. Hashes in released solutions depend on this text.
-pub(crate) fn bare_text(save: &Save, most: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
-    checked_text(&to_file::file_of(save, vtable), None, most)
+/// Like [`render_for_machine`], without comments. Hashes in released solutions depend on this text.
+pub(crate) fn bare_text(save: &Save, max_bytes: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
+    render_within_limits(&to_file::file_of(save, vtable), None, max_bytes)
 }
 
-/// Returns a text that a reader with a limit of `most` bytes can read.
-fn checked_text(file: &SaveFile, overview: Option<&str>, most: u64) -> Result<String, SaveError> {
+/// Serializes `file`, with `overview` as a comment. Fails if the result exceeds `max_bytes` or
+/// another limit of the parser, so that every written save can be loaded again.
+fn render_within_limits(
+    file: &SaveFile,
+    overview: Option<&str>,
+    max_bytes: u64,
+) -> Result<String, SaveError> {
     from_file::check_size(file).map_err(SaveError::Unsavable)?;
     let text = render::text_of(file, overview).map_err(SaveError::Unsavable)?;
-    check_numbers(&text).map_err(|(_, problem)| SaveError::Unsavable(problem))?;
+
+    check_number_sizes(&text).map_err(|number| SaveError::Unsavable(number.problem))?;
     let name = file.title.as_deref().unwrap_or("the cluster");
-    check_length(text.len() as u64, name, most)?;
+    check_text_size(&text, name, max_bytes)?;
     Ok(text)
 }
 
-/// If the file is of another kind, returns an explanation with the right command for it.
-fn other_kind(text: &str) -> Option<&'static str> {
-    let kinds = [
-        (
-            "commands",
-            "this is a script, not a save. `raft-play run --commands` runs it",
-        ),
-        (
-            "operations",
-            "this is a history, not a save. `raft-play check-history` checks it",
-        ),
-        (
-            "goals",
-            "this is a task, not a save. `raft-play --task` starts it",
-        ),
-    ];
-    let mut kinds = kinds.into_iter();
-    let (_, kind) = kinds.find(|(field, _)| locate(text, SaveProblemLocation::Field(field)).is_some())?;
-    Some(kind)
+/// If `text` is a script, a history or a task, returns a message that names the command for it.
+fn explain_wrong_file_kind(text: &str) -> Option<&'static str> {
+    let has_field = |field| locate(text, SaveProblemLocation::Field(field)).is_some();
+    if has_field("commands") {
+        Some("this is a script, not a save. `raft-play run --commands` runs it")
+    } else if has_field("operations") {
+        Some("this is a history, not a save. `raft-play check-history` checks it")
+    } else if has_field("goals") {
+        Some("this is a task, not a save. `raft-play --task` starts it")
+    } else {
+        None
+    }
 }
 
-/// Reads and checks the version, before the rest is read.
+/// Parses only the header fields of a save, e.g. `(version: 2, nodes: 5)`, and rejects versions
+/// that are newer than this build.
 fn head_of(text: &str, name: &str) -> Result<SaveHeader, SaveError> {
-    let header: SaveHeader = from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+    let header: SaveHeader =
+        from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, SHORTEST_SAVE))?;
     match header.version {
-        Some(found) if found > SAVE_VERSION => Err(SaveError::Version {
+        Some(version) if version > SAVE_VERSION => Err(SaveError::Version {
             name: name.to_owned(),
-            found,
+            found: version,
         }),
         Some(_) | None => Ok(header),
     }
 }
 
-fn check_length(bytes: u64, name: &str, most: u64) -> Result<(), SaveError> {
-    if bytes <= most {
-        Ok(())
-    } else {
-        Err(SaveError::TooLarge {
+fn check_text_size(text: &str, name: &str, max_bytes: u64) -> Result<(), SaveError> {
+    if text.len() as u64 > max_bytes {
+        return Err(SaveError::TooLarge {
             name: name.to_owned(),
-            most,
-        })
+            most: max_bytes,
+        });
     }
+    Ok(())
 }
 
-/// Returns the position of a field for an error message, `line 3, column 5: `, or an empty text if
-/// it is not found.
+/// Formats the position of a top-level field as the prefix of an error message.
+///
+/// Returns e.g. `line 3, column 5: `, or an empty string if `text` lacks the field.
 #[doc(hidden)]
 pub fn place_of(text: &str, field: &'static str) -> String {
     place_in(text, Some(SaveProblemLocation::Field(field)))
 }
 
-/// Returns the position of a part for an error message, `line 3, column 5: `, or an empty text if
-/// it is not found.
+/// Formats the position of a part of `text` as the prefix of an error message.
+///
+/// Returns e.g. `line 3, column 5: `, or an empty string if the position is unknown.
 pub(crate) fn place_in(text: &str, location: Option<SaveProblemLocation>) -> String {
-    let found = location.and_then(|location| locate(text, location));
-    found.map_or_else(String::new, |(line, column)| {
-        format!("line {line}, column {column}: ")
-    })
+    match location.and_then(|location| locate(text, location)) {
+        Some((line, column)) => format!("line {line}, column {column}: "),
+        None => String::new(),
+    }
 }
 
 fn from_ron<T: DeserializeOwned>(text: &str) -> Result<T, SpannedError> {

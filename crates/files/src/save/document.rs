@@ -1,4 +1,6 @@
-//! Tasks, experiments and lectures are all RON files that people write. Some are part of the program.
+//! Lookup, version checks and errors for tasks, experiments and lectures.
+//!
+//! All three are handwritten RON files. Some are built into the program.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +16,7 @@ pub struct DocumentKind {
     pub name: &'static str,
     /// Version of the format that this build reads.
     pub version: u64,
-    /// Names and texts of the files that are part of the program.
+    /// Names and texts of the built-in files.
     pub shipped: &'static [(&'static str, &'static str)],
 }
 
@@ -36,7 +38,7 @@ pub enum DocumentError {
         kind: &'static str,
         /// The name.
         name: String,
-        /// Names of the files that are part of the program.
+        /// Names of the built-in files.
         shipped: String,
     },
     /// The text is not valid RON, or has another structure.
@@ -72,17 +74,21 @@ pub enum DocumentError {
 }
 
 impl DocumentKind {
+    /// Returns the names of the built-in files of this kind.
     pub fn shipped_names(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.shipped.iter().map(|(name, _)| *name)
     }
 
-    /// Returns the text of the file with this name that is part of the program.
+    /// Returns the text of the built-in file with this name.
     pub fn shipped_text(&self, name: &str) -> Option<&'static str> {
-        let found = self.shipped.iter().find(|(shipped, _)| *shipped == name);
-        found.map(|(_, text)| *text)
+        let (_, text) = self
+            .shipped
+            .iter()
+            .find(|(shipped_name, _)| *shipped_name == name)?;
+        Some(text)
     }
 
-    /// Returns the error for a name that no file has.
+    /// Returns the error for a name that matches no file. The error lists the built-in files.
     pub fn unknown(&self, name: &str) -> DocumentError {
         DocumentError::Unknown {
             kind: self.name,
@@ -91,43 +97,50 @@ impl DocumentKind {
         }
     }
 
-    /// Checks the version that a file states.
-    pub fn check_version(&self, found: Option<u64>, name: &str) -> Result<(), DocumentError> {
-        match found.filter(|found| *found != self.version) {
-            None => Ok(()),
-            Some(found) => Err(DocumentError::Version {
+    /// Fails if the file `name` states another version than the supported one. A missing version
+    /// is accepted.
+    pub fn check_version(&self, file_version: Option<u64>, name: &str) -> Result<(), DocumentError> {
+        match file_version {
+            Some(version) if version != self.version => Err(DocumentError::Version {
                 kind: self.name,
                 name: name.to_owned(),
-                found,
+                found: version,
                 supported: self.version,
             }),
+            Some(_) | None => Ok(()),
         }
     }
 }
 
-/// Returns the path that a user has named, with or without `.ron`, if `exists` accepts it. `-` means
-/// standard input.
+/// Resolves a name that the user typed to a path. Tries `name`, then `name.ron`, and returns the
+/// first that `exists` accepts. If neither exists, `-` means standard input.
 pub fn path_named(name: &str, exists: fn(&Path) -> bool) -> Option<PathBuf> {
-    let mut paths = [name.to_owned(), format!("{name}.{EXTENSION}")]
-        .map(PathBuf::from)
-        .into_iter();
-    let found = paths.find(|path| exists(path));
-    found.or_else(|| (name == STDIN).then(|| STDIN.into()))
+    let candidates = [PathBuf::from(name), PathBuf::from(format!("{name}.{EXTENSION}"))];
+    if let Some(path) = candidates.into_iter().find(|path| exists(path)) {
+        return Some(path);
+    }
+    if name == STDIN {
+        return Some(STDIN.into());
+    }
+    None
 }
 
-/// Checks the field `version` of a file in RON, before a later version's fields can look like mistakes.
+/// Rejects a RON file whose `version` is newer than `latest_version`.
+///
+/// Call this before parsing the file, or the fields of a newer version would look like mistakes.
+/// Syntax errors are left to that parser.
 ///
 /// # Errors
 ///
-/// Names the version if it is above `latest`.
-pub fn refuse_later(text: &str, latest: u64) -> Result<(), String> {
+/// A message that names both versions.
+pub fn refuse_later(text: &str, latest_version: u64) -> Result<(), String> {
     #[derive(serde::Deserialize)]
     struct Head {
         version: u64,
     }
     match super::ron_options().from_str(text) {
-        Ok(Head { version }) if version > latest => Err(format!(
-            "it has version {version}, but this program reads up to {latest}. Use a newer raft-play"
+        Ok(Head { version }) if version > latest_version => Err(format!(
+            "it has version {version}, but this program reads up to {latest_version}. Use a newer raft-play"
         )),
         Ok(_) | Err(_) => Ok(()),
     }

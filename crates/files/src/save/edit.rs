@@ -22,8 +22,10 @@ pub struct EditedServer {
     pub commit: LogIndex,
 }
 
-/// Returns a save in which one server has a new state. Everything else stays, except what tells of its old
-/// state: its messages, its pending writes and requests, and what a leader knows of it.
+/// Returns a copy of `save` in which one server has a new state.
+///
+/// Everything that depends on the server's old state is dropped: the messages that it sent, its
+/// pending writes and requests, and a leader's replication progress for it.
 pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Result<Save, SaveError> {
     let mut file = to_file::file_of(save, vtable);
 
@@ -34,8 +36,9 @@ pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Res
     file.violations = List::default();
     file.stopped = false;
 
+    // Drop the server's messages. Backlogs refer to messages by ID, so they must drop them too.
     file.messages.0.retain(|message| message.from != server.id);
-    let is_kept = |waiting: &BacklogImage| match waiting {
+    let still_exists = |backlog_item: &BacklogImage| match backlog_item {
         BacklogImage::Message(id) => file.messages.iter().any(|message| message.id == Some(id.0)),
         _ => true,
     };
@@ -43,52 +46,51 @@ pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Res
     let NodesFile::Each(List(nodes)) = &mut file.nodes else {
         unreachable!("a written save lists its nodes");
     };
-    let before = nodes.clone();
+    let original_nodes = nodes.clone();
     for (node, id) in nodes.iter_mut().zip((1..).map(NodeId::new)) {
-        node.backlog.0.retain(is_kept);
+        node.backlog.0.retain(still_exists);
         node.peers.0.retain(|peer| peer.node != server.id);
         if id == server.id {
-            *node = rebuilt(std::mem::take(node), server, &before);
+            *node = apply_edit_to_node(std::mem::take(node), server, &original_nodes);
         }
     }
     save_of(file, "", "the edited logs", vtable)
 }
 
-/// Returns a node as a person would write it, so that its disk follows from its log.
-fn rebuilt(old: NodeFile, new: &EditedServer, all: &[NodeFile]) -> NodeFile {
-    // Entries with the same index and term have the same command (§5.3).
-    let entry = |(place, &term): (usize, &Term)| {
-        let mut others = [&old]
-            .into_iter()
-            .chain(all)
-            .filter_map(|node| node.log.get(place));
-        let known = others.find(|entry| entry.term == term).or(old.log.get(place));
-        let payload = known.map_or(PayloadFile::Other(Payload::Noop), |entry| entry.payload.clone());
-        EntryFile { term, payload }
-    };
-    let log = new.log.iter().enumerate().map(entry).collect();
+/// Returns the edited node in the form of a handwritten save, so that loading derives its disk
+/// from its log.
+fn apply_edit_to_node(old: NodeFile, edit: &EditedServer, all_nodes: &[NodeFile]) -> NodeFile {
+    let log = edit
+        .log
+        .iter()
+        .enumerate()
+        .map(|(offset, &term)| EntryFile {
+            term,
+            payload: choose_entry_payload(offset, term, &old, all_nodes),
+        })
+        .collect();
 
-    // A vote belongs to its term.
-    let has_same_term = old.term.unwrap_or_default() == new.term;
-    let is_message = |waiting: &BacklogImage| matches!(waiting, BacklogImage::Message(_));
+    // The vote, the known leader and the granted votes only hold within their term.
+    let has_same_term = old.term.unwrap_or_default() == edit.term;
+    let is_message = |backlog_item: &BacklogImage| matches!(backlog_item, BacklogImage::Message(_));
     NodeFile {
         id: old.id,
         state: old.state,
         failure: old.failure,
-        term: Some(new.term),
-        vote: old.vote.filter(|_| has_same_term),
-        role: if new.term == Term::default() {
+        term: Some(edit.term),
+        vote: if has_same_term { old.vote } else { None },
+        role: if edit.term == Term::default() {
             RoleName::Follower
         } else {
             old.role
         },
-        leader: old.leader.filter(|_| has_same_term),
-        granted: old.granted.filter(|_| has_same_term),
+        leader: if has_same_term { old.leader } else { None },
+        granted: if has_same_term { old.granted } else { None },
         log,
         commit: if old.state == Condition::Down {
             LogIndex::GENESIS
         } else {
-            new.commit
+            edit.commit
         },
         timer: old.timer,
         timer_set_for: old.timer_set_for,
@@ -104,5 +106,25 @@ fn rebuilt(old: NodeFile, new: &EditedServer, all: &[NodeFile]) -> NodeFile {
         clock: old.clock,
         disk_settings: old.disk_settings,
         ..NodeFile::default()
+    }
+}
+
+/// Chooses the payload for the entry at `offset` of an edited log, where the user only gave a term.
+fn choose_entry_payload(
+    offset: usize,
+    term: Term,
+    old_node: &NodeFile,
+    all_nodes: &[NodeFile],
+) -> PayloadFile {
+    // Entries with the same index and term must have the same command (§5.3).
+    let matching_entry = std::iter::once(old_node)
+        .chain(all_nodes)
+        .filter_map(|node| node.log.get(offset))
+        .find(|entry| entry.term == term);
+    let replaced_entry = old_node.log.get(offset);
+
+    match matching_entry.or(replaced_entry) {
+        Some(entry) => entry.payload.clone(),
+        None => PayloadFile::Other(Payload::Noop),
     }
 }

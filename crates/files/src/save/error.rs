@@ -26,37 +26,42 @@ pub struct SyntaxError {
 }
 
 impl SyntaxError {
-    /// Explains an error of the parser. `example` is the shortest valid text of this kind.
+    /// Converts an error of the RON parser to a message for the user. `name` identifies the file,
+    /// and `example` is the shortest valid text of its kind.
     #[doc(hidden)]
     pub fn of(error: &SpannedError, text: &str, name: &str, example: &str) -> Self {
+        // The message for an unknown field lists the valid ones. Keep only those that help authors.
         let mut error = error.clone();
         if let Error::NoSuchStructField {
             expected,
-            outer: Some(outer),
+            outer: Some(struct_name),
             ..
         } = &mut error.code
         {
-            match outer.as_str() {
+            match struct_name.as_str() {
                 "Node" => *expected = NodeFile::WRITTEN_BY_HAND,
-                "Save" => *expected = without_synonym(expected),
+                "Save" => *expected = without_servers_alias(expected),
                 _ => {}
             }
         }
-        let Problem { line, column, what } = Problem::in_ron(&error, text, example);
+
+        let problem = Problem::in_ron(&error, text, example);
         Self {
             name: name.to_owned(),
-            line,
-            column,
-            problem: what,
+            line: problem.line,
+            column: problem.column,
+            problem: problem.what,
         }
     }
 }
 
-/// Returns the fields of a save, each by one name.
-fn without_synonym(fields: &[&'static str]) -> &'static [&'static str] {
+/// Returns the field names of a save without `servers`, which is an alias of `nodes`.
+///
+/// RON's error needs a `'static` slice, so the first result is cached. The input never varies.
+fn without_servers_alias(save_fields: &[&'static str]) -> &'static [&'static str] {
     static FIELDS: OnceLock<Vec<&str>> = OnceLock::new();
     FIELDS.get_or_init(|| {
-        fields
+        save_fields
             .iter()
             .copied()
             .filter(|field| *field != "servers")
@@ -72,9 +77,9 @@ pub enum SaveError {
     Unknown {
         /// The name.
         name: String,
-        /// Suggestion of a similar name, `; did you mean …?`, or an empty text.
+        /// Sentences that suggest a similar name and list the user's saves, or an empty string.
         hint: String,
-        /// Names of the saves that are part of the program.
+        /// Names of the built-in scenes.
         shipped: String,
     },
     /// There is no automatic save yet.

@@ -1,10 +1,12 @@
-//! The formats of the files that commands write. Other programs go by the extension, so it must not name a
-//! format whose programs can't open the file.
+//! Checks the extensions of the files that commands write.
+//!
+//! The extension decides which program opens a file. So it must not name a format whose programs
+//! can't read the content.
 
 use std::path::Path;
 
-/// Extensions that promise a format. Any other one can be a part of the name, as in `week-1.2`.
-const FORMATS: &str = "apng avif bmp eps gif heic jpeg jpg png ps svg tif tiff webp cast mov mp4 webm \
+/// Extensions of well-known formats. Any other suffix may be part of the name, as in `week-1.2`.
+const WELL_KNOWN_EXTENSIONS: &str = "apng avif bmp eps gif heic jpeg jpg png ps svg tif tiff webp cast mov mp4 webm \
                        doc docx htm html key md odp odt pdf ppt pptx rtf tex txt \
                        csv json numbers ods ron tsv xls xlsx yaml zip";
 
@@ -21,9 +23,9 @@ pub enum ExportKind {
     Text,
 }
 
-/// A name that promises another format than the one that would be written.
+/// The extension of a file name belongs to another format than the one that would be written.
 #[derive(Debug, thiserror::Error)]
-#[error("{name}: {} can't be a .{extension} file. Use {}", export.words().0, export.words().1)]
+#[error("{name}: {} can't be a .{extension} file. Use {}", export.noun_phrase(), export.extension_advice())]
 pub struct WrongExtensionError {
     name: String,
     extension: String,
@@ -31,21 +33,17 @@ pub struct WrongExtensionError {
 }
 
 impl ExportKind {
-    /// Checks the name of a file.
+    /// Checks that the extension of `path` suits this kind of file.
     ///
     /// # Errors
     ///
-    /// If its extension is that of a format whose programs can't open the file.
+    /// If the extension belongs to a format whose programs can't open the file.
     pub fn check(self, path: &Path) -> Result<(), WrongExtensionError> {
-        let own: &[&str] = match self {
-            Self::Picture => &["svg"],
-            Self::Sheet => &["html", "htm"],
-            Self::Table => &["csv", "txt"],
-            Self::Text => &["ron", "txt", "json", "md", "yaml"],
-        };
-        let extension = extension_of(path);
-        let opens = own.contains(&&*extension) || self.tolerated().contains(&&*extension);
-        if opens || FORMATS.split(' ').all(|format| format != extension) {
+        let extension = lowercase_extension(path);
+        let is_proper = self.proper_extensions().contains(&extension.as_str());
+        let is_tolerated = self.tolerated_extensions().contains(&extension.as_str());
+        let names_a_format = WELL_KNOWN_EXTENSIONS.split(' ').any(|format| format == extension);
+        if is_proper || is_tolerated || !names_a_format {
             return Ok(());
         }
 
@@ -56,17 +54,33 @@ impl ExportKind {
         })
     }
 
-    /// Returns a warning if a name promises another format, but the file is of use anyway.
+    /// Returns a warning if the extension of `path` is wrong, but the file still opens, e.g.
+    /// `a table is not really a .xls file. Prefer .csv, which spreadsheets can open`.
     pub fn warning(self, path: &Path) -> Option<String> {
-        let extension = extension_of(path);
-        let (what, advice) = self.words();
-        self.tolerated()
-            .contains(&&*extension)
-            .then(|| format!("{what} is not really a .{extension} file. Prefer {advice}"))
+        let extension = lowercase_extension(path);
+        if !self.tolerated_extensions().contains(&extension.as_str()) {
+            return None;
+        }
+
+        let content = self.noun_phrase();
+        let advice = self.extension_advice();
+        Some(format!(
+            "{content} is not really a .{extension} file. Prefer {advice}"
+        ))
     }
 
-    /// Returns the extensions of other formats whose programs look at the content.
-    const fn tolerated(self) -> &'static [&'static str] {
+    /// Returns the extensions that are accepted without a warning.
+    const fn proper_extensions(self) -> &'static [&'static str] {
+        match self {
+            Self::Picture => &["svg"],
+            Self::Sheet => &["html", "htm"],
+            Self::Table => &["csv", "txt"],
+            Self::Text => &["ron", "txt", "json", "md", "yaml"],
+        }
+    }
+
+    /// Returns the extensions of other formats whose programs detect the format from the content.
+    const fn tolerated_extensions(self) -> &'static [&'static str] {
         match self {
             Self::Picture => &["html", "htm"],
             Self::Sheet => &["doc"],
@@ -75,18 +89,29 @@ impl ExportKind {
         }
     }
 
-    /// Returns what the file is, and its format with a way to get another one.
-    fn words(self) -> (&'static str, &'static str) {
+    /// Returns the name of this kind of file in messages.
+    const fn noun_phrase(self) -> &'static str {
         match self {
-            Self::Picture => ("a picture", ".svg, which slides and browsers can show"),
-            Self::Sheet => ("a sheet", ".html. A browser can print it, also as a PDF"),
-            Self::Table => ("a table", ".csv, which spreadsheets can open"),
-            Self::Text => ("this text", ".ron, or .txt for a share code"),
+            Self::Picture => "a picture",
+            Self::Sheet => "a sheet",
+            Self::Table => "a table",
+            Self::Text => "this text",
+        }
+    }
+
+    /// Returns the recommended extension with a hint, to follow "Use" or "Prefer" in a message.
+    const fn extension_advice(self) -> &'static str {
+        match self {
+            Self::Picture => ".svg, which slides and browsers can show",
+            Self::Sheet => ".html. A browser can print it, also as a PDF",
+            Self::Table => ".csv, which spreadsheets can open",
+            Self::Text => ".ron, or .txt for a share code",
         }
     }
 }
 
-fn extension_of(path: &Path) -> String {
+/// Returns the extension in lower case, or an empty string if there is none.
+fn lowercase_extension(path: &Path) -> String {
     path.extension()
         .unwrap_or_default()
         .to_string_lossy()

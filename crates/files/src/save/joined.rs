@@ -1,32 +1,43 @@
-//! The commands of a past that were typed in one line, such as `crash 2,3`. One `u` undoes them all.
+//! Tracks which commands of a past were typed as one line, such as `crash 2,3`. One press of `u`
+//! undoes the whole line.
 
 use std::collections::BTreeSet;
 
 use super::past::{Past, Pose};
 
-/// The commands that continue the line of the one before. Each is named by the branch in which it was given,
-/// and by the number of commands before it since the start of the run.
+/// The commands that belong to the same typed line as the command before them.
+///
+/// Each is a pair of its branch and its index. The index counts from the start of the run, not from
+/// the start of the branch.
 pub type JoinedCommandPositions = BTreeSet<(usize, usize)>;
 
-/// Returns the commands that continue a line.
+/// Returns the commands that belong to the same typed line as the command before them.
 pub const fn joined_in(pose: &Pose) -> &JoinedCommandPositions {
     &pose.joined
 }
 
-/// Returns a pose in which these commands continue a line.
+/// Returns `pose` with its joined commands replaced.
 #[must_use]
 pub fn with_joined(pose: Pose, joined: JoinedCommandPositions) -> Pose {
     Pose { joined, ..pose }
 }
 
-/// True if a branch has this command and the one before it, at the same time.
-pub(super) fn fits((branch, command): (usize, usize), past: &Past) -> bool {
-    let pair = past.branches.get(branch).and_then(|branch| {
-        let own = command.checked_sub(branch.from.map_or(0, |from| from.moment.commands))?;
-        branch
-            .commands
-            .get(own.checked_sub(1)?)
-            .zip(branch.commands.get(own))
-    });
-    pair.is_some_and(|(first, second)| first.at == second.at)
+/// True if a command can be joined to the one before it: both must have been given in this branch,
+/// at the same time.
+pub(super) fn fits((branch_index, index_in_run): (usize, usize), past: &Past) -> bool {
+    let Some(branch) = past.branches.get(branch_index) else {
+        return false;
+    };
+
+    // A branch stores only the commands after its fork.
+    let inherited_count = branch.from.map_or(0, |fork| fork.moment.commands);
+    if index_in_run <= inherited_count {
+        return false;
+    }
+
+    let index = index_in_run - inherited_count;
+    match (branch.commands.get(index - 1), branch.commands.get(index)) {
+        (Some(previous), Some(command)) => previous.at == command.at,
+        _ => false,
+    }
 }

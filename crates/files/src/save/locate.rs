@@ -1,7 +1,7 @@
 //! Finds the position of a part of a save in its text. Needed for errors that are found only after
 //! the whole text was read.
 //!
-//! The text is valid RON. It is scanned again for brackets and commas, skipping texts and comments.
+//! The text is valid RON. It is rescanned for brackets and commas, skipping strings and comments.
 //! If the part is not found, the error contains no position.
 
 use std::ops::Range;
@@ -20,85 +20,109 @@ pub(crate) enum SaveProblemLocation {
     Element(&'static str, usize),
 }
 
-/// Returns the line and column where a part begins, from 1.
+/// Returns the line and column where a part of a save begins, both counted from 1.
 pub(crate) fn locate(text: &str, location: SaveProblemLocation) -> Option<(usize, usize)> {
-    let whole = inside(text, 0..text.len())?;
-    let field = |name: &str| match field_of(text, whole.clone(), name) {
-        None if name == "nodes" => field_of(text, whole.clone(), "servers"),
-        found => found,
+    let save_body = range_inside_brackets(text, 0..text.len())?;
+    let find_top_level_field = |name: &str| match find_field_value(text, save_body.clone(), name) {
+        // `servers` is an alias of `nodes`.
+        None if name == "nodes" => find_field_value(text, save_body.clone(), "servers"),
+        value => value,
     };
-    let part = match location {
-        SaveProblemLocation::Field(name) => field(name)?,
-        SaveProblemLocation::Element(list, place) => elements(text, field(list)?)?.into_iter().nth(place)?,
-        SaveProblemLocation::Node(id) => node(text, field("nodes")?, id)?,
+
+    let range = match location {
+        SaveProblemLocation::Field(name) => find_top_level_field(name)?,
+        SaveProblemLocation::Element(list_name, index) => {
+            let list = find_top_level_field(list_name)?;
+            split_list(text, list)?.into_iter().nth(index)?
+        }
+        SaveProblemLocation::Node(id) => find_node(text, find_top_level_field("nodes")?, id)?,
     };
-    Some(position(text, part.start))
+    Some(position(text, range.start))
 }
 
-/// Returns the node with this ID, or at this position if nodes have no IDs.
-fn node(text: &str, nodes: Range<usize>, id: NodeId) -> Option<Range<usize>> {
-    let nodes = elements(text, nodes)?;
-    let is_it = |(place, node): &(u64, Range<usize>)| {
-        let named = inside(text, node.clone()).and_then(|fields| field_of(text, fields, "id"));
-        let named = named.and_then(|named| text.get(named)?.trim().parse().ok());
-        named.unwrap_or(*place) == id.number()
-    };
-    (1..).zip(nodes).find(is_it).map(|(_, node)| node)
+/// Returns the byte range of a node within the list `nodes`.
+fn find_node(text: &str, nodes: Range<usize>, id: NodeId) -> Option<Range<usize>> {
+    // A node without an `id` field is numbered by its position in the list.
+    for (default_id, node) in (1..).zip(split_list(text, nodes)?) {
+        let node_id = parse_id_field(text, node.clone()).unwrap_or(default_id);
+        if node_id == id.number() {
+            return Some(node);
+        }
+    }
+    None
 }
 
-/// Returns the value of a field in a struct.
-fn field_of(text: &str, fields: Range<usize>, name: &str) -> Option<Range<usize>> {
-    parts(text, fields).into_iter().find_map(|field| {
-        let rest = text
-            .get(field.clone())?
-            .strip_prefix(name)?
-            .trim_start()
-            .strip_prefix(':')?;
-        let skipped = rest.len() - skip_blank(rest).len();
-        Some(field.end - rest.len() + skipped..field.end)
+/// Returns the `id` field of a node, e.g. 3 for `(id: 3, term: 2)`.
+fn parse_id_field(text: &str, node: Range<usize>) -> Option<u64> {
+    let node_body = range_inside_brackets(text, node)?;
+    let value = find_field_value(text, node_body, "id")?;
+    text.get(value)?.trim().parse().ok()
+}
+
+/// Returns the byte range of a field's value within a struct body such as `id: 3, term: 2`.
+fn find_field_value(text: &str, struct_body: Range<usize>, name: &str) -> Option<Range<usize>> {
+    parts(text, struct_body).into_iter().find_map(|field| {
+        let after_name = text.get(field.clone())?.strip_prefix(name)?;
+        let after_colon = after_name.trim_start().strip_prefix(':')?;
+        let value = skip_blank(after_colon);
+        Some(field.end - value.len()..field.end)
     })
 }
 
-/// Returns the elements of a list.
-fn elements(text: &str, list: Range<usize>) -> Option<Vec<Range<usize>>> {
-    Some(parts(text, inside(text, list)?))
+/// Returns the byte range of each element of a list such as `[1, 2]`.
+fn split_list(text: &str, list: Range<usize>) -> Option<Vec<Range<usize>>> {
+    Some(parts(text, range_inside_brackets(text, list)?))
 }
 
-/// Returns the text between the first and the last bracket.
-fn inside(text: &str, range: Range<usize>) -> Option<Range<usize>> {
-    let part = skip_blank(text.get(range.clone())?);
-    let range = range.end - part.len()..range.end;
-    let open = part.find(['(', '['])?;
-    let close = part.rfind([')', ']'])?;
-    (open < close).then(|| range.start + open + 1..range.start + close)
+/// Narrows `range` to the text between its first opening and its last closing bracket.
+fn range_inside_brackets(text: &str, range: Range<usize>) -> Option<Range<usize>> {
+    // Skip leading comments, which may contain brackets.
+    let value = skip_blank(text.get(range.clone())?);
+    let value_start = range.end - value.len();
+
+    let open = value.find(['(', '['])?;
+    let close = value.rfind([')', ']'])?;
+    if close <= open {
+        return None;
+    }
+    Some(value_start + open + 1..value_start + close)
 }
 
-/// Splits at commas, and removes the blanks before each part.
+/// Splits `text[range]` at the commas outside of brackets, strings and comments. For example,
+/// `1, (2, 3)` has two parts.
+///
+/// Returns byte ranges in `text`, without leading white space and comments. Omits empty parts.
 pub(super) fn parts(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
-    let Some(whole) = text.get(range.clone()) else {
+    let Some(source) = text.get(range.clone()) else {
         return Vec::new();
     };
-    let (mut parts, mut depth, mut start, mut rest) = (Vec::new(), 0_usize, 0, whole);
-    let mut end = |start: usize, end: usize| {
-        let begin = whole.len() - skip_blank(&whole[start..]).len();
-        if begin < end {
-            parts.push(range.start + begin..range.start + end);
+
+    let mut parts = Vec::new();
+    let mut push_part = |start: usize, end: usize| {
+        let content_start = source.len() - skip_blank(&source[start..]).len();
+        if content_start < end {
+            parts.push(range.start + content_start..range.start + end);
         }
     };
-    while let Some(letter) = rest.chars().next() {
-        let here = whole.len() - rest.len();
-        match letter {
-            '(' | '[' | '{' => depth += 1,
-            ')' | ']' | '}' => depth = depth.saturating_sub(1),
-            ',' if depth == 0 => {
-                end(start, here);
-                start = here + 1;
+
+    let mut bracket_depth = 0_usize;
+    let mut part_start = 0;
+    let mut rest = source;
+    while let Some(character) = rest.chars().next() {
+        let offset = source.len() - rest.len();
+        match character {
+            '(' | '[' | '{' => bracket_depth += 1,
+            ')' | ']' | '}' => bracket_depth = bracket_depth.saturating_sub(1),
+            ',' if bracket_depth == 0 => {
+                push_part(part_start, offset);
+                part_start = offset + 1;
             }
             _ => {}
         }
-        rest = past(rest, letter);
+        // This skips a whole string or comment at once.
+        rest = past(rest, character);
     }
-    end(start, whole.len());
+    push_part(part_start, source.len());
     parts
 }
 
@@ -121,7 +145,7 @@ Save(
 )"##;
 
     #[test]
-    fn parts_are_located() {
+    fn locates_fields_list_elements_and_nodes() {
         let expected = [
             (SaveProblemLocation::Field("title"), Some((3, 12))),
             (SaveProblemLocation::Field("notes"), Some((3, 59))),
@@ -135,8 +159,8 @@ Save(
             (SaveProblemLocation::Node(NodeId::new(2)), Some((9, 24))),
             (SaveProblemLocation::Node(NodeId::new(4)), None),
         ];
-        for (location, at) in expected {
-            assert_eq!(locate(TEXT, location), at, "{location:?}");
+        for (location, line_and_column) in expected {
+            assert_eq!(locate(TEXT, location), line_and_column, "{location:?}");
         }
         assert_eq!(
             locate("(nodes: 3)", SaveProblemLocation::Node(NodeId::new(2))),
@@ -156,7 +180,7 @@ Save(
                 locate(&text, location);
             }
         }
-        for odd in [
+        for malformed in [
             "",
             "(",
             ")(",
@@ -166,7 +190,7 @@ Save(
             "(nodes: [/*",
             "(ü: [é], nodes: [ß])",
         ] {
-            locate(odd, SaveProblemLocation::Node(NodeId::new(1)));
+            locate(malformed, SaveProblemLocation::Node(NodeId::new(1)));
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The short form of a run, for share codes.
 //!
-//! Its state is what a person would write into a scene: no messages, timers or disks. Repeating the
-//! past restores these. If that fails, the cluster continues from the outline.
+//! An outline has only the state that a handwritten scene would have: no messages, timers or disks.
+//! Replaying the past restores these. If the replay fails, the cluster continues from the outline.
 
 use raft_play_syntax::past;
 use raft_server::machine::KeyValue;
@@ -12,31 +12,37 @@ use super::{Fingerprint, SaveError, SavedRun, render};
 
 impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
-    pub(super) fn short_text(&self, most: u64) -> Result<String, SaveError> {
+    pub(super) fn render_shortest_text(&self, max_bytes: u64) -> Result<String, SaveError> {
         // Only the key-value store can be rebuilt from an outline.
         if self.machine_vtable.is_custom_machine() {
-            return Ok(without_blanks(&self.text(most)?));
+            return Ok(minify_ron(&self.text(max_bytes)?));
         }
 
-        let text = render::text_of(&outline(self.file()?), None).map_err(SaveError::Unsavable)?;
-        // With broken rules, servers reach states that a scene can't describe.
-        let is_same = Self::parse(&text, "").is_ok_and(|short| short.fingerprint() == self.fingerprint());
-        Ok(without_blanks(&if is_same && self.past.is_some() {
-            text
+        let outline = reduce_to_outline(self.to_save_file()?);
+        let outline_text = render::text_of(&outline, None).map_err(SaveError::Unsavable)?;
+
+        // With broken rules, servers reach states that an outline can't describe.
+        let preserves_state = Self::parse(&outline_text, "")
+            .is_ok_and(|reloaded| reloaded.cluster_fingerprint() == self.cluster_fingerprint());
+
+        // Without a past, nothing could restore the state that the outline omits.
+        if preserves_state && self.past.is_some() {
+            Ok(minify_ron(&outline_text))
         } else {
-            self.text(most)?
-        }))
+            Ok(minify_ron(&self.text(max_bytes)?))
+        }
     }
 
-    fn fingerprint(&self) -> Option<Fingerprint> {
-        let world = World::<KeyValue>::restore(self.save.image.clone(), HostKind::Inline, None);
-        Some(Fingerprint::of(&world.ok()?.snapshot()))
+    /// Returns the fingerprint of the saved cluster, or `None` if it can't be restored.
+    fn cluster_fingerprint(&self) -> Option<Fingerprint> {
+        let mut world = World::<KeyValue>::restore(self.save.image.clone(), HostKind::Inline, None).ok()?;
+        Some(Fingerprint::of(&world.snapshot()))
     }
 }
 
-/// The start of the past has the title and the notes.
-fn outline(file: SaveFile) -> SaveFile {
-    let node = |node: NodeFile| NodeFile {
+/// Keeps only the fields of a node that a handwritten scene would have.
+fn reduce_node_to_outline(node: NodeFile) -> NodeFile {
+    NodeFile {
         state: node.state,
         term: node.term,
         vote: node.vote,
@@ -51,16 +57,29 @@ fn outline(file: SaveFile) -> SaveFile {
         clock: node.clock,
         disk_settings: node.disk_settings,
         ..NodeFile::default()
+    }
+}
+
+/// Drops the state that replaying the past restores. Also drops the title and the notes, because
+/// the start of the past has them.
+fn reduce_to_outline(file: SaveFile) -> SaveFile {
+    let nodes = match file.nodes {
+        NodesFile::Each(nodes) => NodesFile::Each(nodes.into_iter().map(reduce_node_to_outline).collect()),
+        shorthand @ (NodesFile::Count(_) | NodesFile::Typed(_)) => shorthand,
     };
-    let link = |link: LinkFile| LinkFile {
-        last_due: raft_consensus::types::VirtualTime::default(),
-        sent: std::collections::BTreeMap::new(),
-        ..link
-    };
+
+    // Keep the links that were cut or configured, but not their traffic.
     let links = file
         .links
         .into_iter()
-        .filter(|link| link.cut || link.settings.is_some());
+        .filter(|link| link.cut || link.settings.is_some())
+        .map(|link| LinkFile {
+            last_due: raft_consensus::types::VirtualTime::default(),
+            sent: std::collections::BTreeMap::new(),
+            ..link
+        })
+        .collect();
+
     SaveFile {
         version: file.version,
         labels: file.labels,
@@ -70,31 +89,35 @@ fn outline(file: SaveFile) -> SaveFile {
         partition: file.partition,
         violations: file.violations,
         stopped: file.stopped,
-        links: links.map(link).collect(),
+        links,
         founders: file.founders,
         then: file.then,
         solution: file.solution,
         past: file.past,
-        nodes: match file.nodes {
-            NodesFile::Each(nodes) => NodesFile::Each(nodes.into_iter().map(node).collect()),
-            short @ (NodesFile::Count(_) | NodesFile::Typed(_)) => short,
-        },
+        nodes,
         ..SaveFile::default()
     }
 }
 
-/// Removes comments, white space and last commas from RON.
-fn without_blanks(mut rest: &str) -> String {
-    let mut kept = String::new();
-    while let Some(letter) = rest.chars().next() {
-        let after = past(rest, letter);
-        if matches!(letter, ')' | ']') && kept.ends_with(',') {
-            kept.pop();
+/// Removes comments, white space and trailing commas, e.g. `(nodes: 5,)` becomes `(nodes:5)`.
+fn minify_ron(text: &str) -> String {
+    let mut minified = String::new();
+    let mut rest = text;
+    while let Some(first_char) = rest.chars().next() {
+        // A token is a whole string, a whole comment, or a single character.
+        let after_token = past(rest, first_char);
+        let token = &rest[..rest.len() - after_token.len()];
+
+        let is_closing_bracket = matches!(first_char, ')' | ']');
+        if is_closing_bracket && minified.ends_with(',') {
+            minified.pop();
         }
-        if letter != '/' && !letter.is_whitespace() {
-            kept.push_str(&rest[..rest.len() - after.len()]);
+
+        let is_comment = first_char == '/';
+        if !is_comment && !first_char.is_whitespace() {
+            minified.push_str(token);
         }
-        rest = after;
+        rest = after_token;
     }
-    kept
+    minified
 }

@@ -1,7 +1,7 @@
-//! Describes a save for people: its servers, and what was done, in the words of `:`.
+//! Summarizes a save for human readers: its servers, and its commands as typed at the `:` prompt.
 //!
-//! A typed line means something only in a cluster, and its spelling can change. So the data keep the exact
-//! commands, and the description is a comment, which no program reads.
+//! A typed line only has a meaning in a particular cluster, and its syntax can change. So a save
+//! stores the exact commands as data. The summary is a comment, which no program parses.
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::RoleName;
@@ -13,7 +13,7 @@ use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::JoinedCommandPositions;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
-use super::{Save, SaveError, file_of, shipped, take_past};
+use super::{Save, SaveError, check_machine_name, file_of, shipped, take_past};
 use crate::language::RunCommandFormatter;
 use crate::language::typed_logs::LogTableLabels;
 
@@ -29,117 +29,115 @@ const ENTRIES_MAX: usize = 16;
 /// The commands of one typed line. There is at least one.
 type CommandsOfLine<'a> = Vec<&'a TimedCommand>;
 
-/// The facts of a save that people look for.
+/// The data for the summary of a save.
 pub(super) struct SaveOverview<'a> {
     file: &'a SaveFile,
     past: Option<&'a Past>,
     labels: LogTableLabels,
-    /// The lines of the shown branch.
-    lines: Vec<CommandsOfLine<'a>>,
-    /// The number of these that lead to the saved moment.
-    done: usize,
+    history: CommandHistory<'a>,
 }
 
-/// Describes a save in one line: `5 servers: crash 2,3; write x=1`. Errors use `name` for the file.
+/// The commands of the shown branch, grouped into the lines that the user typed.
+struct CommandHistory<'a> {
+    lines: Vec<CommandsOfLine<'a>>,
+    /// The number of lines before the saved moment.
+    executed_count: usize,
+}
+
+/// Summarizes the text of a save in one line, e.g. `5 servers: crash 2,3; write x=1`. `name`
+/// identifies the file in errors.
 ///
-/// It creates no cluster from the save, so it is quicker than opening it.
+/// This creates no cluster from the save, so it is faster than opening it.
 ///
 /// # Errors
 ///
 /// If the text does not have the structure of a save for this state machine.
 pub fn description_of(text: &str, name: &str, vtable: &MachineVtable) -> Result<String, SaveError> {
     let mut file = file_of(text, name)?;
-    vtable
-        .check_name(file.machine.as_deref())
-        .map_err(|error| SaveError::Scene {
-            name: name.to_owned(),
-            place: String::new(),
-            problem: error.to_string(),
-        })?;
+    check_machine_name(&file, name, vtable)?;
 
-    let past = take_past(&mut file, text, name, vtable)?;
-    let past = past.as_ref().map(|(past, pose)| (past, &pose.joined));
-    Ok(SaveOverview::new(&file, past).brief())
+    let past_and_pose = take_past(&mut file, text, name, vtable)?;
+    let past = past_and_pose.as_ref().map(|(past, pose)| (past, &pose.joined));
+    Ok(SaveOverview::new(&file, past).format_one_line_summary())
 }
 
 impl<'a> SaveOverview<'a> {
     pub(super) fn new(file: &'a SaveFile, past: Option<(&'a Past, &JoinedCommandPositions)>) -> Self {
-        let of_solution = || {
-            let commands = file.solution.iter().flat_map(|solution| &solution.commands);
-            let lines: Vec<CommandsOfLine<'_>> = commands.map(|timed| vec![timed]).collect();
-            let done = lines.len();
-            (lines, done)
+        let history = match past {
+            Some((past, joined)) => CommandHistory::from_past(past, joined),
+            None => CommandHistory::from_solution(file),
         };
-        let (lines, done) = past.map_or_else(of_solution, |(past, joined)| lines_of(past, joined));
+        let labels = file.labels.clone().or_else(|| file.nodes.labels());
 
         Self {
             file,
             past: past.map(|(past, _)| past),
-            labels: file
-                .labels
-                .clone()
-                .or_else(|| file.nodes.labels())
-                .unwrap_or_default(),
-            lines,
-            done,
+            labels: labels.unwrap_or_default(),
+            history,
         }
     }
 
-    /// Returns the lines for the top of the file.
-    pub(super) fn comment(&self, save: &Save) -> String {
-        let mut parts = vec![self.cluster(save)];
+    /// Formats the comment for the top of the file: a table of the servers, then the executed,
+    /// later and scheduled commands.
+    pub(super) fn format_file_comment(&self, save: &Save) -> String {
+        let mut paragraphs = vec![self.format_cluster_table(save)];
 
-        let mut unparser = self.unparser();
-        let (done, later) = self.lines.split_at(self.done);
-        let scheduled: Vec<CommandsOfLine<'_>> = save.then.iter().map(|timed| vec![timed]).collect();
-        let is_undone = self.past.is_some_and(|past| past.is_undone);
+        let (executed_lines, later_lines) = self.history.lines.split_at(self.history.executed_count);
+        let scheduled_lines: Vec<CommandsOfLine<'_>> = save.then.iter().map(|timed| vec![timed]).collect();
+        let executed_heading = format!("What was done{}", self.format_start_clause());
+        let later_heading = if self.past.is_some_and(|past| past.is_undone) {
+            "Undone"
+        } else {
+            "After the saved moment"
+        };
+
+        // The sections share one formatter, because it tracks link settings from line to line.
+        let mut formatter = self.new_command_formatter();
         for (heading, lines) in [
-            (format!("What was done{}", self.start()), done),
-            (
-                if is_undone {
-                    "Undone"
-                } else {
-                    "After the saved moment"
-                }
-                .to_owned(),
-                later,
-            ),
-            ("Scheduled".to_owned(), &scheduled[..]),
+            (executed_heading.as_str(), executed_lines),
+            (later_heading, later_lines),
+            ("Scheduled", &scheduled_lines[..]),
         ] {
             if !lines.is_empty() {
-                parts.push(format!("{heading}:\n{}", timetable(&mut unparser, lines)));
+                paragraphs.push(format!("{heading}:\n{}", format_timetable(&mut formatter, lines)));
             }
         }
 
-        let others = self.past.map_or(0, |past| past.branches.len().saturating_sub(1));
-        if others > 0 {
-            parts.push(format!(
-                "`past` has {}, too.",
-                counted(others, "other branch", "other branches")
-            ));
+        let other_branch_count = self.past.map_or(0, |past| past.branches.len().saturating_sub(1));
+        if other_branch_count > 0 {
+            let other_branches = format_count(other_branch_count, "other branch", "other branches");
+            paragraphs.push(format!("`past` has {other_branches}, too."));
         }
-        parts.join("\n\n")
+        paragraphs.join("\n\n")
     }
 
-    /// Returns the title or the servers, and the latest commands.
-    fn brief(&self) -> String {
-        let servers = counted(self.count(), "server", "servers");
-        let title = self.file.title.as_deref().map(one_line);
+    /// Returns e.g. `5 servers: crash 2,3; write x=1`, or `5 servers, S3 leads` if there are no
+    /// commands. A title replaces the description of the servers.
+    fn format_one_line_summary(&self) -> String {
+        let servers = format_count(self.server_count(), "server", "servers");
+        let title = self.file.title.as_deref().map(shorten_to_one_line);
 
-        let (skipped, latest) = spelled(
-            &mut self.unparser(),
-            &self.lines[..self.done],
+        let executed_lines = &self.history.lines[..self.history.executed_count];
+        let latest_lines = format_last_lines(
+            &mut self.new_command_formatter(),
+            executed_lines,
             BRIEF_MAX,
             RunCommandFormatter::line,
         );
-        if latest.is_empty() {
-            return title.unwrap_or_else(|| format!("{servers}{}", self.leader()));
+        if latest_lines.is_empty() {
+            return title.unwrap_or_else(|| format!("{servers}{}", self.format_leader_clause()));
         }
-        let earlier = if skipped > 0 { "… " } else { "" };
-        format!("{}: {earlier}{}", title.unwrap_or(servers), latest.join("; "))
+
+        let has_omitted_lines = latest_lines.len() < executed_lines.len();
+        let ellipsis = if has_omitted_lines { "… " } else { "" };
+        format!(
+            "{}: {ellipsis}{}",
+            title.unwrap_or(servers),
+            latest_lines.join("; ")
+        )
     }
 
-    fn count(&self) -> usize {
+    fn server_count(&self) -> usize {
         match &self.file.nodes {
             NodesFile::Count(count) => usize::try_from(*count).unwrap_or(usize::MAX),
             NodesFile::Each(nodes) => nodes.len(),
@@ -147,222 +145,268 @@ impl<'a> SaveOverview<'a> {
         }
     }
 
-    fn nodes(&self) -> impl Iterator<Item = (NodeId, &NodeFile)> {
+    /// Returns the nodes with their IDs. Empty if the file has only a count or typed logs.
+    fn nodes_with_ids(&self) -> impl Iterator<Item = (NodeId, &NodeFile)> {
         let nodes = match &self.file.nodes {
             NodesFile::Each(nodes) => &nodes[..],
             NodesFile::Count(_) | NodesFile::Typed(_) => &[],
         };
-        let numbered = (1..).map(NodeId::new).zip(nodes);
-        numbered.map(|(place, node)| (node.id.unwrap_or(place), node))
+        let default_ids = (1..).map(NodeId::new);
+        default_ids
+            .zip(nodes)
+            .map(|(default_id, node)| (node.id.unwrap_or(default_id), node))
     }
 
-    /// Returns `, S3 leads`, or an empty text.
-    fn leader(&self) -> String {
-        let leaders = self.nodes().filter(|(_, node)| node.role == RoleName::Leader);
-        let latest = leaders.max_by_key(|(_, node)| node.term);
-        latest.map_or_else(String::new, |(id, _)| {
-            format!(", {} leads", self.labels.shown_names().of(id))
-        })
-    }
-
-    /// Returns a heading, and a row for each server.
-    fn cluster(&self, save: &Save) -> String {
-        let (image, names) = (&save.image, self.labels.shown_names());
-
-        let mut facts = vec![format!(
-            "{} at {} s",
-            counted(self.count(), "server", "servers"),
-            image.now
-        )];
-        if image.partition.len() > 1 {
-            let groups: Vec<String> = image.partition.iter().map(|group| named(group, &names)).collect();
-            facts.push(format!("partitioned into {}", groups.join(" | ")));
+    /// Returns e.g. `, S3 leads` for the leader with the highest term, or an empty string.
+    fn format_leader_clause(&self) -> String {
+        let leaders = self
+            .nodes_with_ids()
+            .filter(|(_, node)| node.role == RoleName::Leader);
+        match leaders.max_by_key(|(_, node)| node.term) {
+            Some((id, _)) => format!(", {} leads", self.labels.shown_names().of(id)),
+            None => String::new(),
         }
-        facts.extend(AnyRule::broken_in(image.settings.rules).map(|rule| format!("{rule} broken")));
+    }
+
+    /// Formats a heading with the number of servers, the time, the partition and the broken rules,
+    /// and below it a row for each server.
+    fn format_cluster_table(&self, save: &Save) -> String {
+        let image = &save.image;
+        let names = self.labels.shown_names();
+
+        let servers = format_count(self.server_count(), "server", "servers");
+        let mut heading_parts = vec![format!("{servers} at {} s", image.now)];
+        if image.partition.len() > 1 {
+            let groups: Vec<String> = image
+                .partition
+                .iter()
+                .map(|group| join_server_names(group, &names))
+                .collect();
+            heading_parts.push(format!("partitioned into {}", groups.join(" | ")));
+        }
+        for rule in AnyRule::broken_in(image.settings.rules) {
+            heading_parts.push(format!("{rule} broken"));
+        }
 
         let rows: Vec<[String; 5]> = self
-            .nodes()
-            .map(|(id, node)| row(names.of(id).to_string(), node))
+            .nodes_with_ids()
+            .map(|(id, node)| format_server_row(names.of(id).to_string(), node))
             .collect();
-        format!("{}:\n{}", facts.join(", "), table(&rows))
+        format!("{}:\n{}", heading_parts.join(", "), format_table(&rows))
     }
 
-    /// Returns the words for the start of the past, after a comma.
-    fn start(&self) -> String {
-        match self.past.map(|past| &past.start) {
-            Some(Some(Begun::Fresh { nodes, seed })) => format!(", from --nodes {nodes} --seed {seed}"),
-            Some(Some(Begun::Shipped(name))) => format!(", from the scene {}", one_line(name)),
-            Some(Some(Begun::Save(_))) => ", from the start in `past`".to_owned(),
-            Some(None) | None => ", from the start of the task".to_owned(),
+    /// Describes where the run started, e.g. `, from the scene figure-8`.
+    fn format_start_clause(&self) -> String {
+        match self.past.and_then(|past| past.start.as_ref()) {
+            Some(Begun::Fresh { nodes, seed }) => format!(", from --nodes {nodes} --seed {seed}"),
+            Some(Begun::Shipped(name)) => format!(", from the scene {}", shorten_to_one_line(name)),
+            Some(Begun::Save(_)) => ", from the start in `past`".to_owned(),
+            None => ", from the start of the task".to_owned(),
         }
     }
 
-    /// Returns an unparser at the start of the past.
-    fn unparser(&self) -> RunCommandFormatter {
-        let unparser = RunCommandFormatter::new(&self.labels.names, self.count() as u64);
-        let sets_link = |timed: &&TimedCommand| matches!(timed.command, Command::Link { .. });
+    /// Creates a formatter that knows the link settings at the start of the run.
+    fn new_command_formatter(&self) -> RunCommandFormatter {
+        let formatter = RunCommandFormatter::new(&self.labels.names, self.server_count() as u64);
 
         match self.past.and_then(|past| past.start.as_ref()) {
-            Some(Begun::Fresh { .. }) => unparser.with_common_link(LinkSettings::default()),
-            Some(Begun::Save(start)) => unparser.with_links_of(&start.image),
-            // Reading a scene takes time, so it is done only if needed.
-            Some(Begun::Shipped(name)) if self.lines.iter().flatten().any(sets_link) => match shipped(name) {
-                Some(Ok(start)) => unparser.with_links_of(&start.image),
-                Some(Err(_)) | None => unparser,
+            Some(Begun::Fresh { .. }) => formatter.with_common_link(LinkSettings::default()),
+            Some(Begun::Save(start)) => formatter.with_links_of(&start.image),
+            // Loading a scene is slow, and only link commands need its settings.
+            Some(Begun::Shipped(name)) if self.history.has_link_command() => match shipped(name) {
+                Some(Ok(start)) => formatter.with_links_of(&start.image),
+                Some(Err(_)) | None => formatter,
             },
-            Some(Begun::Shipped(_)) | None => unparser,
+            Some(Begun::Shipped(_)) | None => formatter,
         }
     }
 }
 
-/// Returns the lines of the shown branch, and the number of those up to the shown moment.
-fn lines_of<'a>(past: &'a Past, joined: &JoinedCommandPositions) -> (Vec<CommandsOfLine<'a>>, usize) {
-    let from = |place: &Position| {
-        past.branches
-            .get(place.branch)?
-            .from
-            .filter(|from| from.branch < place.branch)
+impl<'a> CommandHistory<'a> {
+    /// Returns one line for each command of the file's solution, if it has one.
+    fn from_solution(file: &'a SaveFile) -> Self {
+        let commands = file.solution.iter().flat_map(|solution| &solution.commands);
+        let lines: Vec<CommandsOfLine<'a>> = commands.map(|timed| vec![timed]).collect();
+        Self {
+            executed_count: lines.len(),
+            lines,
+        }
+    }
+
+    /// Groups the commands of the shown branch into the lines that the user typed.
+    fn from_past(past: &'a Past, joined: &JoinedCommandPositions) -> Self {
+        let executed_command_count = past.shown.moment.commands;
+        let mut lines: Vec<CommandsOfLine<'a>> = Vec::new();
+        let mut executed_count = 0;
+
+        for (index, (branch, timed)) in collect_commands_of_shown_branch(past).into_iter().enumerate() {
+            // The user may have stopped in the middle of a line. Split the line at that moment.
+            let continues_line = joined.contains(&(branch, index)) && index != executed_command_count;
+            match lines.last_mut() {
+                Some(line) if continues_line => line.push(timed),
+                Some(_) | None => lines.push(vec![timed]),
+            }
+
+            if index < executed_command_count {
+                executed_count = lines.len();
+            }
+        }
+        Self {
+            lines,
+            executed_count,
+        }
+    }
+
+    fn has_link_command(&self) -> bool {
+        let mut commands = self.lines.iter().flatten();
+        commands.any(|timed| matches!(timed.command, Command::Link { .. }))
+    }
+}
+
+/// Returns all commands from the start of the run to the end of the shown branch. Each comes with
+/// the index of the branch in which it was given.
+fn collect_commands_of_shown_branch(past: &Past) -> Vec<(usize, &TimedCommand)> {
+    // The shown position, then the fork in each ancestor. Indices must decrease, so this ends.
+    let fork_in_parent = |child: &Position| {
+        let fork = past.branches.get(child.branch)?.from;
+        fork.filter(|parent| parent.branch < child.branch)
     };
-    let lineage: Vec<Position> = std::iter::successors(Some(past.shown), from).collect();
+    let ancestry: Vec<Position> = std::iter::successors(Some(past.shown), fork_in_parent).collect();
 
-    // A branch begins with the first commands of the one that it comes from.
-    let mut commands: Vec<(usize, &TimedCommand)> = Vec::new();
-    for (depth, place) in lineage.iter().enumerate().rev() {
-        let own = past
-            .branches
-            .get(place.branch)
-            .into_iter()
-            .flat_map(|branch| &branch.commands);
-        commands.extend(own.map(|timed| (place.branch, timed)));
-        if depth > 0 {
-            commands.truncate(place.moment.commands);
+    // Start at the root. An ancestor contributes only its commands before the fork.
+    let mut commands = Vec::new();
+    for (generation, position) in ancestry.iter().enumerate().rev() {
+        if let Some(branch) = past.branches.get(position.branch) {
+            commands.extend(branch.commands.iter().map(|timed| (position.branch, timed)));
+        }
+
+        let is_ancestor = generation > 0;
+        if is_ancestor {
+            commands.truncate(position.moment.commands);
         }
     }
-
-    let (mut lines, mut done) = (Vec::<CommandsOfLine<'_>>::new(), 0);
-    for (index, (branch, timed)) in commands.into_iter().enumerate() {
-        // The user can have stopped in the middle of a line.
-        let continues = joined.contains(&(branch, index)) && index != past.shown.moment.commands;
-        match lines.last_mut().filter(|_| continues) {
-            Some(line) => line.push(timed),
-            None => lines.push(vec![timed]),
-        }
-        if index < past.shown.moment.commands {
-            done = lines.len();
-        }
-    }
-    (lines, done)
+    commands
 }
 
-/// Spells up to `most` of the last lines. Also returns the number of the others.
-fn spelled(
-    unparser: &mut RunCommandFormatter,
+/// Formats the last `max_lines` lines as the user would type them, e.g. `crash 2,3`.
+fn format_last_lines(
+    formatter: &mut RunCommandFormatter,
     lines: &[CommandsOfLine<'_>],
-    most: usize,
-    spell: fn(&RunCommandFormatter, &[&Command]) -> String,
-) -> (usize, Vec<String>) {
-    let skipped = lines.len().saturating_sub(most);
+    max_lines: usize,
+    format_line: fn(&RunCommandFormatter, &[&Command]) -> String,
+) -> Vec<String> {
+    let omitted_count = lines.len().saturating_sub(max_lines);
     let mut texts = Vec::new();
-    for (place, line) in lines.iter().enumerate() {
+    for (index, line) in lines.iter().enumerate() {
         let commands: Vec<&Command> = line.iter().map(|timed| &timed.command).collect();
-        if place >= skipped {
-            texts.push(one_line(&spell(unparser, &commands)));
+        if index >= omitted_count {
+            texts.push(shorten_to_one_line(&format_line(formatter, &commands)));
         }
+
+        // The formatter tracks link settings, so it must see the omitted commands too.
         for command in commands {
-            unparser.pass(command);
+            formatter.pass(command);
         }
     }
-    (skipped, texts)
+    texts
 }
 
-/// Returns a row for each of the last lines, with its time.
-fn timetable(unparser: &mut RunCommandFormatter, lines: &[CommandsOfLine<'_>]) -> String {
-    let (skipped, texts) = spelled(
-        unparser,
+/// Formats the last [`LINES_MAX`] lines as a table with two columns: the time and the typed line.
+fn format_timetable(formatter: &mut RunCommandFormatter, lines: &[CommandsOfLine<'_>]) -> String {
+    let texts = format_last_lines(
+        formatter,
         lines,
         LINES_MAX,
         RunCommandFormatter::line_with_receiver,
     );
-    let times = lines[skipped..].iter().map(|line| format!("{} s", line[0].at));
-    let earlier = (skipped > 0).then(|| ["…".to_owned(), format!("{skipped} earlier")]);
+    let omitted_count = lines.len() - texts.len();
 
-    let rows = times.zip(texts).map(|(time, text)| [time, text]);
-    table(&earlier.into_iter().chain(rows).collect::<Vec<_>>())
+    let mut rows = Vec::new();
+    if omitted_count > 0 {
+        rows.push(["…".to_owned(), format!("{omitted_count} earlier")]);
+    }
+    for (line, text) in lines[omitted_count..].iter().zip(texts) {
+        rows.push([format!("{} s", line[0].at), text]);
+    }
+    format_table(&rows)
 }
 
-fn row(name: String, node: &NodeFile) -> [String; 5] {
-    let role = match (node.state, node.role) {
-        (Condition::Down, _) => "down",
-        (_, RoleName::Follower) => "follower",
-        (_, RoleName::PreCandidate) => "pre-candidate",
-        (_, RoleName::Candidate) => "candidate",
-        (_, RoleName::Leader) => "leader",
+/// Returns e.g. `["S1", "leader", "term 2", "commit 1", "log terms: 1 2"]`.
+fn format_server_row(name: String, node: &NodeFile) -> [String; 5] {
+    let role = match node.role {
+        RoleName::Follower => "follower",
+        RoleName::PreCandidate => "pre-candidate",
+        RoleName::Candidate => "candidate",
+        RoleName::Leader => "leader",
     };
-    let (role, commit) = match node.state {
-        Condition::Up => (role.to_owned(), format!("commit {}", node.commit)),
-        Condition::Frozen => (format!("frozen {role}"), format!("commit {}", node.commit)),
-        Condition::Down => (role.to_owned(), String::new()),
+    let status = match node.state {
+        Condition::Up => role.to_owned(),
+        Condition::Frozen => format!("frozen {role}"),
+        Condition::Down => "down".to_owned(),
     };
-    [
-        name,
-        role,
-        format!("term {}", node.term.unwrap_or_default()),
-        commit,
-        log_of(node),
-    ]
+    let term = format!("term {}", node.term.unwrap_or_default());
+    let commit = match node.state {
+        Condition::Up | Condition::Frozen => format!("commit {}", node.commit),
+        Condition::Down => String::new(),
+    };
+    [name, status, term, commit, format_log_terms(node)]
 }
 
-/// Returns the terms of the last entries.
-fn log_of(node: &NodeFile) -> String {
-    let base = node.base.or(node.snapshot.as_ref().map(|snapshot| snapshot.last));
-    let skipped = node.log.len().saturating_sub(ENTRIES_MAX);
-    let hidden = base
-        .map_or(0, |base| base.index.number())
-        .saturating_add(skipped as u64);
+/// Lists the terms of the last entries, e.g. `log terms: 1 1 2` or `log terms from index 5: 2 3`.
+fn format_log_terms(node: &NodeFile) -> String {
+    let log_base = node.base.or(node.snapshot.as_ref().map(|snapshot| snapshot.last));
+    let compacted_count = log_base.map_or(0, |base| base.index.number());
+    let omitted_count = node.log.len().saturating_sub(ENTRIES_MAX);
+    let hidden_count = compacted_count.saturating_add(omitted_count as u64);
 
-    let terms: Vec<String> = node.log[skipped..]
+    let terms: Vec<String> = node.log[omitted_count..]
         .iter()
         .map(|entry| entry.term.to_string())
         .collect();
-    match (hidden, terms.join(" ")) {
-        (0, terms) if terms.is_empty() => "no entries".to_owned(),
-        (0, terms) => format!("log terms: {terms}"),
-        (hidden, terms) => format!("log terms from index {}: {terms}", hidden.saturating_add(1)),
+    let terms = terms.join(" ");
+
+    if hidden_count > 0 {
+        format!("log terms from index {}: {terms}", hidden_count.saturating_add(1))
+    } else if terms.is_empty() {
+        "no entries".to_owned()
+    } else {
+        format!("log terms: {terms}")
     }
 }
 
-/// Indents rows, and aligns their columns.
-fn table<const N: usize>(rows: &[[String; N]]) -> String {
-    let width = |column: usize| {
-        rows.iter()
-            .map(|row| row[column].chars().count())
-            .max()
-            .unwrap_or(0)
-    };
-    let widths: [usize; N] = std::array::from_fn(width);
+/// Formats rows as indented lines with left-aligned columns.
+fn format_table<const N: usize>(rows: &[[String; N]]) -> String {
+    let mut column_widths = [0_usize; N];
+    for row in rows {
+        for (width, cell) in column_widths.iter_mut().zip(row) {
+            *width = (*width).max(cell.chars().count());
+        }
+    }
 
-    let line = |row: &[String; N]| {
-        let cells: Vec<String> = row
+    let format_row = |row: &[String; N]| {
+        let padded_cells: Vec<String> = row
             .iter()
-            .zip(widths)
+            .zip(column_widths)
             .map(|(cell, width)| format!("{cell:<width$}"))
             .collect();
-        format!("  {}", cells.join("  "))
+        format!("  {}", padded_cells.join("  "))
     };
-    rows.iter().map(line).collect::<Vec<_>>().join("\n")
+    rows.iter().map(format_row).collect::<Vec<_>>().join("\n")
 }
 
-fn named<'a>(ids: impl IntoIterator<Item = &'a NodeId>, names: &ServerNames) -> String {
+/// Returns e.g. `S1 S2 S3`.
+fn join_server_names<'a>(ids: impl IntoIterator<Item = &'a NodeId>, names: &ServerNames) -> String {
     let words: Vec<String> = ids.into_iter().map(|id| names.of(*id).to_string()).collect();
     words.join(" ")
 }
 
-fn counted(count: usize, one: &str, several: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { several })
+/// Returns e.g. `1 server` or `5 servers`.
+fn format_count(count: usize, singular: &str, plural: &str) -> String {
+    format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
-/// Shortens a user's text, and keeps it from ending the comment that it is in.
-fn one_line(text: &str) -> String {
+/// Shortens a user's text, and replaces its line breaks, which would end the surrounding comment.
+fn shorten_to_one_line(text: &str) -> String {
     let mut line: String = text.chars().take(LINE_CHARS).collect();
     if line.len() < text.len() {
         line.push('…');

@@ -1,7 +1,7 @@
 //! The past of a saved cluster: its start, and the commands of all branches.
 //!
-//! A run depends only on these, so repeating it brings back the Story and time travel. A later
-//! simulator can lead to another run. So a past is always stored with the state that it led to.
+//! A run depends only on these, so replaying it restores the Story panel and time travel. A later
+//! simulator may produce another run. So a past is always stored with the state that it led to.
 
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Moment, TimedCommand};
@@ -11,7 +11,7 @@ use super::script::Script;
 use super::{Fingerprint, Save, shipped};
 use crate::language::typed_logs::LogTableLabels;
 
-/// The content of saves, share codes and unfinished homework: a state, and the way to it.
+/// A cluster state and its history. Saves, share codes and unfinished homework all contain one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SavedRun {
@@ -27,7 +27,7 @@ pub struct SavedRun {
     pub(crate) machine_vtable: &'static MachineVtable,
 }
 
-/// The state of the screen that is no part of the run.
+/// The state of the screen that is not part of the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Pose {
@@ -35,7 +35,7 @@ pub struct Pose {
     pub is_running: bool,
     /// The positions that redo returns to, newest last.
     pub redo: Vec<Position>,
-    /// The commands that undo takes back together with the one before.
+    /// The commands that are undone together with the command before them.
     pub(crate) joined: JoinedCommandPositions,
 }
 
@@ -49,7 +49,7 @@ pub enum Begun {
         /// Seed of all random values.
         seed: u64,
     },
-    /// A save that is part of the program, by its name. An earlier revision is named as `figure-8@1`.
+    /// A built-in scene, by its name. An earlier revision has a name such as `figure-8@1`.
     Shipped(String),
     /// Any other save.
     Save(Box<Save>),
@@ -57,8 +57,8 @@ pub enum Begun {
 
 /// A run with all its branches.
 ///
-/// Invariant: there is a first branch, each other one begins in an earlier one, and each position
-/// names one of them.
+/// Invariant: there is at least one branch. Every later branch forks from a branch with a lower
+/// index, and every position refers to an existing branch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Past {
     /// `None` for the start of the task that the save is a solution of.
@@ -108,17 +108,18 @@ pub struct PastBranch {
 }
 
 impl Begun {
-    /// Returns the starting point for a save that was loaded by a name.
+    /// Returns the starting point for a save that was loaded as `name`. If the save equals the
+    /// built-in scene with that name, only the name is stored.
     pub fn of(name: &str, save: &Save) -> Self {
         match shipped(name) {
-            Some(Ok(known)) if known == *save => Self::Shipped(name.to_owned()),
+            Some(Ok(scene)) if scene == *save => Self::Shipped(name.to_owned()),
             Some(_) | None => Self::Save(Box::new(save.clone())),
         }
     }
 }
 
 impl SavedRun {
-    /// Returns a state with the past that led to it.
+    /// Creates a paused run of the key-value store from a state and the past that led to it.
     pub const fn new(save: Save, past: Option<Past>) -> Self {
         let pose = Pose {
             is_running: false,
@@ -136,22 +137,18 @@ impl SavedRun {
 }
 
 impl From<Save> for SavedRun {
-    /// A solution that ends at the saved moment is the past of its save.
+    /// If the save has a solution that ends at the saved moment, that solution becomes the past.
     fn from(save: Save) -> Self {
-        let solution = save
-            .solution
-            .as_deref()
-            .filter(|solution| solution.until == Some(save.image.now));
-        let past = solution.map(|solution| {
+        if let Some(solution) = &save.solution
+            && solution.until == Some(save.image.now)
+        {
+            // A script without `after` includes all events at its end time.
+            let event_count = solution.after.unwrap_or(u32::MAX);
             let mut past = Past::new(None);
-            past.extend(
-                solution.commands.clone(),
-                save.image.now,
-                solution.after.unwrap_or(u32::MAX),
-            );
-            past
-        });
-        Self::new(save, past)
+            past.extend(solution.commands.clone(), save.image.now, event_count);
+            return Self::new(save, Some(past));
+        }
+        Self::new(save, None)
     }
 }
 
@@ -159,39 +156,33 @@ impl SavedRun {
     /// True if replacing `other` with this run loses no command and no answer.
     #[doc(hidden)]
     pub fn contains(&self, other: &Self) -> bool {
-        let task = |run: &Self| {
-            run.save
-                .solution
-                .as_deref()
-                .map(|solution| (solution.task.clone(), solution.student.clone()))
+        let Some(past) = &self.past else {
+            return self == other;
         };
-        match (&self.past, &other.past) {
-            (Some(own), Some(past)) => {
-                let mut pairs = own.branches.iter().zip(&past.branches);
-                (&own.start, task(self)) == (&past.start, task(other))
-                    && own.branches.len() >= past.branches.len()
-                    && pairs.all(|(own, other)| {
-                        own.from == other.from && own.commands.starts_with(&other.commands)
-                    })
-            }
-            (
-                Some(Past {
-                    start: Some(Begun::Save(start)),
-                    ..
-                }),
-                None,
-            ) => **start == other.save,
-            (_, _) => self == other,
-        }
+        let Some(other_past) = &other.past else {
+            // `other` is only a state. This run contains it if it started from that state.
+            return matches!(&past.start, Some(Begun::Save(start)) if **start == other.save);
+        };
+
+        past.start == other_past.start
+            && self.task_and_student() == other.task_and_student()
+            && past.has_all_commands_of(other_past)
     }
 
-    /// True if the run is only a new cluster, a scene or a task, without a command.
+    /// Returns the names of the task and of the student, if the run is a solution.
+    fn task_and_student(&self) -> Option<(Option<&str>, Option<&str>)> {
+        let solution = self.save.solution.as_deref()?;
+        Some((solution.task.as_deref(), solution.student.as_deref()))
+    }
+
+    /// True if the run is only a new cluster, a built-in scene or a task, without any command.
     #[doc(hidden)]
     pub fn is_unchanged(&self) -> bool {
-        self.past.as_ref().is_some_and(|past| {
-            !matches!(past.start, Some(Begun::Save(_)))
-                && past.branches.iter().all(|branch| branch.commands.is_empty())
-        })
+        let Some(past) = &self.past else {
+            return false;
+        };
+        let starts_from_custom_save = matches!(past.start, Some(Begun::Save(_)));
+        !starts_from_custom_save && past.branches.iter().all(|branch| branch.commands.is_empty())
     }
 }
 
@@ -216,23 +207,36 @@ impl Past {
         }
     }
 
-    /// Continues from the shown moment with these commands, up to `after` events at the time `at`. Events
-    /// count from the shown moment, as in a world that was restored there.
+    /// Appends `commands` at the shown moment, and shows the new end: `end_time`, after
+    /// `events_at_end` events of that time. Forks a new branch if the shown moment is in the
+    /// middle of a branch.
+    ///
+    /// The event counts in the arguments start at the shown moment, as in a world that was restored
+    /// there.
     #[doc(hidden)]
     pub fn extend(
         &mut self,
         commands: Vec<TimedCommand>,
-        at: raft_consensus::types::VirtualTime,
-        after: u32,
+        end_time: raft_consensus::types::VirtualTime,
+        events_at_end: u32,
     ) {
-        let here = self.shown.moment;
-        let counted = |at, after: u32| after.saturating_add(if at == here.at { here.after } else { 0 });
-        let end = Moment {
-            at,
-            after: counted(at, after),
-            commands: here.commands + commands.len(),
+        // A past counts all events of an instant, including those before the shown moment.
+        let shown_moment = self.shown.moment;
+        let to_absolute_event_count = |time, event_count: u32| {
+            if time == shown_moment.at {
+                event_count.saturating_add(shown_moment.after)
+            } else {
+                event_count
+            }
         };
-        if here < self.branches[self.shown.branch].end {
+        let end = Moment {
+            at: end_time,
+            after: to_absolute_event_count(end_time, events_at_end),
+            commands: shown_moment.commands + commands.len(),
+        };
+
+        let is_before_branch_end = shown_moment < self.branches[self.shown.branch].end;
+        if is_before_branch_end {
             self.branches.push(PastBranch {
                 from: Some(self.shown),
                 commands: Vec::new(),
@@ -241,26 +245,44 @@ impl Past {
             });
             self.shown.branch = self.branches.len() - 1;
         }
+
         let branch = &mut self.branches[self.shown.branch];
-        branch
-            .commands
-            .extend(commands.into_iter().map(|timed| TimedCommand {
-                after: counted(timed.at, timed.after),
-                ..timed
-            }));
-        (branch.end, branch.reached, self.shown.moment, self.is_undone) = (end, None, end, false);
+        for timed in commands {
+            let after = to_absolute_event_count(timed.at, timed.after);
+            branch.commands.push(TimedCommand { after, ..timed });
+        }
+        branch.end = end;
+        branch.reached = None;
+
+        self.shown.moment = end;
+        self.is_undone = false;
     }
 
-    /// Returns the way to the shown moment.
+    /// True if each branch of `other` is a prefix of the branch with the same index in this past.
+    fn has_all_commands_of(&self, other: &Self) -> bool {
+        if self.branches.len() < other.branches.len() {
+            return false;
+        }
+        let mut branch_pairs = self.branches.iter().zip(&other.branches);
+        branch_pairs.all(|(branch, other_branch)| {
+            branch.from == other_branch.from && branch.commands.starts_with(&other_branch.commands)
+        })
+    }
+
+    /// Returns a script that replays the run from its start to the shown moment.
     #[doc(hidden)]
     pub fn script(&self) -> Script {
-        let mut line: Vec<Position> =
+        // The shown position, then the fork in each ancestor branch.
+        let ancestry: Vec<Position> =
             std::iter::successors(Some(self.shown), |position| self.branches[position.branch].from).collect();
+
+        // Start at the root, and follow each branch up to its position.
         let mut commands = Vec::new();
-        while let Some(Position { branch, moment }) = line.pop() {
-            commands.extend_from_slice(&self.branches[branch].commands);
-            commands.truncate(moment.commands);
+        for position in ancestry.iter().rev() {
+            commands.extend_from_slice(&self.branches[position.branch].commands);
+            commands.truncate(position.moment.commands);
         }
+
         Script {
             until: Some(self.shown.moment.at),
             after: Some(self.shown.moment.after),

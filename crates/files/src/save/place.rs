@@ -2,8 +2,8 @@
 //!
 //! The text is written to a temporary file and synced. Then the file is renamed, and the folder is
 //! synced. So there is always a complete file, either the previous or the new one. The steps work
-//! with any [`Folder`]. The program uses the file system's. `tests/crash_points` uses one that
-//! loses what a disk can lose in a power failure.
+//! with any [`Folder`]. The program uses [`RealFolder`]. `tests/crash_points` uses a fake that
+//! simulates power failures.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -16,7 +16,7 @@ use tempfile::NamedTempFile;
 
 use super::Overwrite;
 
-/// The first folder whose file system can't sync. The command line warns of it once, when it ends.
+/// The first folder whose file system can't sync. The command line warns about it once, on exit.
 #[doc(hidden)]
 pub static UNSYNCED: OnceLock<PathBuf> = OnceLock::new();
 
@@ -53,7 +53,7 @@ pub trait Folder {
     fn discard(&mut self, file: Self::Temporary);
 }
 
-/// Writes a file atomically.
+/// Writes `text` to the file `name` in `folder`, atomically.
 ///
 /// # Errors
 ///
@@ -64,16 +64,20 @@ pub fn put<F: Folder>(folder: &mut F, name: &OsStr, text: &str, overwrite: Overw
     if overwrite == Overwrite::Ask && folder.has(name) {
         return Err(ErrorKind::AlreadyExists.into());
     }
-    let mut file = folder.create()?;
-    let written = folder
-        .write(&mut file, text.as_bytes())
-        .and_then(|()| folder.sync(&mut file));
-    let named = match written {
-        Ok(()) => folder.rename(file, name, overwrite),
-        Err(error) => Err((error, file)),
-    };
-    if let Err((error, file)) = named {
-        folder.discard(file);
+
+    // The content must be durable before the rename, or a power failure could leave a partial file.
+    let mut temporary_file = folder.create()?;
+    let write_result = folder
+        .write(&mut temporary_file, text.as_bytes())
+        .and_then(|()| folder.sync(&mut temporary_file));
+    if let Err(error) = write_result {
+        folder.discard(temporary_file);
+        return Err(error);
+    }
+
+    let rename_result = folder.rename(temporary_file, name, overwrite);
+    if let Err((error, temporary_file)) = rename_result {
+        folder.discard(temporary_file);
         return Err(error);
     }
     folder.sync_names()
@@ -96,16 +100,16 @@ impl RealFolder {
     }
 }
 
-/// Replaces a file that need not survive a power failure, and creates its folder.
+/// Replaces a file atomically, but without syncing, so it may not survive a power failure. Creates
+/// the file's folder if it is missing.
 #[doc(hidden)]
 pub fn put_unsynced(path: &Path, text: &str) -> io::Result<()> {
-    let (folder, name) = path
-        .parent()
-        .zip(path.file_name())
-        .ok_or(ErrorKind::InvalidInput)?;
-    fs::create_dir_all(folder)?;
+    let folder_path = path.parent().ok_or(ErrorKind::InvalidInput)?;
+    let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
+    fs::create_dir_all(folder_path)?;
+
     let mut folder = RealFolder {
-        path: folder.into(),
+        path: folder_path.into(),
         syncing: Syncing::Never,
     };
     put(&mut folder, name, text, Overwrite::Replace)
@@ -119,7 +123,7 @@ impl Folder for RealFolder {
     }
 
     fn create(&mut self) -> io::Result<NamedTempFile> {
-        // Errors of `tempfile_in` name the temporary file, but the user has named another one.
+        // `tempfile_in` would put the temporary name into errors, which means nothing to the user.
         tempfile::Builder::new()
             .prefix(".raft-play-")
             .suffix(".tmp")
@@ -131,7 +135,8 @@ impl Folder for RealFolder {
     }
 
     fn sync(&mut self, file: &mut NamedTempFile) -> io::Result<()> {
-        if !self.syncing.file(file.as_file())? && self.syncing != Syncing::Never {
+        let was_synced = self.syncing.file(file.as_file())?;
+        if !was_synced && self.syncing != Syncing::Never {
             UNSYNCED.get_or_init(|| self.path.clone());
         }
         Ok(())
@@ -144,19 +149,26 @@ impl Folder for RealFolder {
         overwrite: Overwrite,
     ) -> Result<(), (io::Error, NamedTempFile)> {
         let path = self.path.join(name);
-        if let Some(replaced) = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_file) {
-            // Some file systems have no modes.
-            let _ = file.as_file().set_permissions(replaced.permissions());
+
+        // Keep the permissions of the replaced file. Ignore errors: some file systems have none.
+        if let Ok(old_metadata) = fs::symlink_metadata(&path)
+            && old_metadata.is_file()
+        {
+            let _ = file.as_file().set_permissions(old_metadata.permissions());
         }
-        let named = match overwrite {
+
+        let result = match overwrite {
             Overwrite::Ask => match file.persist_noclobber(&path) {
-                // Some network shares and USB sticks can only rename without this check.
-                Err(refused) if !self.has(name) => refused.file.persist(path),
-                named => named,
+                // Some network shares and USB sticks only support a plain rename.
+                Err(failure) if !self.has(name) => failure.file.persist(path),
+                result => result,
             },
             Overwrite::Replace => file.persist(path),
         };
-        named.map(drop).map_err(|refused| (refused.error, refused.file))
+        match result {
+            Ok(_) => Ok(()),
+            Err(failure) => Err((failure.error, failure.file)),
+        }
     }
 
     fn sync_names(&mut self) -> io::Result<()> {

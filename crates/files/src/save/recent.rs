@@ -9,55 +9,68 @@ use super::shelf::Shelf;
 use super::text::read_text;
 
 /// Number of files that count as recent. The others are still found by their names.
-const MOST: usize = 10;
+const RECENT_FILE_COUNT: usize = 10;
 /// Maximum size of the list, in bytes. That is enough for tens of thousands of paths.
 const BYTES_MAX: u64 = 4 << 20;
-const FILE: &str = "recent";
+const LIST_FILE_NAME: &str = "recent";
 
 impl Shelf {
-    /// Returns the latest existing files in the list, the latest first.
+    /// Returns the most recently used files that still exist, newest first.
     pub fn recent(&self) -> Vec<PathBuf> {
-        self.known()
+        self.read_remembered_paths()
             .into_iter()
             .filter(|path| path.is_file())
-            .take(MOST)
+            .take(RECENT_FILE_COUNT)
             .collect()
     }
 
-    /// Returns the whole list, the latest first. A missing file stays in it, because its drive can return.
-    pub(super) fn known(&self) -> Vec<PathBuf> {
-        let text = self
-            .recent_file()
-            .and_then(|file| read_text(&file, BYTES_MAX).ok());
-        let paths = text.iter().flat_map(|text| text.lines()).map(PathBuf::from);
-        paths.filter(|path| path.is_absolute()).collect()
+    /// Returns the whole list, newest first. Missing files stay in the list, because their drive
+    /// may be connected again.
+    pub(super) fn read_remembered_paths(&self) -> Vec<PathBuf> {
+        let Some(list_path) = self.recent_list_path() else {
+            return Vec::new();
+        };
+        let Ok(text) = read_text(&list_path, BYTES_MAX) else {
+            return Vec::new();
+        };
+        text.lines()
+            .map(PathBuf::from)
+            .filter(|path| path.is_absolute())
+            .collect()
     }
 
-    /// Adds a file at the beginning of the list.
+    /// Puts `path` at the top of the list of recent files. Ignores all errors.
     pub fn remember(&self, path: &Path) {
-        let Some(file) = self.recent_file() else { return };
+        let Some(list_path) = self.recent_list_path() else {
+            return;
+        };
         let Ok(path) = std::path::absolute(path) else {
             return;
         };
+
         // Each line is a path, so a path with a line break can't be stored.
-        let is_line = |path: &Path| path.to_str().is_some_and(|text| !text.contains(char::is_control));
-        if !is_line(&path) {
+        let fits_on_one_line = path.to_str().is_some_and(|text| !text.contains(char::is_control));
+        if !fits_on_one_line {
             return;
         }
 
+        // The older paths follow, as many as fit into the size limit.
         let mut text = format!("{}\n", path.display());
-        for other in self.known().iter().filter(|other| **other != path) {
-            let line = format!("{}\n", other.display());
+        for older_path in self.read_remembered_paths() {
+            if older_path == path {
+                continue;
+            }
+            let line = format!("{}\n", older_path.display());
             if (text.len() + line.len()) as u64 > BYTES_MAX {
                 break;
             }
             text.push_str(&line);
         }
-        let _ = put_unsynced(&file, &text);
+        let _ = put_unsynced(&list_path, &text);
     }
 
-    fn recent_file(&self) -> Option<PathBuf> {
-        Some(self.last()?.with_file_name(FILE))
+    fn recent_list_path(&self) -> Option<PathBuf> {
+        Some(self.last_save_path()?.with_file_name(LIST_FILE_NAME))
     }
 }
 
@@ -67,9 +80,12 @@ mod tests {
 
     #[test]
     fn each_save_is_found_by_its_name_from_another_folder() {
-        let [home, elsewhere] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-        let [here, there] = [&home, &elsewhere]
-            .map(|folder| Shelf::new(folder.path(), Some(home.path().join("state/last.ron"))));
+        let home = tempfile::tempdir().unwrap();
+        let elsewhere = tempfile::tempdir().unwrap();
+        let last_path = home.path().join("state/last.ron");
+        let here = Shelf::new(home.path(), Some(last_path.clone()));
+        let there = Shelf::new(elsewhere.path(), Some(last_path));
+
         let longest = "語".repeat(64);
         let names = ["übung", "выборы 2", "परीक्षा", &longest].map(str::to_owned);
         let names: Vec<String> = names
@@ -89,7 +105,7 @@ mod tests {
             assert!(
                 listed
                     .iter()
-                    .any(|own| own.name.ends_with(&format!("{name}.ron"))),
+                    .any(|entry| entry.name.ends_with(&format!("{name}.ron"))),
                 "{name}"
             );
         }
@@ -116,14 +132,17 @@ mod tests {
         let recent = shelf.recent();
         assert_eq!(
             (recent.len(), &recent[0], &recent[1]),
-            (MOST, &files[8], &files[11])
+            (RECENT_FILE_COUNT, &files[8], &files[11])
         );
+
         std::fs::remove_file(&files[11]).unwrap();
         assert_eq!(shelf.recent()[1], files[10], "deleted files are not listed");
+
         shelf.remember(&folder.path().join("a\nb.ron"));
-        assert_eq!(shelf.known().len(), files.len());
-        let nowhere = Shelf::new(folder.path(), None);
-        nowhere.remember(&files[0]);
-        assert_eq!(nowhere.recent(), Vec::<PathBuf>::new());
+        assert_eq!(shelf.read_remembered_paths().len(), files.len());
+
+        let shelf_without_state = Shelf::new(folder.path(), None);
+        shelf_without_state.remember(&files[0]);
+        assert_eq!(shelf_without_state.recent(), Vec::<PathBuf>::new());
     }
 }

@@ -1,21 +1,23 @@
 //! Revisions of the included scenes and tasks.
 //!
-//! Links and solutions name a scene or a task, and do not contain it. So an edit makes a new revision,
-//! and the earlier text moves to `assets/revisions`. The name `figure-8@1` means one revision.
+//! Links and solutions refer to a scene or a task by name, and do not contain it. So an edit makes
+//! a new revision, and the earlier text moves to `assets/revisions`. A name such as `figure-8@1`
+//! refers to one revision.
 //!
-//! `digests.txt` there protects each revision against edits. A new scene is not in it, and can change freely,
-//! because no link names it yet. `tools/long-tests` asks for its line before a release.
+//! `digests.txt` in that folder protects each revision against edits. A new scene has no digest and
+//! can change freely, because no link refers to it yet. `tools/long-tests` requires its digest
+//! before a release.
 
-/// The revision of the first release, whose files name none.
+/// The revision that files of the first release imply. They do not state one.
 pub(crate) const FIRST: u32 = 1;
-/// The revision of the second release, whose files name none either. New scenes begin with it.
+/// The revision that files of the second release imply. New scenes also begin with it.
 pub const SECOND: u32 = 2;
 
 /// The included files of one kind.
 pub struct Included {
-    /// Names and today's texts.
+    /// The name and the latest text of each file.
     pub(crate) current: &'static [(&'static str, &'static str)],
-    /// Names, revisions and texts, see [`earlier`].
+    /// The name, revision and text of each earlier revision. Built with [`earlier`].
     pub(crate) earlier: &'static [(&'static str, u32, &'static str)],
 }
 
@@ -32,64 +34,88 @@ macro_rules! earlier {
 pub(crate) use earlier;
 
 impl Included {
-    /// Returns the name without a revision, and the revision that it means.
+    /// Splits a name such as `figure-8@1` into `figure-8` and 1. A name without a revision means
+    /// the latest one.
     pub fn split<'a>(&self, name: &'a str) -> (&'a str, u32) {
-        let pinned = name.split_once('@');
-        let pinned = pinned.and_then(|(name, revision)| Some((name, revision.parse().ok()?)));
-        pinned.unwrap_or_else(|| (name, self.latest(name)))
+        if let Some((base_name, suffix)) = name.split_once('@')
+            && let Ok(revision) = suffix.parse()
+        {
+            return (base_name, revision);
+        }
+        (name, self.latest_revision(name))
     }
 
-    /// Returns the name that means the same revision in all later versions.
+    /// Returns the name with an explicit revision, e.g. `figure-8@1`, which later builds resolve to
+    /// the same text.
     pub(crate) fn pinned(&self, name: &str) -> String {
-        let (name, revision) = self.split(name);
-        format!("{name}@{revision}")
+        let (base_name, revision) = self.split(name);
+        format!("{base_name}@{revision}")
     }
 
-    /// Returns the shortest name of a revision.
+    /// Returns the shortest name of a revision: e.g. `figure-8` for the latest one, and
+    /// `figure-8@1` for an earlier one.
     pub fn name_of(&self, name: &str, revision: u32) -> String {
-        if revision == self.latest(name) {
+        if revision == self.latest_revision(name) {
             name.to_owned()
         } else {
             format!("{name}@{revision}")
         }
     }
 
-    /// Returns the text for a name with or without a revision.
+    /// Returns the text for a name such as `figure-8` or `figure-8@1`.
     pub(crate) fn text(&self, name: &str) -> Option<&'static str> {
-        let (name, revision) = self.split(name);
-        let current = self
+        let (base_name, revision) = self.split(name);
+        if revision != self.latest_revision(base_name) {
+            return self.find_earlier_text(base_name, revision);
+        }
+        let (_, text) = self
             .current
             .iter()
-            .map(|&(name, text)| (name, self.latest(name), text));
-        let mut all = current.chain(self.earlier.iter().copied());
-        all.find(|file| (file.0, file.1) == (name, revision))
-            .map(|file| file.2)
+            .find(|(file_name, _)| *file_name == base_name)?;
+        Some(text)
     }
 
-    /// Returns the revision that has the text of this one. Many files were equal in the first two.
+    /// Returns the revision under which the text of `revision` is stored.
+    ///
+    /// Many files were equal in the first two revisions. Those are stored only as the second.
     pub(crate) fn stored(&self, name: &str, revision: u32) -> u32 {
-        let is_stored = self
-            .earlier
-            .iter()
-            .any(|file| (file.0, file.1) == (name, revision));
-        if revision == FIRST && !is_stored {
+        if revision == FIRST && self.find_earlier_text(name, FIRST).is_none() {
             SECOND
         } else {
             revision
         }
     }
 
-    fn latest(&self, name: &str) -> u32 {
-        let earlier = self.earlier.iter().filter(|file| file.0 == name);
-        earlier.map(|file| file.1 + 1).fold(SECOND, u32::max)
+    fn find_earlier_text(&self, name: &str, revision: u32) -> Option<&'static str> {
+        let (_, _, text) = self
+            .earlier
+            .iter()
+            .find(|&&(file_name, file_revision, _)| file_name == name && file_revision == revision)?;
+        Some(text)
     }
 
-    /// Returns a line with the digest of each revision.
+    /// Returns the revision of the current text: one above the newest earlier revision, and at
+    /// least [`SECOND`].
+    fn latest_revision(&self, name: &str) -> u32 {
+        let mut latest = SECOND;
+        for &(file_name, earlier_revision, _) in self.earlier {
+            if file_name == name {
+                latest = latest.max(earlier_revision + 1);
+            }
+        }
+        latest
+    }
+
+    /// Returns the expected lines of `digests.txt`: the name and the digest of each revision.
     #[cfg(test)]
-    fn digests(&self) -> Vec<String> {
-        let current = self.current.iter().map(|file| self.pinned(file.0));
-        let names = current.chain(self.earlier.iter().map(|file| self.name_of(file.0, file.1)));
-        names
+    fn compute_digest_lines(&self) -> Vec<String> {
+        let current_names = self.current.iter().map(|(name, _)| self.pinned(name));
+        let earlier_names = self
+            .earlier
+            .iter()
+            .map(|&(name, revision, _)| self.name_of(name, revision));
+        current_names
+            .chain(earlier_names)
             .map(|name| format!("{name} {:032x}", crate::digest::digest(self.text(&name).unwrap())))
             .collect()
     }
@@ -102,23 +128,24 @@ const DIGESTS: &str = crate::included!("assets/revisions/digests.txt");
 /// True if a revision of this scene has a digest, so that links can rely on the scene.
 #[cfg(test)]
 pub(crate) fn is_protected(scene: &str) -> bool {
-    DIGESTS.lines().any(|line| name_in(line) == scene)
+    DIGESTS.lines().any(|line| name_in_digest_line(line) == scene)
 }
 
+/// Returns e.g. `figure-8` for a line that begins with `figure-8@1`.
 #[cfg(test)]
-fn name_in(line: &str) -> &str {
+fn name_in_digest_line(line: &str) -> &str {
     line.split_once('@').map_or(line, |(name, _)| name)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{DIGESTS, is_protected, name_in};
+    use super::{DIGESTS, is_protected, name_in_digest_line};
     use crate::save::SCENES;
     use crate::teaching::homework::TASKS;
 
     #[track_caller]
-    fn assert_stored(mut lines: Vec<String>) {
-        lines.retain(|line| DIGESTS.lines().all(|stored| stored != line));
+    fn assert_digests_are_stored(mut lines: Vec<String>) {
+        lines.retain(|line| DIGESTS.lines().all(|stored_line| stored_line != line));
         assert!(
             lines.is_empty(),
             "add to assets/revisions/digests.txt:\n{}",
@@ -128,23 +155,23 @@ mod tests {
 
     #[test]
     fn revisions_never_change() {
-        let mut scenes = SCENES.digests();
-        scenes.retain(|line| is_protected(name_in(line)));
-        let found = [scenes, TASKS.digests()].concat();
+        let mut scene_lines = SCENES.compute_digest_lines();
+        scene_lines.retain(|line| is_protected(name_in_digest_line(line)));
+        let actual_lines = [scene_lines, TASKS.compute_digest_lines()].concat();
 
-        let is_changed = |stored: &&str| found.iter().all(|line| line != stored);
+        let is_changed = |stored_line: &&str| actual_lines.iter().all(|line| line != stored_line);
         let changed: Vec<_> = DIGESTS.lines().filter(is_changed).collect();
         assert!(
             changed.is_empty(),
             "make a new revision, see CONTRIBUTING.md: {changed:?}"
         );
 
-        assert_stored(found);
+        assert_digests_are_stored(actual_lines);
     }
 
     #[test]
     #[ignore = "only a release must protect its new scenes"]
     fn a_release_protects_every_scene() {
-        assert_stored(SCENES.digests());
+        assert_digests_are_stored(SCENES.compute_digest_lines());
     }
 }

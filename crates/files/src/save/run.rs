@@ -1,21 +1,21 @@
-//! The state machine of a [`SavedRun`] or a [`Shelf`], and the labels of typed logs. Their released methods
-//! know neither.
+//! Accessors for fields that the released API of [`SavedRun`] and [`Shelf`] does not expose: the
+//! state machine, and the labels of typed logs.
 //!
-//! A run that was read has the state machine of its reader. A run from a released constructor has the
-//! key-value store. Writers take the state machine from the run.
+//! A parsed run has the state machine that its parser was given. A run from a released constructor
+//! has the key-value store. Writers take the state machine from the run.
 
 use raft_simulator::__private::MachineVtable;
 
-use super::{BYTES_MAX, SaveError, SavedRun, Shelf, check_length};
+use super::{BYTES_MAX, SaveError, SavedRun, Shelf, check_text_size};
 use crate::language::typed_logs::LogTableLabels;
 
-/// Like [`SavedRun::parse`], for a save of this state machine.
+/// Like [`SavedRun::parse`], for a save of any state machine.
 pub fn parse_run(text: &str, name: &str, vtable: &'static MachineVtable) -> Result<SavedRun, SaveError> {
-    check_length(text.len() as u64, name, BYTES_MAX)?;
-    SavedRun::parse_any(text, name, vtable)
+    check_text_size(text, name, BYTES_MAX)?;
+    SavedRun::parse_without_size_limit(text, name, vtable)
 }
 
-/// Returns a run as one of this state machine.
+/// Returns `run` with its state machine replaced.
 #[must_use]
 pub fn with_machine(run: SavedRun, vtable: &'static MachineVtable) -> SavedRun {
     SavedRun {
@@ -29,7 +29,7 @@ pub const fn machine_of(run: &SavedRun) -> &'static MachineVtable {
     run.machine_vtable
 }
 
-/// Returns a run with the labels of typed logs, or without any.
+/// Returns `run` with its labels replaced. `None` removes them.
 #[must_use]
 pub fn labelled(run: SavedRun, labels: Option<LogTableLabels>) -> SavedRun {
     SavedRun { labels, ..run }
@@ -40,7 +40,7 @@ pub const fn labels_in(run: &SavedRun) -> Option<&LogTableLabels> {
     run.labels.as_ref()
 }
 
-/// Returns a shelf for the saves of this state machine.
+/// Returns `shelf`, configured to read and write the saves of this state machine.
 #[must_use]
 pub fn playing(mut shelf: Shelf, vtable: &'static MachineVtable) -> Shelf {
     shelf.machine_vtable = vtable;

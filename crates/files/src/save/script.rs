@@ -16,8 +16,9 @@
 //! events of that time. `after` states that a command comes after a number of these events:
 //! `(at: 1.5, after: 1, do: "heal")`.
 //!
-//! A typed command such as `"isolate leader"` means something only in a cluster. So the program reads it, but
-//! [`Script::parse`] takes only the spelling of [`Command`], which the program writes: `Crash(3)`.
+//! A typed command such as `"isolate leader"` only has a meaning in a particular cluster. The
+//! program accepts it, but [`Script::parse`] does not. That takes only the RON form of [`Command`],
+//! such as `Crash(3)`, which is also the form that the program writes.
 //!
 //! A recorded script contains the version of the trace, because another version can lead to another
 //! run. A solution of [`homework`](crate::teaching::homework) also contains its starting state, its end, the
@@ -36,7 +37,7 @@ use serde::{Deserialize, Serialize};
 
 use self::written::WrittenScript;
 use super::scalar::{Seconds, TraceHash, is_unsafe, is_variation};
-use super::text::{TextError, read_text, size};
+use super::text::{TextError, format_byte_size, read_text};
 use super::{Fingerprint, revision, seconds};
 use crate::language::{StoredCommand, TimedStoredCommand};
 
@@ -141,7 +142,7 @@ pub enum FormatError {
     #[error("{0} answers, but the limit is {SCRIPT_ANSWERS_MAX}")]
     Answers(usize),
     /// The script exceeds the limit for its size, in bytes.
-    #[error("larger than {}, the limit for a script", size(*.0))]
+    #[error("larger than {}, the limit for a script", format_byte_size(*.0))]
     Large(u64),
     /// The end of the recording is out of range.
     #[error("it lasts longer than a hundred years")]
@@ -196,7 +197,7 @@ struct ScriptFile {
     basis: Option<SolvedTaskFingerprints>,
 }
 
-/// The content of a task when a student solved it.
+/// Identifies the content that a task had when a student solved it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[serde(rename = "Basis")]
@@ -236,7 +237,7 @@ struct ScriptVersionHeader {
 }
 
 /// Returns the RON options with which scripts are written: `to: 3` instead of `to: Some(3)`.
-fn options() -> Options {
+fn script_ron_options() -> Options {
     Options::default().with_default_extension(Extensions::IMPLICIT_SOME | Extensions::UNWRAP_NEWTYPES)
 }
 
@@ -247,8 +248,8 @@ impl Script {
     }
 
     /// Like [`read`](Self::read), with another limit for the size in bytes.
-    pub fn read_up_to(path: &Path, most: u64) -> Result<Self, ScriptError> {
-        let text = read_text(path, most).map_err(|source| ScriptError::Read {
+    pub fn read_up_to(path: &Path, max_bytes: u64) -> Result<Self, ScriptError> {
+        let text = read_text(path, max_bytes).map_err(|source| ScriptError::Read {
             path: path.to_owned(),
             source,
         })?;
@@ -258,21 +259,22 @@ impl Script {
         })
     }
 
-    /// Reads a script from a text.
+    /// Parses a script, e.g. `(commands: [(at: 1.5, do: Crash(3))])`. Rejects typed commands.
     pub fn parse(text: &str) -> Result<Self, FormatError> {
-        WrittenScript::parse(text)?.released()
+        WrittenScript::parse(text)?.into_untyped_script()
     }
 
-    /// Returns the [`text`](Self::text) if a reader with a limit of `most` bytes can read it.
+    /// Like [`text`](Self::text), but fails if the result exceeds `max_bytes` or another limit of
+    /// the parser.
     ///
     /// # Errors
     ///
-    /// Those of [`parse`](Self::parse).
-    pub fn text_up_to(&self, comment: &str, most: u64) -> Result<String, FormatError> {
+    /// The same as [`parse`](Self::parse).
+    pub fn text_up_to(&self, comment: &str, max_bytes: u64) -> Result<String, FormatError> {
         self.check()?;
         let text = self.text(comment);
-        if text.len() as u64 > most {
-            return Err(FormatError::Large(most));
+        if text.len() as u64 > max_bytes {
+            return Err(FormatError::Large(max_bytes));
         }
         Ok(text)
     }
@@ -289,16 +291,20 @@ impl Script {
         if self.answers.len() > SCRIPT_ANSWERS_MAX {
             return Err(FormatError::Answers(self.answers.len()));
         }
-        let is_odd = |letter| letter != '\t' && !is_variation(letter) && is_unsafe(letter);
+
+        // Unlike names, answers may contain tabs and variation selectors.
+        let is_forbidden_in_answer =
+            |character| character != '\t' && !is_variation(character) && is_unsafe(character);
         for answer in self.answers.iter().chain([&self.answer]) {
             if answer.len() > SCRIPT_ANSWER_MAX {
                 return Err(FormatError::Answer(answer.len()));
             }
-            if answer.contains(is_odd) {
+            if answer.contains(is_forbidden_in_answer) {
                 return Err(FormatError::Control("an answer"));
             }
         }
-        if self.task.iter().any(|task| task.contains(is_unsafe)) {
+
+        if self.task.as_ref().is_some_and(|task| task.contains(is_unsafe)) {
             return Err(FormatError::Control("the task's name"));
         }
         if let Some(student) = &self.student {
@@ -310,115 +316,135 @@ impl Script {
         Ok(())
     }
 
-    /// Returns the text, with one command per line. `comment` is at the beginning, for example how
-    /// to run the script.
+    /// Serializes the script, with one command per line. `comment` goes at the top, for example to
+    /// explain how to run the script.
     pub fn text(&self, comment: &str) -> String {
         self.text_with(None, comment)
     }
 
+    /// Like [`text`](Self::text), and also writes the `basis` field of a solution.
     pub(crate) fn text_with(&self, basis: Option<&SolvedTaskFingerprints>, comment: &str) -> String {
-        let comment: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
-        comment.concat() + &self.ron(basis, &options())
+        let comment_lines: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
+        comment_lines.concat() + &self.ron(basis, &script_ron_options())
     }
 
-    /// Returns the text without a comment, for a reader with these options.
+    /// Serializes the script without a comment, for a parser with these options.
     pub(super) fn ron(&self, basis: Option<&SolvedTaskFingerprints>, options: &Options) -> String {
-        let ron_of = |text: &String| ron_with(options, text);
-        let commands = self.commands.iter().cloned();
-        let commands: String = commands
-            .map(|timed| line_of(&ScriptLineFile::<Command>::from(timed), options))
-            .collect();
-        let answer = ron_of(&self.answer);
-        let answers: Vec<String> = self
-            .answers
+        let version = self.lowest_format_version(basis.is_some());
+        let optional_fields = self.format_optional_fields(basis, options);
+        let answer = to_ron(options, &self.answer);
+        let commands: String = self
+            .commands
             .iter()
-            .map(|answer| format!("        {},\n", ron_of(answer)))
+            .map(|timed| line_of(&ScriptLineFile::<Command>::from(timed.clone()), options))
             .collect();
-        let field = |name: &str, value: String| format!("    {name}: {value},\n");
-        let task = self.task.as_ref().map(|task| field("task", ron_of(task)));
-        let task_text = self.task_text.as_ref();
-        let task_text = task_text.map(|text| field("task_text", ron_of(text)));
-        let student = self.student.as_ref();
-        let student = student.map(|student| field("student", ron_of(student)));
-        let trace = self.trace.map(|trace| field("trace", trace.to_string()));
-        let start = self
-            .start
-            .map(|start| field("start", format!("\"{start:032x}\"")));
-        let until = self.until.map(|until| field("until", seconds::text(until)));
-        let after = self.after.map(|after| field("after", after.to_string()));
-        let answers = (!answers.is_empty()).then(|| format!("    answers: [\n{}    ],\n", answers.concat()));
-        let revision = self
-            .revision
-            .map(|revision| field("revision", revision.to_string()));
-        let variant = self
-            .variant
-            .as_ref()
-            .map(|variant| field("variant", ron_of(variant)));
-        let result = self
-            .result
-            .map(|result| field("result", ron_with(options, &result)));
-        let is_new = revision.is_some() || variant.is_some() || result.is_some();
-        let version = basis.map_or(1 + u32::from(is_new), |_| SCRIPT_VERSION);
-        let basis = basis.map(|basis| field("basis", ron_with(options, basis)));
-        let optional: String = [
-            task, revision, task_text, student, variant, trace, start, basis, until, after, result, answers,
-        ]
-        .into_iter()
-        .flatten()
-        .collect();
         format!(
-            "(\n    version: {version},\n{optional}    answer: {answer},\n    commands: [\n{commands}    ],\n)\n"
+            "(\n    version: {version},\n{optional_fields}    answer: {answer},\n    commands: [\n{commands}    ],\n)\n"
         )
+    }
+
+    /// Returns the lowest version of the format that can express this script.
+    const fn lowest_format_version(&self, has_basis: bool) -> u32 {
+        let has_version_2_field = self.revision.is_some() || self.variant.is_some() || self.result.is_some();
+        if has_basis {
+            SCRIPT_VERSION
+        } else if has_version_2_field {
+            2
+        } else {
+            1
+        }
+    }
+
+    /// Formats each optional field that is set as an indented line, e.g. `revision: 3,`.
+    fn format_optional_fields(&self, basis: Option<&SolvedTaskFingerprints>, options: &Options) -> String {
+        let quote = |text: &String| to_ron(options, text);
+        let fields = [
+            ("task", self.task.as_ref().map(quote)),
+            ("revision", self.revision.map(|revision| revision.to_string())),
+            ("task_text", self.task_text.as_ref().map(quote)),
+            ("student", self.student.as_ref().map(quote)),
+            ("variant", self.variant.as_ref().map(quote)),
+            ("trace", self.trace.map(|trace| trace.to_string())),
+            ("start", self.start.map(|hash| format!("\"{hash:032x}\""))),
+            ("basis", basis.map(|basis| to_ron(options, basis))),
+            ("until", self.until.map(seconds::text)),
+            ("after", self.after.map(|after| after.to_string())),
+            ("result", self.result.map(|result| to_ron(options, &result))),
+        ];
+
+        let mut lines = Vec::new();
+        for (name, value) in fields {
+            if let Some(value) = value {
+                lines.push(format!("    {name}: {value},\n"));
+            }
+        }
+
+        // Each answer gets a separate line.
+        if !self.answers.is_empty() {
+            let answer_lines: Vec<String> = self
+                .answers
+                .iter()
+                .map(|answer| format!("        {},\n", quote(answer)))
+                .collect();
+            lines.push(format!("    answers: [\n{}    ],\n", answer_lines.concat()));
+        }
+        lines.concat()
     }
 }
 
 /// Facts about the program that recorded a script.
 impl Script {
-    /// Returns the revision of its included task or scene, or `None` if a person wrote it.
+    /// Returns the revision of the built-in task or scene that the script was recorded with, or
+    /// `None` if the script is handwritten.
     #[doc(hidden)]
     pub fn recorded_revision(&self) -> Option<u32> {
-        let implied = if self.is_of_first_release() {
-            revision::FIRST
-        } else {
-            revision::SECOND
-        };
-        self.revision.or(self.trace.map(|_| implied))
+        if self.revision.is_some() {
+            return self.revision;
+        }
+
+        // The first two releases recorded no revision, but their trace version implies it.
+        match self.trace {
+            None => None,
+            Some(_) if self.is_of_first_release() => Some(revision::FIRST),
+            Some(_) => Some(revision::SECOND),
+        }
     }
 
     pub(crate) fn is_of_first_release(&self) -> bool {
         self.trace.is_some_and(|trace| trace <= FIRST_TRACE)
     }
 
-    /// True if another simulator recorded it, so that the commands can have other effects.
+    /// True if another version of the simulator recorded the script, so that its commands may have
+    /// different effects in this build.
     #[doc(hidden)]
     pub fn is_of_other_simulator(&self) -> bool {
         self.trace.is_some_and(|trace| trace != TRACE_VERSION)
     }
 
-    /// Records the state at the end of the script.
+    /// Returns the script with `final_state` recorded as the result of its commands.
     #[must_use]
-    pub fn reaching(self, state: Fingerprint) -> Self {
+    pub fn reaching(self, final_state: Fingerprint) -> Self {
         Self {
-            result: Some((self.fingerprint(), state)),
+            result: Some((self.fingerprint_inputs(), final_state)),
             ..self
         }
     }
 
-    /// Returns the recorded state at the end, or `None` if the commands were edited since.
+    /// Returns the recorded final state, or `None` if there is none or the commands were edited
+    /// after the recording.
     #[doc(hidden)]
     pub fn expected(&self) -> Option<Fingerprint> {
-        self.result
-            .filter(|(commands, _)| *commands == self.fingerprint())
-            .map(|(_, state)| state)
+        let (recorded_inputs, final_state) = self.result?;
+        let is_unedited = recorded_inputs == self.fingerprint_inputs();
+        is_unedited.then_some(final_state)
     }
 
-    fn fingerprint(&self) -> Fingerprint {
+    /// Hashes the fields that determine the final state: the student, the end and the commands.
+    fn fingerprint_inputs(&self) -> Fingerprint {
         let commands: Vec<ScriptLineFile> = self.commands.iter().cloned().map(ScriptLineFile::from).collect();
         let until = self.until.map(VirtualTime::nanos);
-        Fingerprint::of_text(&ron_with(
-            &options(),
-            &(&self.student, until, self.after, commands),
-        ))
+        let inputs = (&self.student, until, self.after, commands);
+        Fingerprint::of_text(&to_ron(&script_ron_options(), &inputs))
     }
 }
 
@@ -458,31 +484,29 @@ impl<C: From<Command>> From<TimedCommand> for ScriptLineFile<C> {
     }
 }
 
-/// Returns the line of a command, for a reader with these options.
+/// Formats a command as an indented line of a list, e.g. `(at: 1.5, after: 1, do: Crash(3)),`.
 pub(super) fn line_of(line: &ScriptLineFile<impl Serialize>, options: &Options) -> String {
-    let ScriptLineFile { at, after, command } = line;
-    let after = if *after == 0 {
+    let time = seconds::text(line.at);
+    let after_field = if line.after == 0 {
         String::new()
     } else {
-        format!(" after: {after},")
+        format!(" after: {},", line.after)
     };
-    format!(
-        "        (at: {},{after} do: {}),\n",
-        seconds::text(*at),
-        ron_with(options, command)
-    )
+    let command = to_ron(options, &line.command);
+    format!("        (at: {time},{after_field} do: {command}),\n")
 }
 
-fn ron_with(options: &Options, value: &impl Serialize) -> String {
-    let text = options.to_string(value);
-    text.expect("strings, numbers, lists and enums can be serialized")
+fn to_ron(options: &Options, value: &impl Serialize) -> String {
+    options
+        .to_string(value)
+        .expect("strings, numbers, lists and enums can be serialized")
 }
 
 impl TryFrom<ScriptFile> for Script {
     type Error = FormatError;
 
     fn try_from(file: ScriptFile) -> Result<Self, FormatError> {
-        WrittenScript::try_from(file)?.released()
+        WrittenScript::try_from(file)?.into_untyped_script()
     }
 }
 
@@ -494,7 +518,7 @@ mod tests {
 
     use super::*;
 
-    fn at(millis: u64, command: Command) -> TimedCommand {
+    fn command_at(millis: u64, command: Command) -> TimedCommand {
         TimedCommand {
             at: VirtualTime::from_nanos(millis * 1_000_000),
             after: 0,
@@ -522,17 +546,20 @@ mod tests {
             command: command.to_owned(),
         };
         let expected = [
-            at(1500, propose(Some(NodeId::new(3)), "x=1")),
-            at(1500, Command::Partition(vec![nodes(&[1, 2]), nodes(&[3, 4, 5])])),
-            at(2250, propose(None, "x=2")),
+            command_at(1500, propose(Some(NodeId::new(3)), "x=1")),
+            command_at(1500, Command::Partition(vec![nodes(&[1, 2]), nodes(&[3, 4, 5])])),
+            command_at(2250, propose(None, "x=2")),
         ];
         assert_eq!(script.commands[..3], expected);
-        assert_eq!(script.commands[4], at(3000, Command::CutPower(NodeId::new(2))));
+        assert_eq!(
+            script.commands[4],
+            command_at(3000, Command::CutPower(NodeId::new(2)))
+        );
         assert_eq!(script.answer, "");
     }
 
-    /// Removes the list of commands, which changes often.
-    fn without_the_list(error: &str) -> String {
+    /// Removes the list of possible commands from an error message, because it changes often.
+    fn without_command_list(error: &str) -> String {
         let marker = "possible are ";
         let end = error.find(marker).expect("the commands are listed") + marker.len();
         format!("{}…", &error[..end])
@@ -545,7 +572,7 @@ mod tests {
             [
                 error("("),
                 error("(commands: [\n  (at: -1.0, do: Heal),\n])"),
-                without_the_list(&error("(commands: [\n  (at: 1.0, do: Explode(3)),\n])")),
+                without_command_list(&error("(commands: [\n  (at: 1.0, do: Explode(3)),\n])")),
                 error("(commands: [\n  (at: 1.0, do: Heal, when: 3),\n])"),
                 error("(commands: [\n  (at: 1.0, do: Crash(three)),\n])"),
                 error("(commands: [(do: Heal)])"),
@@ -569,7 +596,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_are_enforced() {
+    fn parsing_rejects_scripts_beyond_the_limits() {
         let many = "(at: 1, do: Heal),".repeat(SCRIPT_COMMANDS_MAX + 1);
         assert_eq!(
             Script::parse(&format!("(commands: [{many}])")),
@@ -596,7 +623,7 @@ mod tests {
     #[ignore = "slow; ./check runs it"]
     fn writing_enforces_the_limits_of_reading() {
         let commands = |count| Script {
-            commands: vec![at(1, Command::Heal); count],
+            commands: vec![command_at(1, Command::Heal); count],
             ..Script::default()
         };
         let answers = |count| Script {
@@ -632,7 +659,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_file_is_named() {
+    fn read_error_names_the_missing_file() {
         let error = Script::read(Path::new("no/such.ron")).unwrap_err();
         assert!(error.to_string().starts_with("no/such.ron: "), "{error}");
     }
@@ -641,7 +668,7 @@ mod tests {
         #[test]
         fn scheduled_commands_survive_saving(command in any_command()) {
             let new = crate::save::parse("(nodes: 5)", "new").expect("a valid save");
-            let save = crate::save::Save { then: vec![at(1, command)], ..new };
+            let save = crate::save::Save { then: vec![command_at(1, command)], ..new };
             let again = crate::save::parse(&crate::save::render(&save), "again");
             prop_assert_eq!(again.expect("what was written can be read").then, save.then);
         }

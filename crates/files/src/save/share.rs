@@ -24,8 +24,8 @@ pub const SHARE_PREFIX: &str = "rp1.";
 pub const SHARE_CODE_MAX: usize = 64 << 10;
 /// Maximum uncompressed size, in bytes.
 pub const SHARE_TEXT_MAX: usize = 4 << 20;
-/// Highest compression level, because a code should be short.
-const LEVEL: u8 = 9;
+/// The highest level, because a code should be short.
+const COMPRESSION_LEVEL: u8 = 9;
 
 /// A run: its starting point and its commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,25 +84,23 @@ pub enum ShareError {
 }
 
 impl SavedRun {
-    /// Returns the share code.
+    /// Encodes the run as a share code.
     ///
     /// # Errors
     ///
     /// If the code would be too long.
     pub fn code(&self) -> Result<String, ShareError> {
-        // Earlier programs read this far, and then name the version that they lack.
-        let text = self.short_text(SHARE_TEXT_MAX as u64)?;
-        pack(&format!("save {}\n{text}", text.len()))
+        let text = self.render_shortest_text(SHARE_TEXT_MAX as u64)?;
+
+        // Older builds understand this header too, so they can report the unsupported save version.
+        pack_as(SHARE_PREFIX, &format!("save {}\n{text}", text.len()))
     }
 }
 
-fn pack(text: &str) -> Result<String, ShareError> {
-    pack_as(SHARE_PREFIX, text)
-}
-
+/// Compresses `text`, and returns `prefix` followed by the result in URL-safe Base64.
 pub(crate) fn pack_as(prefix: &str, text: &str) -> Result<String, ShareError> {
-    let packed = compress_to_vec_zlib(text.as_bytes(), LEVEL);
-    let code = format!("{prefix}{}", URL_SAFE_NO_PAD.encode(packed));
+    let compressed = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
+    let code = format!("{prefix}{}", URL_SAFE_NO_PAD.encode(compressed));
     if code.len() > SHARE_CODE_MAX || text.len() > SHARE_TEXT_MAX {
         return Err(ShareError::NoRoom(code.len()));
     }
@@ -110,13 +108,13 @@ pub(crate) fn pack_as(prefix: &str, text: &str) -> Result<String, ShareError> {
 }
 
 impl Shared {
-    /// Returns the code.
+    /// Encodes the starting point and the script as a share code.
     ///
     /// # Errors
     ///
     /// If the code would be too long.
     pub fn code(&self) -> Result<String, ShareError> {
-        let begun = match &self.begun {
+        let start_text = match &self.begun {
             Begun::Fresh { nodes, seed } => format!("fresh {nodes} {seed}\n"),
             Begun::Shipped(name) => format!("scene {}\n", SCENES.pinned(name)),
             Begun::Save(save) => {
@@ -124,58 +122,86 @@ impl Shared {
                 format!("save {}\n{text}", text.len())
             }
         };
-        let script = self.script.text_up_to("", SCRIPT_BYTES_MAX)?;
-        pack(&format!("{begun}{script}"))
+        let script_text = self.script.text_up_to("", SCRIPT_BYTES_MAX)?;
+        pack_as(SHARE_PREFIX, &format!("{start_text}{script_text}"))
     }
 
-    /// Reads the way to the moment of a code. [`Code::parse`] also reads its state and its other branches.
+    /// Decodes a share code into its starting point and the commands up to the shared moment.
+    /// [`Code::parse`] also returns the state and the other branches.
     ///
     /// # Errors
     ///
-    /// Those of [`Code::parse`].
+    /// The same as [`Code::parse`].
     pub fn parse(code: &str) -> Result<Self, ShareError> {
         let SavedRun { save, past, .. } = match Code::parse(code)? {
             Code::Commands(shared) => return Ok(*shared),
             Code::Run(run) => *run,
         };
-        let way = past.and_then(|past| Some((past.script(), past.start?)));
-        let (script, begun) = way.unwrap_or_else(|| (Script::default(), Begun::Save(Box::new(save))));
-        Ok(Self { begun, script })
+
+        if let Some(past) = past {
+            let script = past.script();
+            if let Some(begun) = past.start {
+                return Ok(Self { begun, script });
+            }
+        }
+
+        // The start of the run is unknown, so the shared state becomes the start.
+        Ok(Self {
+            begun: Begun::Save(Box::new(save)),
+            script: Script::default(),
+        })
     }
 }
 
 impl Code {
-    /// Reads a code. Ignores spaces and line breaks in it, and text before it, such as
-    /// `raft-play --share` or the address of a page.
+    /// Decodes a share code, `rp1.…`. Ignores spaces and line breaks in it, and text before it,
+    /// such as `raft-play --share` or the address of a page.
     ///
     /// # Errors
     ///
     /// If the text is not a code, or describes an impossible run.
     pub fn parse(code: &str) -> Result<Self, ShareError> {
         let text = unpack(SHARE_PREFIX, code)?;
-        let (head, rest) = text.split_once('\n').ok_or(ShareError::Damaged)?;
-        if head == format!("save {}", rest.len()) {
-            return Ok(Self::Run(Box::new(SavedRun::parse(rest, "save")?)));
+        let (header, body) = text.split_once('\n').ok_or(ShareError::Damaged)?;
+
+        // A save that fills the whole body is a complete run.
+        if header == format!("save {}", body.len()) {
+            return Ok(Self::Run(Box::new(SavedRun::parse(body, "save")?)));
         }
-        let (mut begun, script) = begun(head, rest)?;
-        let script = Script::parse(script)?;
+
+        // Any other code has a starting point, followed by a script.
+        let (mut begun, script_text) = parse_starting_point(header, body)?;
+        let script = Script::parse(script_text)?;
         if let Begun::Shipped(name) = &mut begun {
-            let (bare, stated) = SCENES.split(name);
-            let implied = script.recorded_revision().unwrap_or(revision::SECOND);
-            *name = SCENES.name_of(bare, if bare == name { implied } else { stated });
+            *name = resolve_scene_revision(name, &script);
         }
-        Ok(match begun {
-            // A shared task is a save of it.
+
+        match begun {
+            // A task is shared as a save with a solution, and an empty script.
             Begun::Save(save) if save.solution.is_some() && script.commands.is_empty() => {
-                Self::Run(Box::new(SavedRun::new(*save, None)))
+                Ok(Self::Run(Box::new(SavedRun::new(*save, None))))
             }
-            begun => Self::Commands(Box::new(Shared { begun, script })),
-        })
+            begun => Ok(Self::Commands(Box::new(Shared { begun, script }))),
+        }
     }
 }
 
-/// Returns the text in a code.
+/// Returns the name under which this build knows the scene of a code, e.g. `figure-8@2`.
+///
+/// A name without a revision means the revision that the script was recorded with, not the latest.
+fn resolve_scene_revision(name: &str, script: &Script) -> String {
+    let (base_name, stated_revision) = SCENES.split(name);
+    let revision = if base_name == name {
+        script.recorded_revision().unwrap_or(revision::SECOND)
+    } else {
+        stated_revision
+    };
+    SCENES.name_of(base_name, revision)
+}
+
+/// Decodes and decompresses the Base64 that follows `prefix` in `code`. Reverses [`pack_as`].
 pub(crate) fn unpack(prefix: &str, code: &str) -> Result<String, ShareError> {
+    // A pasted code may contain white space, so the exact limit applies only after removing that.
     if code.len() > 2 * SHARE_CODE_MAX {
         return Err(ShareError::TooLarge);
     }
@@ -183,48 +209,66 @@ pub(crate) fn unpack(prefix: &str, code: &str) -> Result<String, ShareError> {
     if code.len() > SHARE_CODE_MAX {
         return Err(ShareError::TooLarge);
     }
-    let (_, packed) = code.split_once(prefix).ok_or_else(|| without_prefix(&code))?;
-    // The address of a page can go on, as in `&note=3`.
-    let packed = packed.split_once('&').map_or(packed, |(packed, _)| packed);
-    let packed = URL_SAFE_NO_PAD.decode(packed).map_err(|_| ShareError::Damaged)?;
-    let unpacked = decompress_to_vec_zlib_with_limit(&packed, SHARE_TEXT_MAX);
-    let unpacked = unpacked.map_err(|error| match error.status {
-        miniz_oxide::inflate::TINFLStatus::HasMoreOutput => ShareError::TooLarge,
-        _ => ShareError::Damaged,
-    })?;
-    String::from_utf8(unpacked).map_err(|_| ShareError::Damaged)
+
+    let Some((_, after_prefix)) = code.split_once(prefix) else {
+        return Err(diagnose_missing_prefix(&code));
+    };
+    // In a URL, more parameters can follow, such as `&note=3`.
+    let encoded = after_prefix
+        .split_once('&')
+        .map_or(after_prefix, |(encoded, _)| encoded);
+
+    let compressed = URL_SAFE_NO_PAD.decode(encoded).map_err(|_| ShareError::Damaged)?;
+    let bytes =
+        decompress_to_vec_zlib_with_limit(&compressed, SHARE_TEXT_MAX).map_err(|error| {
+            match error.status {
+                miniz_oxide::inflate::TINFLStatus::HasMoreOutput => ShareError::TooLarge,
+                _ => ShareError::Damaged,
+            }
+        })?;
+    String::from_utf8(bytes).map_err(|_| ShareError::Damaged)
 }
 
-/// Returns the error for a text without [`SHARE_PREFIX`]. It can have the prefix of a later version.
-fn without_prefix(text: &str) -> ShareError {
-    let mut versions = text
-        .split("rp")
-        .skip(1)
-        .filter_map(|rest| rest.split_once('.')?.0.parse().ok());
-    versions.next().map_or(ShareError::NotACode, ShareError::Version)
+/// Returns the error for a text without [`SHARE_PREFIX`]. The text may be a code of a later
+/// version, e.g. `rp2.abc`.
+fn diagnose_missing_prefix(text: &str) -> ShareError {
+    for after_marker in text.split("rp").skip(1) {
+        if let Some((digits, _)) = after_marker.split_once('.')
+            && let Ok(version) = digits.parse()
+        {
+            return ShareError::Version(version);
+        }
+    }
+    ShareError::NotACode
 }
 
-/// Reads the starting point. Also returns the rest of the text, which is the script.
-fn begun<'a>(head: &str, rest: &'a str) -> Result<(Begun, &'a str), ShareError> {
-    let words: Vec<&str> = head.split(' ').collect();
+/// Parses the starting point of a code. Also returns the rest of `body`, which is the script.
+///
+/// `header` is e.g. `fresh 5 42`, `scene figure-8@1` or `save 10`. The last means that the first
+/// 10 bytes of `body` are a save.
+fn parse_starting_point<'a>(header: &str, body: &'a str) -> Result<(Begun, &'a str), ShareError> {
+    let words: Vec<&str> = header.split(' ').collect();
     match words[..] {
         ["fresh", nodes, seed] => {
-            let nodes = nodes.parse().ok().filter(|nodes| (1..=NODES_MAX).contains(nodes));
-            let nodes =
-                nodes.ok_or_else(|| ShareError::Begun(format!("a cluster has 1 to {NODES_MAX} servers")))?;
+            let Ok(nodes @ 1..=NODES_MAX) = nodes.parse::<u64>() else {
+                return Err(ShareError::Begun(format!(
+                    "a cluster has 1 to {NODES_MAX} servers"
+                )));
+            };
             let seed = seed.parse().map_err(|_| ShareError::Damaged)?;
-            Ok((Begun::Fresh { nodes, seed }, rest))
+            Ok((Begun::Fresh { nodes, seed }, body))
         }
-        ["scene", name] if shipped_text(name).is_some() => Ok((Begun::Shipped(name.to_owned()), rest)),
+        ["scene", name] if shipped_text(name).is_some() => Ok((Begun::Shipped(name.to_owned()), body)),
         ["scene", _] => Err(ShareError::Begun(
             "a scene that this build does not have".to_owned(),
         )),
         ["save", length] => {
             let length = length.parse().map_err(|_| ShareError::Damaged)?;
-            let (save, script) = rest.split_at_checked(length).ok_or(ShareError::Damaged)?;
-            Ok((Begun::Save(Box::new(parse(save, "save")?)), script))
+            let (save_text, script_text) = body.split_at_checked(length).ok_or(ShareError::Damaged)?;
+            let save = parse(save_text, "save")?;
+            Ok((Begun::Save(Box::new(save)), script_text))
         }
-        [] | [..] => Err(ShareError::Damaged),
+        _ => Err(ShareError::Damaged),
     }
 }
 
@@ -238,7 +282,7 @@ mod tests {
     use super::*;
     use crate::save::shipped;
 
-    fn script(commands: Vec<TimedCommand>) -> Script {
+    fn recorded_script(commands: Vec<TimedCommand>) -> Script {
         Script {
             trace: Some(TRACE_VERSION),
             until: Some(VirtualTime::from_nanos(5_000_000_000)),
@@ -247,12 +291,12 @@ mod tests {
         }
     }
 
-    fn packed(text: &str) -> String {
-        let packed = compress_to_vec_zlib(text.as_bytes(), LEVEL);
-        format!("{SHARE_PREFIX}{}", URL_SAFE_NO_PAD.encode(packed))
+    fn encode_unchecked(text: &str) -> String {
+        let compressed = compress_to_vec_zlib(text.as_bytes(), COMPRESSION_LEVEL);
+        format!("{SHARE_PREFIX}{}", URL_SAFE_NO_PAD.encode(compressed))
     }
 
-    fn refused(code: &str) -> String {
+    fn parse_error_message(code: &str) -> String {
         Shared::parse(code).unwrap_err().to_string()
     }
 
@@ -269,11 +313,11 @@ mod tests {
         ] {
             let shared = Shared {
                 begun,
-                script: script(Vec::new()),
+                script: recorded_script(Vec::new()),
             };
             let code = shared.code().unwrap();
-            let broken = format!("  {}\n{}  ", &code[..10], &code[10..]);
-            assert_eq!(Shared::parse(&broken).unwrap(), shared);
+            let wrapped_code = format!("  {}\n{}  ", &code[..10], &code[10..]);
+            assert_eq!(Shared::parse(&wrapped_code).unwrap(), shared);
             let command = format!("raft-play --share {code}\n");
             assert_eq!(Shared::parse(&command).unwrap(), shared);
             if let Begun::Fresh { .. } = shared.begun {
@@ -293,33 +337,47 @@ mod tests {
 
     #[test]
     fn hostile_codes_are_refused() {
-        let good = Shared {
+        let valid_run = Shared {
             begun: Begun::Fresh { nodes: 5, seed: 42 },
-            script: script(Vec::new()),
+            script: recorded_script(Vec::new()),
         };
-        let code = good.code().unwrap();
-        for (place, _) in code.char_indices() {
-            let _ = Shared::parse(&code[..place]).unwrap_err();
-            let mut other = code.clone().into_bytes();
-            other[place] = if other[place] == b'A' { b'B' } else { b'A' };
-            // The last letter contains unused bits. A change of any other letter must be detected.
-            let other = String::from_utf8(other).unwrap();
+        let code = valid_run.code().unwrap();
+        for (offset, _) in code.char_indices() {
+            let _ = Shared::parse(&code[..offset]).unwrap_err();
+
+            // The last character contains unused bits. A change of any other one must be detected.
+            let mut corrupted = code.clone().into_bytes();
+            corrupted[offset] = if corrupted[offset] == b'A' { b'B' } else { b'A' };
+            let corrupted = String::from_utf8(corrupted).unwrap();
             assert!(
-                Shared::parse(&other).is_err() || place + 1 == code.len(),
-                "{place}"
+                Shared::parse(&corrupted).is_err() || offset + 1 == code.len(),
+                "{offset}"
             );
         }
-        assert!(refused("").contains("not a share code"));
-        assert!(refused("rp1.@@").contains("damaged"));
-        assert!(refused(&packed("fresh 500 1\n(commands: [])")).contains("1 to 25 servers"));
-        assert!(refused(&packed("scene ../../etc/passwd\n(commands: [])")).contains("does not have"));
-        assert!(refused(&packed("save 999\n(nodes: 3)")).contains("damaged"));
-        assert!(refused(&packed("save 12\n(nodes: 300)(commands: [])")).contains("save: "));
-        assert!(refused(&packed("fresh 5 1\n(commands: [(at: 1, do: Fly)])")).contains("line 1, column 25"));
-        assert!(refused("rp2.abc").contains("version 2"));
+
+        assert!(parse_error_message("").contains("not a share code"));
+        assert!(parse_error_message("rp1.@@").contains("damaged"));
+        assert!(
+            parse_error_message(&encode_unchecked("fresh 500 1\n(commands: [])")).contains("1 to 25 servers")
+        );
+        assert!(
+            parse_error_message(&encode_unchecked("scene ../../etc/passwd\n(commands: [])"))
+                .contains("does not have")
+        );
+        assert!(parse_error_message(&encode_unchecked("save 999\n(nodes: 3)")).contains("damaged"));
+        assert!(
+            parse_error_message(&encode_unchecked("save 12\n(nodes: 300)(commands: [])")).contains("save: ")
+        );
+        assert!(
+            parse_error_message(&encode_unchecked("fresh 5 1\n(commands: [(at: 1, do: Fly)])"))
+                .contains("line 1, column 25")
+        );
+        assert!(parse_error_message("rp2.abc").contains("version 2"));
         // A small code with a very large uncompressed size.
-        assert!(refused(&packed(&" ".repeat(SHARE_TEXT_MAX + 1))).contains("too large"));
-        assert!(refused(&"a".repeat(SHARE_CODE_MAX + 1)).contains("too large"));
+        assert!(
+            parse_error_message(&encode_unchecked(&" ".repeat(SHARE_TEXT_MAX + 1))).contains("too large")
+        );
+        assert!(parse_error_message(&"a".repeat(SHARE_CODE_MAX + 1)).contains("too large"));
     }
 
     #[test]
@@ -342,7 +400,7 @@ mod tests {
         let commands = (0..6_000).map(|_| propose(noise())).collect();
         let shared = Shared {
             begun: Begun::Fresh { nodes: 5, seed: 1 },
-            script: script(commands),
+            script: recorded_script(commands),
         };
         assert!(matches!(shared.code(), Err(ShareError::NoRoom(_))));
     }
@@ -355,7 +413,7 @@ mod tests {
             let timed = |(nanos, after, command)| TimedCommand { at: VirtualTime::from_nanos(nanos), after, command };
             let mut commands: Vec<TimedCommand> = times.into_iter().map(timed).collect();
             commands.sort_by_key(|timed| (timed.at, timed.after));
-            let shared = Shared { begun: Begun::Fresh { nodes: 5, seed: 1 }, script: script(commands) };
+            let shared = Shared { begun: Begun::Fresh { nodes: 5, seed: 1 }, script: recorded_script(commands) };
             let code = shared.code().unwrap();
             prop_assert_eq!(Shared::parse(&code).unwrap(), shared);
         }

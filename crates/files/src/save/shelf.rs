@@ -1,5 +1,4 @@
-//! Finds, lists and writes saves: files, the ones that are part of the program, and the automatic
-//! one.
+//! Finds, lists and writes saves: the user's files, the built-in scenes, and the automatic saves.
 
 pub(crate) mod named;
 
@@ -18,9 +17,11 @@ use super::place::{RealFolder, put};
 use super::revision::{Included, earlier};
 use super::run::{parse_run, with_machine};
 use super::text::{STDIN, TextError, read_text};
-use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, scenes, text_for, text_of};
+use super::{
+    BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, render_for_machine, scenes, text_of,
+};
 
-/// The saves that are part of the program, with their earlier revisions.
+/// The built-in scenes, with their earlier revisions.
 #[doc(hidden)]
 pub const SCENES: Included = Included {
     current: scenes::TEXTS,
@@ -57,7 +58,7 @@ pub const PREVIOUS: [&str; 3] = ["previous", "previous-2", "previous-3"];
 /// Beginning of the names under which unfinished tasks are saved automatically.
 pub const UNFINISHED: &str = "unfinished-";
 /// Folder for new saves, if it exists.
-const FOLDER: &str = "saves";
+const SAVES_FOLDER: &str = "saves";
 const EXTENSION: &str = "ron";
 /// Maximum length of a save's name, in characters.
 const NAME_MAX: usize = 64;
@@ -82,7 +83,7 @@ pub enum Overwrite {
 /// Location of a listed save.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Origin {
-    /// The save is part of the program.
+    /// A built-in scene.
     Shipped,
     /// A file in the folder for saves.
     File(PathBuf),
@@ -114,12 +115,13 @@ pub struct Shelf {
     /// The automatic save of the key-value store.
     last: Option<PathBuf>,
     bytes_max: u64,
-    /// The state machine of all saves that it reads and writes.
+    /// The state machine of all saves that the shelf reads and writes.
     pub(super) machine_vtable: &'static MachineVtable,
 }
 
 impl Shelf {
-    /// Uses a folder and the folder `saves` in it. `last` is the path of the automatic save.
+    /// Creates a shelf for `folder` and its subfolder `saves`. `last` is the path of the automatic
+    /// save.
     pub fn new(folder: impl Into<PathBuf>, last: Option<PathBuf>) -> Self {
         Self {
             folder: folder.into(),
@@ -140,36 +142,35 @@ impl Shelf {
         self.bytes_max
     }
 
-    /// Returns the file of the history with this name, if it exists.
-    fn earlier_work(&self, name: &str) -> Option<PathBuf> {
-        self.automatic(name)
-            .filter(|path| is_earlier_work(name) && path.is_file())
+    /// Returns the file of an older automatic save such as `previous-12`, if it exists.
+    fn find_history_file(&self, name: &str) -> Option<PathBuf> {
+        if !is_history_name(name) {
+            return None;
+        }
+        self.automatic(name).filter(|path| path.is_file())
     }
 
-    /// Returns the path of the automatic save, whether it exists or not.
-    pub(super) fn last(&self) -> Option<PathBuf> {
-        let last = self.last.as_ref()?;
-        let Some(machine) = self.machine_vtable.name else {
-            return Some(last.clone());
+    /// Returns the path of the automatic save `last`, whether it exists or not.
+    pub(super) fn last_save_path(&self) -> Option<PathBuf> {
+        let default_path = self.last.as_ref()?;
+        let Some(machine_name) = self.machine_vtable.name else {
+            return Some(default_path.clone());
         };
 
-        // Each state machine has its own, because it can't open that of another.
-        let folder = machine.replace(|sign: char| !sign.is_alphanumeric(), "-");
-        Some(
-            last.with_file_name("machines")
-                .join(folder)
-                .join(last.file_name()?),
-        )
+        // A state machine can't open the saves of another, so each gets a separate folder.
+        let folder_name = machine_name.replace(|character: char| !character.is_alphanumeric(), "-");
+        let folder = default_path.with_file_name("machines").join(folder_name);
+        Some(folder.join(default_path.file_name()?))
     }
 
-    /// Uses the current directory and the automatic save of this user.
+    /// Creates a shelf for the current directory, with the automatic saves of this user.
     pub fn here() -> Self {
         Self::new(std::env::current_dir().unwrap_or_default(), last_path())
     }
 
     /// Loads a save: `last`, a path, `-` for standard input, the name of a file, or the name of a
-    /// save that is part of the program. A file has priority over a shipped save with the same
-    /// name, unless it is a recent file of another folder.
+    /// built-in scene. A file has priority over a scene with the same name, unless it is a recent
+    /// file in another folder.
     ///
     /// # Errors
     ///
@@ -181,62 +182,77 @@ impl Shelf {
     /// Like [`load`](Self::load), with the past of the save.
     pub fn load_run(&self, name: &str) -> Result<SavedRun, SaveError> {
         if is_automatic(name) {
-            return match self.automatic(name).filter(|path| path.exists()) {
-                Some(path) => self.read(&path),
-                None if name == LAST => Err(SaveError::NoLast),
-                None if PREVIOUS.contains(&name) => Err(SaveError::NoPrevious),
-                None => Err(self.unknown(name, &[])),
+            return match self.automatic(name) {
+                Some(path) if path.exists() => self.read_run(&path),
+                _ if name == LAST => Err(SaveError::NoLast),
+                _ if PREVIOUS.contains(&name) => Err(SaveError::NoPrevious),
+                _ => Err(self.unknown_name_error(name, &[])),
             };
         }
-        if let Some(path) = self.earlier_work(name) {
-            return self.read(&path);
+        if let Some(path) = self.find_history_file(name) {
+            return self.read_run(&path);
         }
         if name == STDIN {
-            return self.read(Path::new(name));
+            return self.read_run(Path::new(name));
+        }
+
+        if let Some(path) = self.file_of(name) {
+            return self.read_run(&path);
         }
         if is_path(name) {
-            return self.read(&self.file_of(name).unwrap_or_else(|| self.folder.join(name)));
+            // The path is not a regular file. It may be a pipe, or else reading reports the reason.
+            return self.read_run(&self.folder.join(name));
         }
-        match (self.file_of(name), shipped_text(name)) {
-            (Some(path), _) => self.read(&path),
-            (None, Some(text)) => parse_run(text, name, self.machine_vtable),
-            (None, None) => Err(self.unknown(name, &[])),
+        match shipped_text(name) {
+            Some(text) => parse_run(text, name, self.machine_vtable),
+            None => Err(self.unknown_name_error(name, &[])),
         }
     }
 
-    /// Returns the file that [`load`](Self::load) reads for this name, or `None` if it reads none.
+    /// Returns the user's file that [`load`](Self::load) reads for this name. Returns `None` for
+    /// automatic saves, built-in scenes and unknown names.
     pub fn file_of(&self, name: &str) -> Option<PathBuf> {
         self.nearby_file(name).or_else(|| self.distant_file(name))
     }
 
-    /// Returns the file that a name or a path means without the list of recent files.
+    /// Resolves a name or a path to a file, without using the list of recent files.
     pub(crate) fn nearby_file(&self, name: &str) -> Option<PathBuf> {
-        if is_automatic(name) || self.earlier_work(name).is_some() {
+        if is_automatic(name) || self.find_history_file(name).is_some() {
             return None;
         }
         if is_path(name) {
-            return Some(self.folder.join(name)).filter(|path| path.is_file());
-        }
-        let here = self.files_named(name).next();
-        if here.is_some() || shipped_text(name).is_some() {
-            return here;
+            let path = self.folder.join(name);
+            return path.is_file().then_some(path);
         }
 
-        let folders = [self.folder.join(FOLDER), self.folder.clone()];
-        let files = folders.iter().flat_map(|folder| ron_files_in(folder));
-        files
-            .map(|(_, path)| path)
-            .find(|path| is_same_name(name_of(path), name) && path.is_file())
-    }
-
-    /// Returns the file for this name, if only the list of recent files has one.
-    pub(crate) fn distant_file(&self, name: &str) -> Option<PathBuf> {
-        if is_automatic(name) || self.earlier_work(name).is_some() {
+        // A file with exactly this name has priority over a built-in scene.
+        if let Some(path) = self.files_named(name).next() {
+            return Some(path);
+        }
+        if shipped_text(name).is_some() {
             return None;
         }
 
-        let has_ending = is_path(name);
-        let is_taken = if has_ending {
+        // The file system may store the name in another Unicode normalization form.
+        for folder in [&self.folder.join(SAVES_FOLDER), &self.folder] {
+            for (file_stem, path) in list_ron_files(folder) {
+                if is_same_name(&file_stem, name) && path.is_file() {
+                    return Some(path);
+                }
+            }
+        }
+        None
+    }
+
+    /// Looks `name` up in the list of recent files. Returns `None` if the name already means
+    /// something else: an automatic save, a built-in scene or a local file.
+    pub(crate) fn distant_file(&self, name: &str) -> Option<PathBuf> {
+        if is_automatic(name) || self.find_history_file(name).is_some() {
+            return None;
+        }
+
+        let is_full_name = is_path(name);
+        let is_taken = if is_full_name {
             self.folder.join(name).exists()
         } else {
             shipped_text(name).is_some() || self.nearby_file(name).is_some()
@@ -245,19 +261,21 @@ impl Shelf {
             return None;
         }
 
-        // The screen shows the name of a file with its ending, so users type it with or without.
-        self.known().into_iter().find(|path| {
-            let own_name = if has_ending {
-                path.file_name()
+        // The screen shows file names with their extension, so users type them with or without it.
+        self.read_remembered_paths().into_iter().find(|path| {
+            let candidate = if is_full_name {
+                path.file_name().and_then(OsStr::to_str)
             } else {
-                path.file_stem()
+                save_name_from_path(path)
             };
-            is_same_name(own_name.and_then(OsStr::to_str), name) && path.is_file()
+            candidate.is_some_and(|candidate| is_same_name(candidate, name)) && path.is_file()
         })
     }
 
-    /// Returns the file to which a save with this name is written. A path is used as it is.
-    /// Otherwise the file is in `saves`, or in the folder itself if `saves` does not exist.
+    /// Returns the file to which a save with this name is written.
+    ///
+    /// A path is used as it is, and gets `.ron` if it has no extension. A plain name means a file
+    /// in `saves`, or in the folder itself if `saves` does not exist.
     ///
     /// # Errors
     ///
@@ -265,97 +283,134 @@ impl Shelf {
     pub fn target(&self, name: &str) -> Result<PathBuf, SaveError> {
         if is_path(name) {
             let path = self.folder.join(name);
-            let has_extension = path.extension().is_some();
-            return match path.file_name() {
-                Some(_) if has_extension => Ok(path),
-                Some(_) => Ok(path.with_extension(EXTENSION)),
-                None => Err(bad_name(name)),
-            };
+            if path.file_name().is_none() {
+                return Err(invalid_name_error(name));
+            }
+            if path.extension().is_none() {
+                return Ok(path.with_extension(EXTENSION));
+            }
+            return Ok(path);
         }
-        if is_automatic(name) || is_earlier_work(name) {
+
+        if is_automatic(name) || is_history_name(name) {
             return Err(SaveError::Reserved);
         }
-        if !is_slug(name) {
-            return Err(bad_name(name));
+        if !is_valid_save_name(name) {
+            return Err(invalid_name_error(name));
         }
-        let saves = self.folder.join(FOLDER);
-        let folder = if saves.is_dir() { &saves } else { &self.folder };
-        let existing = ron_files_in(folder)
+
+        let saves_folder = self.folder.join(SAVES_FOLDER);
+        let folder = if saves_folder.is_dir() {
+            &saves_folder
+        } else {
+            &self.folder
+        };
+
+        // Reuse an existing file whose name differs only in its Unicode normalization form.
+        let existing_file = list_ron_files(folder)
             .into_iter()
-            .find(|(own, _)| is_same_name(Some(own), name));
-        Ok(existing.map_or_else(|| folder.join(format!("{name}.{EXTENSION}")), |(_, path)| path))
+            .find(|(file_stem, _)| is_same_name(file_stem, name));
+        match existing_file {
+            Some((_, path)) => Ok(path),
+            None => Ok(folder.join(format!("{name}.{EXTENSION}"))),
+        }
     }
 
-    /// Lists all saves: the automatic one, recent files, the ones that are part of the program, and
-    /// files. A file replaces the shipped save with the same name.
+    /// Lists all saves, in this order: automatic saves, recent files in other folders, built-in
+    /// scenes, local files, and older files in other folders. A local file replaces the scene with
+    /// the same name.
     pub fn list(&self) -> Vec<Listed> {
-        let (mut listed, mut room) = (Vec::new(), TITLES_MAX);
-        let last = self.last();
-        if let Some(path) = last.as_ref().filter(|path| path.is_file()) {
-            let origin = Origin::Last(path.clone());
-            listed.extend(list_file(LAST, path, origin, &mut room));
-        }
-        for name in [SPARE].into_iter().chain(PREVIOUS) {
-            if let Some(path) = self.automatic(name).filter(|path| path.is_file()) {
-                let origin = Origin::Previous(path.clone());
-                listed.extend(list_file(name, &path, origin, &mut room));
-            }
-        }
-        for (name, path) in self.unfinished() {
-            listed.extend(list_file(
-                &name,
-                &path,
-                Origin::Unfinished(path.clone()),
-                &mut room,
-            ));
-        }
-        let mut files = files_in(&self.folder.join(FOLDER));
-        files.extend(files_in(&self.folder));
-        let is_here = |path: &PathBuf| {
-            let same =
-                |(_, file): &(String, PathBuf)| std::path::absolute(file).is_ok_and(|file| file == *path);
-            files.iter().any(same) || last.as_ref() == Some(path)
-        };
-        // Older files come last, so that they don't push the scenes out of view.
-        let latest = self.recent();
-        let elsewhere = self
-            .known()
+        let local_saves = self.find_local_saves();
+        let recent_paths = self.recent();
+        let (recent_files, older_files): (Vec<_>, Vec<_>) = self
+            .find_saves_in_other_folders(&local_saves)
             .into_iter()
-            .filter(|path| path.is_file() && !is_here(path));
-        let (recent, older): (Vec<_>, Vec<_>) =
-            elsewhere.take(LISTED_MAX).partition(|path| latest.contains(path));
-        listed.extend(recent.iter().filter_map(|path| list_elsewhere(path, &mut room)));
+            .partition(|path| recent_paths.contains(path));
 
-        for (name, text) in scenes::TEXTS
-            .iter()
-            .filter(|_| !self.machine_vtable.is_custom_machine())
+        let mut builder = SaveListBuilder::new();
+        self.add_automatic_saves(&mut builder);
+        builder.add_files_from_other_folders(&recent_files);
+        self.add_scenes_and_local_saves(&mut builder, local_saves);
+        // Older files come last, so that they don't push the scenes out of view.
+        builder.add_files_from_other_folders(&older_files);
+        builder.entries
+    }
+
+    /// Returns the names and paths of the saves in `saves`, then of those in the folder itself.
+    fn find_local_saves(&self) -> Vec<(String, PathBuf)> {
+        let mut saves = list_saves_in_folder(&self.folder.join(SAVES_FOLDER));
+        saves.extend(list_saves_in_folder(&self.folder));
+        saves
+    }
+
+    /// Returns the remembered files that still exist, except for `local_saves` and `last`.
+    fn find_saves_in_other_folders(&self, local_saves: &[(String, PathBuf)]) -> Vec<PathBuf> {
+        let last_path = self.last_save_path();
+        let is_listed_already = |path: &PathBuf| {
+            let is_local = local_saves.iter().any(|(_, local_path)| {
+                std::path::absolute(local_path).is_ok_and(|absolute_path| absolute_path == *path)
+            });
+            is_local || last_path.as_ref() == Some(path)
+        };
+
+        self.read_remembered_paths()
+            .into_iter()
+            .filter(|path| path.is_file() && !is_listed_already(path))
+            .take(LISTED_MAX)
+            .collect()
+    }
+
+    fn add_automatic_saves(&self, builder: &mut SaveListBuilder) {
+        if let Some(path) = self.last_save_path()
+            && path.is_file()
         {
-            match files.iter().position(|(file, _)| file == name) {
-                Some(place) => {
-                    let (name, path) = files.remove(place);
-                    listed.extend(list_file(&name, &path, Origin::File(path.clone()), &mut room));
-                }
-                None => listed.push(Listed {
-                    name: (*name).to_owned(),
-                    title: head_of(text, name).map(|header| header.title),
-                    origin: Origin::Shipped,
-                }),
+            builder.add_file(LAST, &path, Origin::Last);
+        }
+
+        for name in [SPARE].into_iter().chain(PREVIOUS) {
+            if let Some(path) = self.automatic(name)
+                && path.is_file()
+            {
+                builder.add_file(name, &path, Origin::Previous);
             }
         }
-        for (name, path) in files {
-            // An earlier release allowed the user to take a name of the history.
-            let name = if is_earlier_work(&name) {
+
+        for (name, path) in self.find_unfinished_tasks() {
+            builder.add_file(&name, &path, Origin::Unfinished);
+        }
+    }
+
+    fn add_scenes_and_local_saves(
+        &self,
+        builder: &mut SaveListBuilder,
+        mut local_saves: Vec<(String, PathBuf)>,
+    ) {
+        // The built-in scenes only work with the key-value store.
+        if !self.machine_vtable.is_custom_machine() {
+            for (scene_name, scene_text) in scenes::TEXTS {
+                // A local file with the name of a scene takes its place in the list.
+                match local_saves.iter().position(|(name, _)| name == scene_name) {
+                    Some(index) => {
+                        let (name, path) = local_saves.remove(index);
+                        builder.add_file(&name, &path, Origin::File);
+                    }
+                    None => builder.add_scene(scene_name, scene_text),
+                }
+            }
+        }
+
+        for (name, path) in local_saves {
+            // An earlier release let users save under names such as `previous-12`. Those names
+            // refer to the history, so such a file is listed by its path.
+            let name = if is_history_name(&name) {
                 path.display().to_string()
             } else {
                 name
             };
-            if !listed.iter().any(|other| other.name == name) {
-                listed.extend(list_file(&name, &path, Origin::File(path.clone()), &mut room));
+            if !builder.has_entry_named(&name) {
+                builder.add_file(&name, &path, Origin::File);
             }
         }
-
-        listed.extend(older.iter().filter_map(|path| list_elsewhere(path, &mut room)));
-        listed
     }
 
     /// Writes the automatic save, and replaces the previous one.
@@ -364,7 +419,7 @@ impl Shelf {
     ///
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_last(&self, save: &Save) -> Result<PathBuf, SaveError> {
-        self.write_automatic(LAST, &self.run_of(save))
+        self.write_automatic(LAST, &self.run_from_save(save))
     }
 
     /// Writes the save of the cluster that the user left by opening another one. Keeps the two
@@ -374,15 +429,17 @@ impl Shelf {
     ///
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_previous(&self, save: &Save) -> Result<PathBuf, SaveError> {
+        // Rotate the files, oldest first: `previous-2` to `previous-3`, `previous` to `previous-2`.
         for names in PREVIOUS.windows(2).rev() {
-            if let [later, earlier] = names
-                && let (Some(from), Some(to)) = (self.automatic(later), self.automatic(earlier))
+            if let [newer_name, older_name] = names
+                && let Some(source) = self.automatic(newer_name)
+                && let Some(destination) = self.automatic(older_name)
             {
-                // Without a file there is nothing to keep.
-                let _ = fs::rename(from, to);
+                // Ignore errors: if the source is missing, there is nothing to keep.
+                let _ = fs::rename(source, destination);
             }
         }
-        self.write_automatic(PREVIOUS[0], &self.run_of(save))
+        self.write_automatic(PREVIOUS[0], &self.run_from_save(save))
     }
 
     /// Writes the automatic save of an unfinished task, and replaces the previous one. The name begins
@@ -392,29 +449,34 @@ impl Shelf {
     ///
     /// If there is no folder for it, or if the file can't be written.
     pub fn write_unfinished(&self, name: &str, save: &Save) -> Result<PathBuf, SaveError> {
-        if is_unfinished(name) {
-            self.write_automatic(name, &self.run_of(save))
-        } else {
-            Err(bad_name(name))
+        if !is_unfinished_task_name(name) {
+            return Err(invalid_name_error(name));
         }
+        self.write_automatic(name, &self.run_from_save(save))
     }
 
-    /// Returns the automatic saves of unfinished tasks, ordered by name.
-    fn unfinished(&self) -> Vec<(String, PathBuf)> {
-        let last = self.last();
-        let folder = last.as_deref().and_then(Path::parent);
-        let files = folder.map_or_else(Vec::new, ron_files_in);
-        let unfinished = files.into_iter().filter(|(name, _)| is_unfinished(name));
-        unfinished.take(LISTED_MAX).collect()
+    /// Returns the names and paths of the automatic saves of unfinished tasks, ordered by name.
+    fn find_unfinished_tasks(&self) -> Vec<(String, PathBuf)> {
+        let last_path = self.last_save_path();
+        let Some(folder) = last_path.as_deref().and_then(Path::parent) else {
+            return Vec::new();
+        };
+        list_ron_files(folder)
+            .into_iter()
+            .filter(|(name, _)| is_unfinished_task_name(name))
+            .take(LISTED_MAX)
+            .collect()
     }
 
-    /// Returns the path of an automatic save, whether it exists or not.
+    /// Returns the path of the automatic save with this name, whether it exists or not. Returns
+    /// `None` if the shelf has no folder for automatic saves.
     #[doc(hidden)]
     pub fn automatic(&self, name: &str) -> Option<PathBuf> {
-        let last = self.last()?;
-        Some(last.with_file_name(format!("{name}.{EXTENSION}")))
+        let last_path = self.last_save_path()?;
+        Some(last_path.with_file_name(format!("{name}.{EXTENSION}")))
     }
 
+    /// Replaces the automatic save with this name. Creates its folder if it is missing.
     #[doc(hidden)]
     pub fn write_automatic(&self, name: &str, run: &SavedRun) -> Result<PathBuf, SaveError> {
         let path = self.automatic(name).ok_or(SaveError::NoPlace)?;
@@ -424,19 +486,18 @@ impl Shelf {
                 source,
             })?;
         }
-        write_text(&path, &self.text_of(run)?, Overwrite::Replace)
+        write_text(&path, &self.render_run(run)?, Overwrite::Replace)
     }
 
     /// Writes a save with its past. Replaces only a file that is empty, or a save that can be read.
     ///
     /// # Errors
     ///
-    /// Those of [`write()`].
+    /// The same as [`write()`].
     pub fn write_run(&self, path: &Path, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        if overwrite == Overwrite::Replace
-            && fs::symlink_metadata(path).is_ok_and(|file| file.is_file() && file.len() > 0)
-            && let Err(error) = self.read(path)
-        {
+        let would_replace_content = overwrite == Overwrite::Replace
+            && fs::symlink_metadata(path).is_ok_and(|metadata| metadata.is_file() && metadata.len() > 0);
+        if would_replace_content && let Err(error) = self.read_run(path) {
             let reason = format!(
                 "it would replace a file that can't be read as a save. Choose another name ({error})"
             );
@@ -445,63 +506,68 @@ impl Shelf {
                 source: io::Error::other(reason),
             });
         }
-        write_text(path, &self.text_of(run)?, overwrite)
+
+        write_text(path, &self.render_run(run)?, overwrite)
     }
 
-    /// Like [`write()`], with the size limit of this shelf.
+    /// Like [`write()`], with the size limit and the state machine of this shelf.
     ///
     /// # Errors
     ///
-    /// Those of [`write()`].
+    /// The same as [`write()`].
     pub fn write(&self, path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        write_text(
-            path,
-            &text_for(save, self.bytes_max, self.machine_vtable)?,
-            overwrite,
-        )
+        let text = render_for_machine(save, self.bytes_max, self.machine_vtable)?;
+        write_text(path, &text, overwrite)
     }
 
-    fn run_of(&self, save: &Save) -> SavedRun {
-        with_machine(save.clone().into(), self.machine_vtable)
+    /// Converts a save to a run of this shelf's state machine.
+    fn run_from_save(&self, save: &Save) -> SavedRun {
+        with_machine(SavedRun::from(save.clone()), self.machine_vtable)
     }
 
-    /// Returns the text of a run, if this shelf could read it again.
-    fn text_of(&self, run: &SavedRun) -> Result<String, SaveError> {
-        let is_own = self.machine_vtable.check_name(run.machine_vtable.name);
-        is_own.map_err(|error| SaveError::Unsavable(error.to_string()))?;
+    /// Serializes a run. Fails if this shelf could not load it again, because it is too large or
+    /// has another state machine.
+    fn render_run(&self, run: &SavedRun) -> Result<String, SaveError> {
+        self.machine_vtable
+            .check_name(run.machine_vtable.name)
+            .map_err(|error| SaveError::Unsavable(error.to_string()))?;
         run.text(self.bytes_max)
     }
 
-    fn read(&self, path: &Path) -> Result<SavedRun, SaveError> {
-        let text = text_in(path, self.bytes_max)?;
-        let run = SavedRun::parse_any(&text, &path.display().to_string(), self.machine_vtable)?;
-        if self.last().as_deref() == Some(path)
-            && let Some(solution) = last_task::solution_beside(path, &text)?
-        {
+    fn read_run(&self, path: &Path) -> Result<SavedRun, SaveError> {
+        let text = read_save_text(path, self.bytes_max)?;
+        let name = path.display().to_string();
+        let run = SavedRun::parse_without_size_limit(&text, &name, self.machine_vtable)?;
+
+        // An earlier release stored the solution of a task in a separate file next to `last`.
+        let is_last_save = self.last_save_path().as_deref() == Some(path);
+        if is_last_save && let Some(solution) = last_task::solution_beside(path, &text)? {
             let solution = Some(Box::new(solution));
-            return Ok(self.run_of(&Save { solution, ..run.save }));
+            return Ok(self.run_from_save(&Save { solution, ..run.save }));
         }
         Ok(run)
     }
 
-    /// Returns the files in the shelf's folders that a plain name can mean, in the order of their priority.
+    /// Returns the existing files that a plain name can mean, in the order of their priority:
+    /// `saves/NAME.ron`, `NAME.ron` and `NAME`.
     pub(crate) fn files_named(&self, name: &str) -> impl Iterator<Item = PathBuf> {
-        let file = format!("{name}.{EXTENSION}");
-        let paths = [
-            self.folder.join(FOLDER).join(&file),
-            self.folder.join(&file),
+        let file_name = format!("{name}.{EXTENSION}");
+        let candidates = [
+            self.folder.join(SAVES_FOLDER).join(&file_name),
+            self.folder.join(&file_name),
             self.folder.join(name),
         ];
-        paths.into_iter().filter(|path| path.is_file())
+        candidates.into_iter().filter(|path| path.is_file())
     }
 
-    /// Returns the names of the user's saves.
-    fn own_names(&self) -> Vec<String> {
+    /// Returns the names of the user's saves, without duplicates.
+    fn list_user_save_names(&self) -> Vec<String> {
         let mut names = Vec::new();
         for Listed { name, origin, .. } in self.list() {
             let name = match &origin {
                 Origin::Shipped | Origin::Previous(_) => continue,
-                Origin::Recent(path) => name_of(path).map_or(name, str::to_owned),
+                // A recent file is listed by its path, but its plain name loads it too.
+                Origin::Recent(path) => save_name_from_path(path).map_or(name, str::to_owned),
                 Origin::File(_) | Origin::Last(_) | Origin::Unfinished(_) => name,
             };
             if !names.contains(&name) {
@@ -511,56 +577,65 @@ impl Shelf {
         names
     }
 
-    /// Returns the error for a name that no save has. `others` are further names that it can suggest.
-    fn unknown(&self, name: &str, others: &[&str]) -> SaveError {
-        let shipped: Vec<&str> = shipped_names().collect();
-        let mut own = self.own_names();
+    /// Returns the error for a name that matches no save. It lists the saves, and suggests the most
+    /// similar name among them and `extra_suggestions`.
+    fn unknown_name_error(&self, name: &str, extra_suggestions: &[&str]) -> SaveError {
+        let scene_names: Vec<&str> = shipped_names().collect();
+        let mut user_save_names = self.list_user_save_names();
 
-        // The list lacks scripts and tasks, but they open by their names, too.
-        let mut files = files_in(&self.folder.join(FOLDER));
-        files.extend(files_in(&self.folder));
-        let known = files.iter().map(|(name, _)| name).chain(&own).map(String::as_str);
-        let near = nearest(name, known.chain(shipped.iter().chain(others).copied()));
-        let mut hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
+        // `list` omits scripts and tasks, but users can open those by name too.
+        let local_files = self.find_local_saves();
+        let candidates = local_files
+            .iter()
+            .map(|(file_stem, _)| file_stem.as_str())
+            .chain(user_save_names.iter().map(String::as_str))
+            .chain(scene_names.iter().copied())
+            .chain(extra_suggestions.iter().copied());
+        let mut hint = match nearest(name, candidates) {
+            Some(suggestion) => format!(" Did you mean `{suggestion}`?"),
+            None => String::new(),
+        };
 
-        if own.len() > NAMED_MAX {
-            own.truncate(NAMED_MAX);
-            own.push("and more".to_owned());
+        if user_save_names.len() > NAMED_MAX {
+            user_save_names.truncate(NAMED_MAX);
+            user_save_names.push("and more".to_owned());
         }
-        if !own.is_empty() {
-            hint = format!("{hint} Your saves: {}.", own.join(", "));
+        if !user_save_names.is_empty() {
+            hint = format!("{hint} Your saves: {}.", user_save_names.join(", "));
         }
+
         SaveError::Unknown {
             name: neutralised(name),
             hint: neutralised(&hint),
-            shipped: shipped.join(", "),
+            shipped: scene_names.join(", "),
         }
     }
 }
 
-/// Some systems write `ü` as one character, and others as two.
-fn is_same_name(found: Option<&str>, name: &str) -> bool {
-    found.is_some_and(|found| found.nfc().eq(name.nfc()))
+/// Compares names after Unicode normalization. Some systems store `ü` as one character, and others
+/// as two.
+fn is_same_name(left: &str, right: &str) -> bool {
+    left.nfc().eq(right.nfc())
 }
 
-/// Returns the name under which a file was saved.
-fn name_of(path: &Path) -> Option<&str> {
+/// Returns e.g. `demo` for `saves/demo.ron`.
+fn save_name_from_path(path: &Path) -> Option<&str> {
     path.file_stem()?.to_str()
 }
 
-/// Returns the save with this name that is part of the program. Ignores all files.
+/// Parses the built-in scene with this name, or returns `None` if there is none. Ignores all files.
 #[doc(hidden)]
 pub fn shipped(name: &str) -> Option<Result<Save, SaveError>> {
     shipped_text(name).map(|text| parse(text, name))
 }
 
-/// Returns the text of the save with this name that is part of the program.
+/// Returns the text of the built-in scene with this name.
 #[doc(hidden)]
 pub fn shipped_text(name: &str) -> Option<&'static str> {
     SCENES.text(name)
 }
 
-/// Returns the names of the saves that are part of the program.
+/// Returns the names of the built-in scenes.
 #[doc(hidden)]
 pub fn shipped_names() -> impl Iterator<Item = &'static str> {
     scenes::TEXTS.iter().map(|(name, _)| *name)
@@ -570,7 +645,7 @@ pub fn shipped_names() -> impl Iterator<Item = &'static str> {
 ///
 /// # Errors
 ///
-/// Those of [`Shelf::load`].
+/// The same as [`Shelf::load`].
 pub fn load(name: &str) -> Result<Save, SaveError> {
     Shelf::here().load(name)
 }
@@ -579,7 +654,7 @@ pub fn load(name: &str) -> Result<Save, SaveError> {
 ///
 /// # Errors
 ///
-/// Those of [`Shelf::target`].
+/// The same as [`Shelf::target`].
 pub fn resolve_target(name: &str) -> Result<PathBuf, SaveError> {
     Shelf::here().target(name)
 }
@@ -593,7 +668,7 @@ pub fn list() -> Vec<Listed> {
 ///
 /// # Errors
 ///
-/// Those of [`Shelf::write_last`].
+/// The same as [`Shelf::write_last`].
 pub fn write_last(save: &Save) -> Result<PathBuf, SaveError> {
     Shelf::here().write_last(save)
 }
@@ -601,19 +676,20 @@ pub fn write_last(save: &Save) -> Result<PathBuf, SaveError> {
 /// Returns the path of this user's automatic save, whether it exists or not. Returns `None` if the
 /// environment defines no folder for it, or without the feature `cli`.
 pub fn last_path() -> Option<PathBuf> {
-    let folder = state_folder()?.join("raft-play");
+    let folder = user_state_folder()?.join("raft-play");
     Some(folder.join(format!("{LAST}.{EXTENSION}")))
 }
 
+/// Returns the user's folder for application state, or the data folder on systems without one.
 #[cfg(feature = "system")]
-fn state_folder() -> Option<PathBuf> {
+fn user_state_folder() -> Option<PathBuf> {
     use etcetera::BaseStrategy;
     let strategy = etcetera::choose_base_strategy().ok()?;
     Some(strategy.state_dir().unwrap_or_else(|| strategy.data_dir()))
 }
 
 #[cfg(not(feature = "system"))]
-fn state_folder() -> Option<PathBuf> {
+fn user_state_folder() -> Option<PathBuf> {
     None
 }
 
@@ -632,14 +708,14 @@ pub fn write(path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, 
 ///
 /// # Errors
 ///
-/// Those of [`write()`].
+/// The same as [`write()`].
 pub fn write_text(path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-    let failed = |source| SaveError::Write {
+    let path = std::path::absolute(path).map_err(|source| SaveError::Write {
         path: path.to_owned(),
         source,
-    };
-    let path = std::path::absolute(path).map_err(failed)?;
-    match place(&path, text, overwrite) {
+    })?;
+
+    match write_atomically(&path, text, overwrite) {
         Ok(()) => Ok(path),
         Err(error) if error.kind() == ErrorKind::AlreadyExists && overwrite == Overwrite::Ask => {
             Err(SaveError::Exists { path })
@@ -648,14 +724,14 @@ pub fn write_text(path: &Path, text: &str, overwrite: Overwrite) -> Result<PathB
     }
 }
 
-fn place(path: &Path, text: &str, overwrite: Overwrite) -> io::Result<()> {
+fn write_atomically(path: &Path, text: &str, overwrite: Overwrite) -> io::Result<()> {
     let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
     let name = path.file_name().ok_or(ErrorKind::InvalidInput)?;
     put(&mut RealFolder::at(folder), name, text, overwrite)
 }
 
-/// Returns the text of a save, if it is within the limit.
-fn text_in(path: &Path, bytes_max: u64) -> Result<String, SaveError> {
+/// Like [`read_text`], with errors that name the save.
+fn read_save_text(path: &Path, bytes_max: u64) -> Result<String, SaveError> {
     read_text(path, bytes_max).map_err(|source| match source {
         TextError::TooLarge { most } => SaveError::TooLarge {
             name: path.display().to_string(),
@@ -668,84 +744,134 @@ fn text_in(path: &Path, bytes_max: u64) -> Result<String, SaveError> {
     })
 }
 
-/// Returns the list entry of a file, or `None` if it is RON of another kind. A file has no title in
-/// the list if it is large, or if there is no `room` left for reading it.
-fn list_file(name: &str, path: &Path, origin: Origin, room: &mut u64) -> Option<Listed> {
-    let length = fs::metadata(path).map_or(0, |file| file.len());
-    if length > (*room).min(TITLED_MAX) {
-        return Some(Listed {
+/// Collects the entries of [`Shelf::list`], and limits the bytes that are read for their titles.
+struct SaveListBuilder {
+    entries: Vec<Listed>,
+    /// Total size of the files that may still be read for their titles, in bytes.
+    title_budget: u64,
+}
+
+impl SaveListBuilder {
+    const fn new() -> Self {
+        Self {
+            entries: Vec::new(),
+            title_budget: TITLES_MAX,
+        }
+    }
+
+    fn has_entry_named(&self, name: &str) -> bool {
+        self.entries.iter().any(|entry| entry.name == name)
+    }
+
+    fn add_scene(&mut self, name: &str, text: &str) {
+        self.entries.push(Listed {
             name: name.to_owned(),
-            title: Ok(None),
-            origin,
+            title: head_of(text, name).map(|header| header.title),
+            origin: Origin::Shipped,
         });
     }
-    *room -= length;
-    let head = text_in(path, BYTES_MAX).and_then(|text| head_of(&text, &path.display().to_string()));
-    let is_other = head.as_ref().is_ok_and(|header| header.nodes.is_none());
-    (!is_other).then(|| Listed {
-        name: name.to_owned(),
-        title: head.map(|header| header.title.as_deref().map(neutralised)),
-        origin,
-    })
+
+    /// Adds a file with its title, unless it turns out to be another kind of RON, such as a script.
+    ///
+    /// A file that is large or exceeds the budget is not read, and is listed without a title.
+    fn add_file(&mut self, name: &str, path: &Path, make_origin: fn(PathBuf) -> Origin) {
+        let file_size = fs::metadata(path).map_or(0, |metadata| metadata.len());
+        let title = if file_size > self.title_budget.min(TITLED_MAX) {
+            Ok(None)
+        } else {
+            self.title_budget -= file_size;
+            let header =
+                read_save_text(path, BYTES_MAX).and_then(|text| head_of(&text, &path.display().to_string()));
+            match header {
+                // Only saves have `nodes`.
+                Ok(header) if header.nodes.is_none() => return,
+                Ok(header) => Ok(header.title.as_deref().map(neutralised)),
+                Err(error) => Err(error),
+            }
+        };
+
+        self.entries.push(Listed {
+            name: name.to_owned(),
+            title,
+            origin: make_origin(path.to_owned()),
+        });
+    }
+
+    /// Adds files with their paths as their names.
+    fn add_files_from_other_folders(&mut self, paths: &[PathBuf]) {
+        for path in paths {
+            if let Some(name) = path.to_str() {
+                self.add_file(name, path, Origin::Recent);
+            }
+        }
+    }
 }
 
-/// Returns the list entry of a file in another folder. Its name is its path.
-fn list_elsewhere(path: &Path, room: &mut u64) -> Option<Listed> {
-    list_file(path.to_str()?, path, Origin::Recent(path.to_owned()), room)
+/// Returns the names and paths of the saves in a folder, ordered by name. Omits files whose names
+/// `load` does not accept.
+fn list_saves_in_folder(folder: &Path) -> Vec<(String, PathBuf)> {
+    list_ron_files(folder)
+        .into_iter()
+        .filter(|(name, path)| is_valid_save_name(name) && !is_automatic(name) && path.is_file())
+        .take(LISTED_MAX)
+        .collect()
 }
 
-/// Returns the saves in a folder, ordered by name. Files with a name that `load` does not accept
-/// are left out.
-fn files_in(folder: &Path) -> Vec<(String, PathBuf)> {
-    let files = ron_files_in(folder).into_iter();
-    let files = files.filter(|(name, path)| is_slug(name) && !is_automatic(name) && path.is_file());
-    files.take(LISTED_MAX).collect()
-}
+/// Returns the file stem and the path of each `.ron` entry in a folder, ordered by file stem.
+/// Ignores I/O errors.
+fn list_ron_files(folder: &Path) -> Vec<(String, PathBuf)> {
+    let Ok(entries) = fs::read_dir(folder) else {
+        return Vec::new();
+    };
 
-/// Returns all entries of a folder that end with `.ron`, ordered by name.
-fn ron_files_in(folder: &Path) -> Vec<(String, PathBuf)> {
-    let entries = fs::read_dir(folder).into_iter().flatten().filter_map(Result::ok);
-    let named = entries.filter_map(|entry| {
+    let mut files = Vec::new();
+    for entry in entries.filter_map(Result::ok) {
         let path = entry.path();
-        let is_ron = path.extension().is_some_and(|extension| extension == EXTENSION);
-        let name = path.file_stem()?.to_str()?.to_owned();
-        is_ron.then_some((name, path))
-    });
-    let mut files: Vec<_> = named.collect();
+        if has_ron_extension(&path)
+            && let Some(name) = save_name_from_path(&path)
+        {
+            files.push((name.to_owned(), path));
+        }
+    }
     files.sort();
     files
 }
 
-/// True for the names of the saves that the program writes on its own.
-fn is_automatic(name: &str) -> bool {
-    [LAST, SPARE].contains(&name) || PREVIOUS.contains(&name) || is_unfinished(name)
+fn has_ron_extension(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == EXTENSION)
 }
 
-/// True for the names of the history after `previous`, such as `previous-12`.
-fn is_earlier_work(name: &str) -> bool {
+/// True for the names of the automatic saves, such as `last` and `previous`.
+fn is_automatic(name: &str) -> bool {
+    [LAST, SPARE].contains(&name) || PREVIOUS.contains(&name) || is_unfinished_task_name(name)
+}
+
+/// True for the numbered names in the history of automatic saves, such as `previous-12`.
+fn is_history_name(name: &str) -> bool {
     let number = name.strip_prefix("previous-");
     number.is_some_and(|number| number.parse::<u8>().is_ok())
 }
 
-fn is_unfinished(name: &str) -> bool {
+fn is_unfinished_task_name(name: &str) -> bool {
     name.starts_with(UNFINISHED) && !is_path(name)
 }
 
-/// True if the text is a path, not a plain name.
+/// True for a path such as `week1/demo` or `demo.ron`, and false for a plain name such as `demo`.
 pub(crate) fn is_path(name: &str) -> bool {
-    let has_extension = Path::new(name)
-        .extension()
-        .is_some_and(|extension| extension == EXTENSION);
-    name.contains('/') || name.contains(std::path::MAIN_SEPARATOR) || has_extension
+    name.contains('/') || name.contains(std::path::MAIN_SEPARATOR) || has_ron_extension(Path::new(name))
 }
 
-fn is_slug(name: &str) -> bool {
-    let is_plain = |sign: char| sign.is_alphanumeric() || is_combining_mark(sign) || "-_. ".contains(sign);
-    let has_plain_ends = !name.starts_with(['.', ' ']) && !name.ends_with(' ');
-    !name.is_empty() && name.nfc().count() <= NAME_MAX && has_plain_ends && name.chars().all(is_plain)
+/// True if a plain name is allowed. [`SaveError::Name`] explains the rules to the user.
+fn is_valid_save_name(name: &str) -> bool {
+    let is_allowed = |character: char| {
+        character.is_alphanumeric() || is_combining_mark(character) || "-_. ".contains(character)
+    };
+    let has_valid_length = !name.is_empty() && name.nfc().count() <= NAME_MAX;
+    let has_valid_ends = !name.starts_with(['.', ' ']) && !name.ends_with(' ');
+    has_valid_length && has_valid_ends && name.chars().all(is_allowed)
 }
 
-fn bad_name(name: &str) -> SaveError {
+fn invalid_name_error(name: &str) -> SaveError {
     SaveError::Name {
         name: neutralised(name),
     }

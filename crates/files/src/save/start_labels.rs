@@ -13,14 +13,16 @@ use crate::language::typed_logs::LogTableLabels;
 pub struct StartStateLabels(LogTableLabels);
 
 impl StartStateLabels {
-    /// Returns the labels of a start.
+    /// Returns the labels in the start's `labels` field, or else those in its typed logs.
     pub fn of(start: &Template) -> Self {
         let labels = start.file.labels.clone().or_else(|| start.file.nodes.labels());
         Self(labels.unwrap_or_default())
     }
 
-    /// Returns the names for commands and conditions. In released tasks and experiments, `S1` and `1` mean the
-    /// first server. So names that would hide those are not used.
+    /// Returns the server names that commands and conditions may use.
+    ///
+    /// In released tasks and experiments, `S1` and `1` always mean the first server. So the
+    /// author's names are ignored if any of them looks like a default name.
     pub fn names(&self) -> &ServerNames {
         if self.0.hide_usual_names() {
             ServerNames::usual()
@@ -29,12 +31,12 @@ impl StartStateLabels {
         }
     }
 
-    /// Returns the names for sentences.
+    /// Returns the server names to display to the user.
     pub fn shown_names(&self) -> ServerNames {
         ServerNameResolver::in_file(self.names()).shown()
     }
 
-    /// Returns the labels for a run, or `None` if it needs none.
+    /// Returns the labels to store with a run, or `None` if they are the defaults.
     pub fn for_run(&self) -> Option<LogTableLabels> {
         let labels = LogTableLabels {
             names: self.names().clone(),
@@ -43,11 +45,12 @@ impl StartStateLabels {
         (labels != LogTableLabels::default()).then_some(labels)
     }
 
-    /// Tells the author if the servers do not have the names that she has written.
+    /// Returns a warning for the author if the server names in the start are ignored.
     pub fn remark(&self) -> Option<&'static str> {
         // Rows called `1`, `2` and `3` are shown with their usual names anyway.
-        let is_renamed = self.0.shown_names().custom_names().next().is_some();
-        (is_renamed && self.0.hide_usual_names()).then_some(
+        let has_custom_names = self.0.shown_names().custom_names().next().is_some();
+        let are_names_ignored = has_custom_names && self.0.hide_usual_names();
+        are_names_ignored.then_some(
             "The names in `start` are not used, because `S1` and `1` mean its first server here. Use names \
              such as Ann and Bob",
         )
@@ -60,12 +63,12 @@ impl StartStateLabels {
 pub struct ConditionWithServerNames(WrittenCondition);
 
 impl ConditionWithServerNames {
-    /// Returns its meaning for a start.
+    /// Resolves the server names in the condition, using the labels of a start.
     pub fn for_start(&self, labels: &StartStateLabels) -> Result<Condition, ConditionError> {
         self.0.named(ServerNameResolver::in_file(labels.names()))
     }
 
-    /// True if it means nothing without own names.
+    /// True if the condition can't be resolved with the default server names alone.
     pub(crate) fn needs_names(&self) -> bool {
         self.0.usual().is_none()
     }

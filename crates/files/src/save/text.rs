@@ -1,6 +1,6 @@
 //! Reads text files for all commands.
 //!
-//! Damaged UTF-8 is not taken for Windows-1252, because that encoding accepts any bytes.
+//! Windows-1252 accepts any bytes, so the decoder takes care not to mistake damaged UTF-8 for it.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -22,7 +22,7 @@ pub enum TextError {
     #[error("it is a folder. Name a file in it")]
     Folder,
     /// The file exceeds the limit for its size.
-    #[error("it is larger than {}, the limit", size(*most))]
+    #[error("it is larger than {}, the limit", format_byte_size(*most))]
     TooLarge {
         /// The limit, in bytes.
         most: u64,
@@ -30,7 +30,7 @@ pub enum TextError {
     /// The text is in UTF-16, but is cut or damaged.
     #[error("it is damaged text in UTF-16. Save it as UTF-8")]
     Utf16,
-    /// The file is no text, or mixes encodings.
+    /// The file is not text, or mixes encodings.
     #[error("it is not a text file in UTF-8 (byte {at}). Save it as UTF-8")]
     NotText {
         /// Position of the first invalid byte, from 0.
@@ -38,74 +38,92 @@ pub enum TextError {
     },
 }
 
-/// Returns a number of bytes for display.
-pub(crate) fn size(bytes: u64) -> String {
-    match bytes {
-        bytes if bytes >= 1 << 20 && bytes % (1 << 20) == 0 => format!("{} MiB", bytes >> 20),
-        bytes if bytes >= 1 << 10 && bytes % (1 << 10) == 0 => format!("{} KiB", bytes >> 10),
-        bytes => format!("{bytes} bytes"),
+/// Formats a size in the largest unit that divides it, e.g. `16 MiB`, `64 KiB` or `1000 bytes`.
+pub(crate) fn format_byte_size(bytes: u64) -> String {
+    const KIB: u64 = 1 << 10;
+    const MIB: u64 = 1 << 20;
+
+    if bytes >= MIB && bytes.is_multiple_of(MIB) {
+        format!("{} MiB", bytes / MIB)
+    } else if bytes >= KIB && bytes.is_multiple_of(KIB) {
+        format!("{} KiB", bytes / KIB)
+    } else {
+        format!("{bytes} bytes")
     }
 }
 
-/// Reads a text of up to `most` bytes from a file, a pipe, or standard input if the path is `-`.
+/// Reads a text of up to `max_bytes` from a file, a pipe, or standard input if the path is `-`.
 ///
-/// The result is that of [`text_of`]. A pipe is read until its writer closes it, so callers must be
-/// able to wait.
-pub fn read_text(path: &Path, most: u64) -> Result<String, TextError> {
-    text_of(read_bytes(path, most)?)
+/// [`text_of`] decodes the bytes. This blocks until the writer of a pipe closes it.
+pub fn read_text(path: &Path, max_bytes: u64) -> Result<String, TextError> {
+    text_of(read_bytes(path, max_bytes)?)
 }
 
-/// Like [`read_text`], for the output of a program. Stray bytes become `U+FFFD`.
-pub fn read_output(path: &Path, most: u64) -> Result<String, TextError> {
-    let text =
-        decoded(read_bytes(path, most)?).unwrap_or_else(|bytes| String::from_utf8_lossy(&bytes).into());
-    Ok(with_plain_lines(text))
+/// Like [`read_text`], for the output of a program. Invalid bytes become `U+FFFD`.
+pub fn read_output(path: &Path, max_bytes: u64) -> Result<String, TextError> {
+    let text = match try_decode(read_bytes(path, max_bytes)?) {
+        Ok(text) => text,
+        Err(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+    };
+    Ok(normalize_line_endings(text))
 }
 
 /// Like [`read_text`], without decoding.
-pub fn read_bytes(path: &Path, most: u64) -> Result<Vec<u8>, TextError> {
+pub fn read_bytes(path: &Path, max_bytes: u64) -> Result<Vec<u8>, TextError> {
     if path == Path::new(STDIN) {
-        bytes_of(io::stdin().lock(), most)
-    } else {
-        let file = File::open(path)?;
-        let metadata = file.metadata()?;
-        if metadata.is_dir() {
-            return Err(TextError::Folder);
-        }
-        // The length of a pipe is reported as 0.
-        if metadata.len() > most {
-            return Err(TextError::TooLarge { most });
-        }
-        bytes_of(file, most)
+        return bytes_of(io::stdin().lock(), max_bytes);
     }
+
+    let file = File::open(path)?;
+    let metadata = file.metadata()?;
+    if metadata.is_dir() {
+        return Err(TextError::Folder);
+    }
+
+    // A pipe reports a length of 0, so `bytes_of` has to check the limit again.
+    if metadata.len() > max_bytes {
+        return Err(TextError::TooLarge { most: max_bytes });
+    }
+    bytes_of(file, max_bytes)
 }
 
-/// Reads up to `most` bytes, and fails if there are more.
-pub fn bytes_of(source: impl Read, most: u64) -> Result<Vec<u8>, TextError> {
+/// Reads `source` to its end. Fails if it has more than `max_bytes`.
+pub fn bytes_of(source: impl Read, max_bytes: u64) -> Result<Vec<u8>, TextError> {
+    // One extra byte is enough to detect that the source is too large.
     let mut bytes = Vec::new();
-    source.take(most.saturating_add(1)).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > most {
-        return Err(TextError::TooLarge { most });
+    source.take(max_bytes.saturating_add(1)).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > max_bytes {
+        return Err(TextError::TooLarge { most: max_bytes });
     }
     Ok(bytes)
 }
 
-/// Decodes UTF-8, UTF-16 or Windows-1252. The result is [`tidy`].
+/// Decodes UTF-8, UTF-16 or Windows-1252, and normalizes the result with [`tidy`]. A NUL character
+/// is an error, because it indicates a binary file.
 pub fn text_of(bytes: Vec<u8>) -> Result<String, TextError> {
-    let text = decoded(bytes).map_err(|bytes| match str::from_utf8(&bytes) {
-        _ if utf16_of(&bytes).is_some() => TextError::Utf16,
-        text => TextError::NotText {
-            at: text.map_or_else(|error| error.valid_up_to(), str::len),
-        },
-    })?;
-    match text.find('\0') {
-        Some(at) => Err(TextError::NotText { at }),
-        None => Ok(tidy(text)),
+    let text = try_decode(bytes).map_err(|bytes| diagnose_undecodable_bytes(&bytes))?;
+    if let Some(offset) = text.find('\0') {
+        return Err(TextError::NotText { at: offset });
     }
+    Ok(tidy(text))
 }
 
-/// Returns the byte order if the bytes are UTF-16. Without a mark, the text must begin in ASCII.
-fn utf16_of(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
+/// Returns the error for bytes that [`try_decode`] has rejected.
+fn diagnose_undecodable_bytes(bytes: &[u8]) -> TextError {
+    if detect_utf16_byte_order(bytes).is_some() {
+        return TextError::Utf16;
+    }
+    let valid_length = match str::from_utf8(bytes) {
+        Ok(text) => text.len(),
+        Err(error) => error.valid_up_to(),
+    };
+    TextError::NotText { at: valid_length }
+}
+
+/// If the bytes look like UTF-16, returns the function that reads a code unit in their byte order.
+///
+/// Without a byte order mark, the text must begin with two ASCII characters.
+fn detect_utf16_byte_order(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     match bytes {
         [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => Some(u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => Some(u16::from_be_bytes),
@@ -113,13 +131,15 @@ fn utf16_of(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
     }
 }
 
-/// Returns the text, or the bytes if no encoding fits.
-fn decoded(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
-    if let Some(unit_of) = utf16_of(&bytes) {
-        let (pairs, []) = bytes.as_chunks() else {
+/// Decodes UTF-16, UTF-8 or Windows-1252. Gives the bytes back if no encoding fits.
+fn try_decode(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
+    if let Some(read_code_unit) = detect_utf16_byte_order(&bytes) {
+        let (byte_pairs, leftover) = bytes.as_chunks();
+        if !leftover.is_empty() {
             return Err(bytes);
-        };
-        let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit_of)).collect();
+        }
+        let code_units = byte_pairs.iter().copied().map(read_code_unit);
+        let text: Result<String, _> = char::decode_utf16(code_units).collect();
         return text.map_err(|_| bytes);
     }
 
@@ -127,47 +147,61 @@ fn decoded(bytes: Vec<u8>) -> Result<String, Vec<u8>> {
         Ok(text) => return Ok(text),
         Err(error) => error.into_bytes(),
     };
-    // Windows-1252 accepts all bytes, so it would garble damaged UTF-8 in silence.
-    if bytes.utf8_chunks().all(|chunk| chunk.valid().is_ascii()) {
-        Ok(CP1252.decode(&bytes).into_owned())
-    } else {
-        Err(bytes)
+
+    // Windows-1252 accepts any bytes, so it would silently garble damaged UTF-8.
+    let has_multibyte_utf8 = bytes.utf8_chunks().any(|chunk| !chunk.valid().is_ascii());
+    if has_multibyte_utf8 {
+        return Err(bytes);
     }
+    Ok(CP1252.decode(&bytes).into_owned())
 }
 
-fn with_plain_lines(mut text: String) -> String {
+/// Ends all lines with `\n`, and removes the markers that some systems put around a text.
+fn normalize_line_endings(mut text: String) -> String {
     // A pipe on Windows can double the `\r`.
-    for end in ["\r\r\n", "\r\n", "\r"] {
-        if text.contains(end) {
-            text = text.replace(end, "\n");
+    for line_ending in ["\r\r\n", "\r\n", "\r"] {
+        if text.contains(line_ending) {
+            text = text.replace(line_ending, "\n");
         }
     }
+
     // DOS ends files with Ctrl-Z.
     text.truncate(text.trim_end_matches('\x1a').len());
-    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
+
+    let byte_order_mark_length = text.len() - text.trim_start_matches('\u{feff}').len();
+    text.drain(..byte_order_mark_length);
     text
 }
 
-/// Removes the byte order mark, and ends lines with `\n`. Outside of quotation marks and comments,
-/// no-break spaces and other blanks become plain ones.
+/// True for white space outside of ASCII, such as the no-break space, and for zero-width spaces.
+fn is_unusual_space(character: char) -> bool {
+    let is_zero_width = "\u{200b}\u{feff}".contains(character);
+    is_zero_width || (character.is_whitespace() && !character.is_ascii())
+}
+
+/// Removes the byte order mark, and ends lines with `\n`. Outside of quoted strings and comments,
+/// no-break spaces and other unusual spaces become plain ones.
 pub fn tidy(text: String) -> String {
-    let text = with_plain_lines(text);
-    let is_odd =
-        |letter: char| !letter.is_ascii() && letter.is_whitespace() || "\u{200b}\u{feff}".contains(letter);
-    if text.is_ascii() || !text.contains(is_odd) {
+    let text = normalize_line_endings(text);
+    if text.is_ascii() || !text.contains(is_unusual_space) {
         return text;
     }
-    let (mut tidy, mut rest) = (String::with_capacity(text.len()), text.as_str());
-    while let Some(letter) = rest.chars().next() {
-        let after = past(rest, letter);
-        tidy += if is_odd(letter) {
-            " "
+
+    let mut normalized = String::with_capacity(text.len());
+    let mut rest = text.as_str();
+    while let Some(first_char) = rest.chars().next() {
+        // A token is a whole string, a whole comment, or a single character.
+        let after_token = past(rest, first_char);
+        let token = &rest[..rest.len() - after_token.len()];
+
+        if is_unusual_space(first_char) {
+            normalized.push(' ');
         } else {
-            &rest[..rest.len() - after.len()]
-        };
-        rest = after;
+            normalized.push_str(token);
+        }
+        rest = after_token;
     }
-    tidy
+    normalized
 }
 
 #[cfg(test)]
@@ -177,8 +211,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_mean_what_they_mean_to_a_browser() {
-        // The mark of UTF-16 is followed by letters, halves of surrogate pairs, and a lone byte.
+    fn decodes_bytes_like_a_browser() {
+        // The byte order mark of UTF-16 is followed by letters, halves of surrogate pairs, and a lone byte.
         let tails =
             (0..=u8::MAX).flat_map(|byte| [vec![byte], vec![byte, byte], vec![0xd8, 0xd8, byte, byte]]);
         let texts = tails
@@ -191,7 +225,7 @@ mod tests {
         for (encoding, bytes) in texts {
             let expected = encoding.decode_without_bom_handling_and_without_replacement(&bytes);
             assert_eq!(
-                decoded(bytes.clone()).ok().as_deref(),
+                try_decode(bytes.clone()).ok().as_deref(),
                 expected.as_deref(),
                 "{bytes:?}"
             );
@@ -225,24 +259,27 @@ mod tests {
 
     #[test]
     fn the_limit_is_the_largest_size_that_is_read() {
-        let most = 10;
+        let max_bytes = 10;
         for (length, is_read) in [(9, true), (10, true), (11, false)] {
             assert_eq!(
-                bytes_of(io::repeat(b'a').take(length), most).is_ok(),
+                bytes_of(io::repeat(b'a').take(length), max_bytes).is_ok(),
                 is_read,
                 "{length}"
             );
         }
         assert!(
-            bytes_of(io::repeat(b'a'), most).is_err(),
+            bytes_of(io::repeat(b'a'), max_bytes).is_err(),
             "reading an endless source must stop"
         );
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("text");
         for (length, is_read) in [(9, true), (10, true), (11, false)] {
             std::fs::write(&path, "a".repeat(length)).unwrap();
-            assert_eq!(read_text(&path, most).is_ok(), is_read, "{length}");
+            assert_eq!(read_text(&path, max_bytes).is_ok(), is_read, "{length}");
         }
-        assert!(matches!(read_text(folder.path(), most), Err(TextError::Folder)));
+        assert!(matches!(
+            read_text(folder.path(), max_bytes),
+            Err(TextError::Folder)
+        ));
     }
 }

@@ -8,7 +8,7 @@ use super::scenes::DESCRIPTIONS;
 pub struct About {
     /// The heading above the scene.
     pub topic: &'static str,
-    /// A line about the scene. The search for scenes also reads it.
+    /// A one-line summary of the scene. The scene search also matches against it.
     pub shows: &'static str,
 }
 

@@ -1,9 +1,11 @@
-//! A script as a person has written it. Its typed commands get their meaning from a cluster.
+//! Handwritten scripts. Their typed commands, such as `"isolate leader"`, must be resolved against
+//! a cluster.
 
 use std::path::Path;
 
 use raft_play_syntax::Problem;
 use raft_server::machine::Inspect;
+use ron::error::SpannedError;
 
 use super::{
     FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError, ScriptFile,
@@ -26,7 +28,7 @@ pub struct WrittenScript {
 }
 
 impl WrittenScript {
-    /// Reads a file.
+    /// Reads and parses a script file.
     pub fn read(path: &Path) -> Result<Self, ScriptError> {
         let text = read_text(path, SCRIPT_BYTES_MAX).map_err(|source| ScriptError::Read {
             path: path.to_owned(),
@@ -38,38 +40,46 @@ impl WrittenScript {
         })
     }
 
-    /// Reads a text.
+    /// Parses a script, e.g. `(commands: [(at: 1.5, do: "isolate leader")])`.
     pub fn parse(text: &str) -> Result<Self, FormatError> {
         if text.len() as u64 > SCRIPT_BYTES_MAX {
             return Err(FormatError::Large(SCRIPT_BYTES_MAX));
         }
+
         // A later version can contain unknown fields, so the version is checked first.
-        if let Ok(ScriptVersionHeader { version: Some(found) }) = ron_options().from_str(text)
-            && !(1..=SCRIPT_VERSION).contains(&found)
+        if let Ok(ScriptVersionHeader {
+            version: Some(version),
+        }) = ron_options().from_str(text)
+            && !(1..=SCRIPT_VERSION).contains(&version)
         {
-            return Err(FormatError::Version { found });
+            return Err(FormatError::Version { found: version });
         }
 
-        let file = ron_options().from_str(text).and_then(|mut file: ScriptFile| {
-            locate_orders(file.commands.iter_mut().map(|line| &mut line.command), text)?;
-            Ok(file)
-        });
-        Self::try_from(file.map_err(|error| {
-            let Problem { line, column, what } = Problem::in_ron(&error, text, "(commands: [])");
+        let to_format_error = |error: SpannedError| {
+            let problem = Problem::in_ron(&error, text, "(commands: [])");
             FormatError::Syntax {
-                line,
-                column,
-                reason: what,
+                line: problem.line,
+                column: problem.column,
+                reason: problem.what,
             }
-        })?)
+        };
+        let mut file: ScriptFile = ron_options().from_str(text).map_err(to_format_error)?;
+        let commands = file.commands.iter_mut().map(|line| &mut line.command);
+        locate_orders(commands, text).map_err(to_format_error)?;
+
+        Self::try_from(file)
     }
 
-    /// True if a command depends on the cluster.
+    /// True if the script has a typed command, whose meaning depends on the cluster.
     pub fn is_typed(&self) -> bool {
-        self.orders.iter().any(|timed| timed.stored.released().is_none())
+        self.find_first_typed_command().is_some()
     }
 
-    /// Returns the script for a rehearsal of its cluster.
+    fn find_first_typed_command(&self) -> Option<&TimedStoredCommand> {
+        self.orders.iter().find(|timed| timed.stored.released().is_none())
+    }
+
+    /// Replaces the typed commands with exact ones, by playing the script in `rehearsal`.
     pub fn resolve<M: Inspect + Default>(
         self,
         rehearsal: Rehearsal<M>,
@@ -81,12 +91,13 @@ impl WrittenScript {
         })
     }
 
-    /// Returns the script, unless it needs a cluster.
-    pub(crate) fn released(self) -> Result<Script, FormatError> {
-        let Some(typed) = self.orders.iter().find(|timed| timed.stored.released().is_none()) else {
+    /// Converts to a [`Script`] without a cluster. Fails if there is a typed command.
+    pub(crate) fn into_untyped_script(self) -> Result<Script, FormatError> {
+        let Some(typed_command) = self.find_first_typed_command() else {
             return Ok(self.script);
         };
-        let StoredCommandError { line, problem } = typed
+
+        let StoredCommandError { line, problem } = typed_command
             .stored
             .error("a typed command needs a cluster, which is unknown here");
         Err(FormatError::Syntax {

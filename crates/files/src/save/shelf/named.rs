@@ -2,27 +2,29 @@
 
 use std::path::Path;
 
-use super::{Shelf, is_automatic, is_path, shipped_text, text_in};
+use super::{Shelf, is_automatic, is_path, read_save_text, shipped_text};
 use crate::save::{SaveError, SavedRun};
 
-/// Fails if a name is no path, and no save has it. Loads nothing. `others` are further names that the error
-/// can suggest.
-pub fn check_known(shelf: &Shelf, name: &str, others: &[&str]) -> Result<(), SaveError> {
+/// Fails if `name` is neither a path nor the name of a save. Does not load the save.
+///
+/// The error suggests the most similar name among the saves and `extra_suggestions`.
+pub fn check_known(shelf: &Shelf, name: &str, extra_suggestions: &[&str]) -> Result<(), SaveError> {
     let is_reserved =
-        is_automatic(name) || shelf.earlier_work(name).is_some() || shipped_text(name).is_some();
+        is_automatic(name) || shelf.find_history_file(name).is_some() || shipped_text(name).is_some();
     if is_reserved || is_path(name) || shelf.file_of(name).is_some() {
         return Ok(());
     }
-    Err(shelf.unknown(name, others))
+    Err(shelf.unknown_name_error(name, extra_suggestions))
 }
 
-/// Reads a text within the limit of a shelf. With [`parse_piped`], that loads a save which can be read only
-/// once.
-pub fn read_piped(shelf: &Shelf, name: &str) -> Result<String, SaveError> {
-    text_in(Path::new(name), shelf.bytes_max)
+/// Reads the text at `path`, within the shelf's size limit.
+///
+/// A pipe can be read only once. So callers keep the text, and pass it to [`parse_piped`].
+pub fn read_piped(shelf: &Shelf, path: &str) -> Result<String, SaveError> {
+    read_save_text(Path::new(path), shelf.bytes_max)
 }
 
-/// Reads a save from the result of [`read_piped`].
+/// Parses the result of [`read_piped`] as a save of the shelf's state machine.
 pub fn parse_piped(shelf: &Shelf, text: &str, name: &str) -> Result<SavedRun, SaveError> {
-    SavedRun::parse_any(text, name, shelf.machine_vtable)
+    SavedRun::parse_without_size_limit(text, name, shelf.machine_vtable)
 }
