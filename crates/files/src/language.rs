@@ -1,7 +1,8 @@
-//! The commands that a user types after `:`. The screen and all files read them with this parser.
+//! The parser for commands that a user types after `:`. The screen and all file formats share it.
 //!
-//! A line such as `isolate leader` means something only in a cluster. So a file keeps it as a [`StoredCommand`],
-//! until a [rehearsal](crate::rehearsal) has reached its moment.
+//! The meaning of a line such as `isolate leader` depends on the state of the cluster. A file
+//! therefore keeps the line as a [`StoredCommand`] until a [rehearsal](crate::rehearsal) reaches
+//! the time at which it runs.
 
 mod arguments;
 mod client;
@@ -48,23 +49,28 @@ pub use self::verbs::{ClusterCommandSpec, ParsedCommands, verb_called, verb_in, 
 pub use self::vocabulary::{CanonicalLine, CommandLookupEntry, CommandLookupError, CommandVocabulary};
 pub use self::wait::{WAIT_MAX, WaitCommand, seed};
 
-/// Splits a line into its first word and the rest. `x=5` alone is a proposal. [`CommandVocabulary::read`] also knows
-/// synonyms.
+/// Splits a line into its command word and its arguments, e.g. `crash 2` into `crash` and `2`.
+///
+/// A bare assignment such as `x=5` is the argument of `propose`. To resolve synonyms as well, use
+/// [`CommandVocabulary::read`].
 pub fn command_in(line: &str) -> (&str, &str) {
     let line = line.trim();
-    let (first, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
-    if first.find('=').is_some_and(|place| place > 0) {
+    let (first_word, arguments) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+
+    let is_assignment = first_word.find('=').is_some_and(|index| index > 0);
+    if is_assignment {
         ("propose", line)
     } else {
-        (first, rest)
+        (first_word, arguments)
     }
 }
 
-/// Returns the commands that a line means in a cluster.
+/// Parses a whole line, e.g. `crash 2,3`, into simulator commands.
 pub(crate) fn commands_of(line: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     let (verb, arguments) = verb_in(line, context.machine_vtable).map_err(|error| error.to_string())?;
     verb.parse(&arguments, context).map_err(|error| {
-        if arguments.is_empty() && verb.usage != verb.name {
+        let requires_arguments = verb.usage != verb.name;
+        if requires_arguments && arguments.is_empty() {
             format!(
                 "`{}` needs an argument. Usage: {}. Example: {}",
                 verb.name, verb.syntax, verb.example

@@ -11,46 +11,54 @@ use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, Span};
 use super::faults::DiskOverrides;
 use super::names::ServerNameResolver;
 
-/// The name of the leader with the highest term.
+/// The keyword that refers to the leader with the highest term.
 pub const LEADER: &str = "leader";
 
-/// The cluster that a command is about.
+const MILLIS_PER_HOUR: u64 = 3_600_000;
+
+/// The cluster against which a command's arguments are resolved.
 #[derive(Clone, Copy, Debug)]
 pub struct ParseContext<'a> {
-    /// Its state.
+    /// The current state of the cluster.
     pub cluster: &'a ClusterView,
-    /// The selected server. A file has none.
+    /// The server that is selected on the screen. `None` for commands from a file.
     pub selected: Option<NodeId>,
-    /// The disks with their own settings.
+    /// The disks whose settings differ from the cluster-wide ones.
     pub disks: &'a DiskOverrides,
-    /// The names of its servers.
+    /// Resolves custom server names.
     pub names: ServerNameResolver<'a>,
-    /// The state machine, which checks proposals.
+    /// The state machine, which validates proposals.
     pub machine_vtable: &'static MachineVtable,
 }
 
 impl ParseContext<'_> {
-    /// Parses an existing server: `3`, `S3`, `leader` or its own name.
+    /// Parses a reference to an existing server: `3`, `S3`, `leader` or a custom name.
     pub fn node(&self, text: &str) -> Result<NodeId, String> {
-        let own = self.node_called(text);
-        if own.is_none() && text == LEADER {
-            let leaders = self.cluster.leaders();
-            let leader = leaders.first().map(|leader| leader.id);
-            return leader.ok_or_else(|| CommandError::NoLeader.to_string());
+        // A custom name takes precedence over `leader` and over a number.
+        let custom_name_match = self.node_called(text);
+        if custom_name_match.is_none() && text == LEADER {
+            return match self.cluster.leaders().first() {
+                Some(leader) => Ok(leader.id),
+                None => Err(CommandError::NoLeader.to_string()),
+            };
         }
 
-        let id = own.or_else(|| number_of_node(text));
-        let id = id.ok_or_else(|| format!("`{text}` is not a server. Name one as {}.", self.examples()))?;
-        let is_meant = own.is_some() || !self.names.is_misleading(text, id);
-        if is_meant && self.cluster.node(id).is_some() {
-            return Ok(id);
-        }
+        let Some(id) = custom_name_match.or_else(|| number_of_node(text)) else {
+            return Err(format!(
+                "`{text}` is not a server. Name one as {}.",
+                self.examples()
+            ));
+        };
 
-        Err(self.missing(text, id))
+        let is_misleading = custom_name_match.is_none() && self.names.is_misleading(text, id);
+        if is_misleading || self.cluster.node(id).is_none() {
+            return Err(self.format_missing_node_error(text, id));
+        }
+        Ok(id)
     }
 
-    /// Says that there is no server for a number or a usual name.
-    fn missing(&self, text: &str, id: NodeId) -> String {
+    /// Returns e.g. `There is no S7. The servers are S1 to S5`. `text` is how the user wrote `id`.
+    fn format_missing_node_error(&self, text: &str, id: NodeId) -> String {
         let nodes = &self.cluster.nodes;
         let (Some(first), Some(last)) = (nodes.first(), nodes.last()) else {
             return format!("There is no {id}, because there are no servers");
@@ -59,7 +67,7 @@ impl ParseContext<'_> {
             return format!("There is no {id}. The servers are {} to {}", first.id, last.id);
         }
 
-        // Own names have no range, and one of them can be `S0`.
+        // List custom names one by one: they form no range, and one of them may be `S0`.
         let servers: Vec<String> = nodes.iter().map(|node| self.name(node.id)).collect();
         let servers = servers.join(", ");
         if text.starts_with(['S', 's']) {
@@ -69,29 +77,31 @@ impl ParseContext<'_> {
         }
     }
 
-    /// Returns the server to which a lecturer has given this name.
+    /// Returns the server whose custom name is `word`, e.g. `Alice`.
     pub(crate) fn node_called(&self, word: &str) -> Option<NodeId> {
         let exists = |id| self.cluster.node(id).is_some();
-        let is_usual = word == LEADER || number_of_node(word).is_some_and(exists);
+        let is_default_name = word == LEADER || number_of_node(word).is_some_and(exists);
+        if let Some(id) = self.names.find(word, is_default_name) {
+            return Some(id);
+        }
+
         let ids = self.cluster.nodes.iter().map(|node| node.id);
-        self.names
-            .find(word, is_usual)
-            .or_else(|| self.names.find_joined(word, ids))
+        self.names.find_joined_server(word, ids)
     }
 
-    /// True if the text has the form of a server's name. The server may not exist.
+    /// True if the text has the form of a server's name. The server need not exist.
     pub(super) fn names_node(&self, text: &str) -> bool {
         text == LEADER || number_of_node(text).is_some() || self.node_called(text).is_some()
     }
 
-    /// Returns the name of a server for a sentence.
+    /// Returns a server's name for messages to the user, e.g. `S3` or `Alice`.
     pub(super) fn name(&self, id: NodeId) -> String {
         self.names.shown().of(id).to_string()
     }
 
-    /// Returns a server as an example of a command has it: its own name, or its number.
+    /// Formats a server as a command argument: its custom name (`Alice`), or else its number (`3`).
     pub fn argument(&self, id: NodeId) -> String {
-        let names = self.names.spelled();
+        let names = self.names.names_for_commands();
         if names.is_empty() {
             id.number().to_string()
         } else {
@@ -99,78 +109,95 @@ impl ParseContext<'_> {
         }
     }
 
-    /// Lists the ways to name a server.
+    /// Lists ways to name a server, e.g. `3, S3 or leader` or `Tom, Bob, Olivia or leader`.
     pub(super) fn examples(&self) -> String {
-        let names = self.names.spelled();
+        let names = self.names.names_for_commands();
         if names.is_empty() {
             return "3, S3 or leader".to_owned();
         }
 
         let nodes = self.cluster.nodes.iter();
-        let own: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
-        format!("{} or leader", own.join(", "))
+        let custom_names: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
+        format!("{} or leader", custom_names.join(", "))
     }
 
-    /// Splits a text at a separator between two servers. A name such as `node-1` can contain one, too.
-    fn two_nodes<'t>(&self, text: &'t str, separators: &[char]) -> Option<(&'t str, &'t str)> {
-        let mut splits = text
-            .match_indices(separators)
-            .map(|(place, separator)| (text[..place].trim(), text[place + separator.len()..].trim()));
-        splits.find(|(first, second)| self.names_node(first) && self.names_node(second))
-    }
-
-    /// Like [`node`](Self::node). An empty text means the selected server.
-    pub(super) fn node_or_selected(&self, text: &str) -> Result<NodeId, String> {
-        match optional(text) {
-            Some(text) => self.node(text),
-            None => self
-                .selected
-                .ok_or_else(|| format!("Name a server: {}", self.examples())),
+    /// Splits e.g. `1-4` at the first separator that has a server's name on both sides.
+    ///
+    /// Every separator is tried, because a name may contain one too, as in `node-0-node-1`.
+    fn split_node_pair<'t>(&self, text: &'t str, separators: &[char]) -> Option<(&'t str, &'t str)> {
+        for (index, separator) in text.match_indices(separators) {
+            let left = text[..index].trim();
+            let right = text[index + separator.len()..].trim();
+            if self.names_node(left) && self.names_node(right) {
+                return Some((left, right));
+            }
         }
+        None
     }
 
-    /// Parses a list of servers and ranges such as `3-5`, separated by commas or spaces.
+    /// Like [`node`](Self::node), but an empty text means the selected server.
+    pub(super) fn node_or_selected(&self, text: &str) -> Result<NodeId, String> {
+        if !text.is_empty() {
+            return self.node(text);
+        }
+        self.selected
+            .ok_or_else(|| format!("Name a server: {}", self.examples()))
+    }
+
+    /// Parses a list of servers and ranges, separated by commas or spaces, e.g. `1,3-5`.
     pub(super) fn nodes(&self, text: &str) -> Result<Vec<NodeId>, String> {
         let mut nodes = Vec::new();
-        for part in text.split([',', ' ']).filter(|part| !part.is_empty()) {
-            let range = self.two_nodes(part, &['-']);
-            let Some((first, last)) = range.filter(|_| !self.names_node(part)) else {
-                nodes.push(self.node(part)?);
-                continue;
-            };
-            let (first, last) = (self.node(first)?, self.node(last)?);
-            if first > last {
-                return Err(format!(
-                    "`{part}` is an empty range. Write the lower number first."
-                ));
+        for item in text.split([',', ' ']).filter(|item| !item.is_empty()) {
+            // A custom name that looks like a range is not a range.
+            if let Some((first, last)) = self.split_node_pair(item, &['-'])
+                && !self.names_node(item)
+            {
+                let first = self.node(first)?;
+                let last = self.node(last)?;
+                if first > last {
+                    return Err(format!(
+                        "`{item}` is an empty range. Write the lower number first."
+                    ));
+                }
+                let ids = self.cluster.nodes.iter().map(|node| node.id);
+                nodes.extend(ids.filter(|id| (first..=last).contains(id)));
+            } else {
+                nodes.push(self.node(item)?);
             }
-            let ids = self.cluster.nodes.iter().map(|node| node.id);
-            nodes.extend(ids.filter(|id| (first..=last).contains(id)));
         }
         Ok(nodes)
     }
 
     /// Parses the groups of a partition: `1,2|3,4,5`. If there is only one group, all other servers
     /// form the second one.
-    pub(super) fn groups(&self, text: &str) -> Result<Vec<Vec<NodeId>>, String> {
-        let mut groups: Vec<_> = text
-            .split('|')
-            .map(|group| self.nodes(group))
-            .filter(|group| group.as_ref().map_or(true, |nodes| !nodes.is_empty()))
-            .collect::<Result<_, _>>()?;
-        let mut seen = BTreeSet::new();
-        if let Some(twice) = groups.iter().flatten().find(|id| !seen.insert(**id)) {
-            return Err(format!("{} is in two groups", self.name(*twice)));
+    pub(super) fn parse_partition_groups(&self, text: &str) -> Result<Vec<Vec<NodeId>>, String> {
+        let mut groups = Vec::new();
+        for group_text in text.split('|') {
+            let group = self.nodes(group_text)?;
+            if !group.is_empty() {
+                groups.push(group);
+            }
         }
-        if groups.len() < 2 && seen.len() == self.cluster.nodes.len() {
+
+        let mut listed_ids = BTreeSet::new();
+        for &id in groups.iter().flatten() {
+            let is_new = listed_ids.insert(id);
+            if !is_new {
+                return Err(format!("{} is in two groups", self.name(id)));
+            }
+        }
+
+        let lists_every_server = listed_ids.len() == self.cluster.nodes.len();
+        if groups.len() < 2 && lists_every_server {
             return Err("A partition needs two groups. Separate them with |, as in 1,2|3,4,5".to_owned());
         }
         if groups.is_empty() {
             return Err("A partition needs groups, as in 1,2|3,4,5".to_owned());
         }
+
         if groups.len() == 1 {
             let ids = self.cluster.nodes.iter().map(|node| node.id);
-            groups.push(ids.filter(|id| !seen.contains(id)).collect());
+            groups.push(ids.filter(|id| !listed_ids.contains(id)).collect());
         }
         Ok(groups)
     }
@@ -178,43 +205,60 @@ impl ParseContext<'_> {
     /// Parses a link between two different servers: `1>4` for one direction, `1-4` or `1 4` for
     /// both.
     pub(super) fn link(&self, text: &str) -> Result<LinkEndpoints, String> {
-        let (from, to, directions) = if let Some((from, to)) = text.split_once(['>', '→']) {
-            (from.trim_end_matches(['-', '=']), to, LinkDirections::One)
-        } else if let Some((from, to)) = self
-            .two_nodes(text, &['-', ' '])
-            .or_else(|| text.split_once(['-', ' ']))
-        {
-            (from, to, LinkDirections::Both)
-        } else {
+        if let Some((from, to)) = text.split_once(['>', '→']) {
+            // The arrow may also be written as `->` or `=>`.
+            let from = from.trim_end_matches(['-', '=']);
+            return self.parse_link_endpoints(from, to, LinkDirections::One);
+        }
+
+        // If no split yields two servers, split anyway, so that the error names the invalid one.
+        let separators = ['-', ' '];
+        let pair = self.split_node_pair(text, &separators);
+        let Some((from, to)) = pair.or_else(|| text.split_once(separators)) else {
             return Err(format!("`{text}` is not a link. Write 1>4 (one way) or 1-4"));
         };
-        let (from, to) = (self.node(from.trim())?, self.node(to.trim())?);
+        self.parse_link_endpoints(from, to, LinkDirections::Both)
+    }
+
+    /// Parses the two ends of a link, e.g. `1` and `leader`. They must be different servers.
+    fn parse_link_endpoints(
+        &self,
+        from: &str,
+        to: &str,
+        directions: LinkDirections,
+    ) -> Result<LinkEndpoints, String> {
+        let from = self.node(from.trim())?;
+        let to = self.node(to.trim())?;
         if from == to {
             return Err(format!("{} has no link to itself", self.name(from)));
         }
         Ok(LinkEndpoints { from, to, directions })
     }
 
-    /// Splits a link setting into the link and the setting. `1>4 30%` applies to one direction, `1-4 30%` to
-    /// both, and `30%` to all links.
-    pub(super) fn link_and_rest<'t>(
+    /// Splits a link setting into the link and the unparsed value. `1>4 30%` applies to one
+    /// direction, `1-4 30%` to both, and `30%` to all links (`None`).
+    pub(super) fn split_link_and_value<'t>(
         &self,
         text: &'t str,
     ) -> Result<(Option<LinkEndpoints>, &'t str), String> {
-        match text.rsplit_once(char::is_whitespace) {
-            None => Ok((None, text)),
-            Some((link, rest)) => Ok((Some(self.link(link.trim())?), rest)),
-        }
+        let Some((link_text, value)) = text.rsplit_once(char::is_whitespace) else {
+            return Ok((None, text));
+        };
+        let link = self.link(link_text.trim())?;
+        Ok((Some(link), value))
     }
 
-    /// Like [`node`](Self::node), also for `node 2`, `n2`, `the leader` and `a follower`.
+    /// Like [`node`](Self::node), but also accepts `node 2`, `n2`, `the leader` and `a follower`.
     pub fn server(&self, text: &str) -> Result<NodeId, String> {
-        self.node(text)
-            .or_else(|_| self.node(&super::normalize::servers_in(text, self)?))
+        if let Ok(id) = self.node(text) {
+            return Ok(id);
+        }
+        let normalized = super::normalize::servers_in(text, self)?;
+        self.node(&normalized)
     }
 }
 
-/// The ends of a link.
+/// A link between two servers, as named in a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LinkEndpoints {
     pub(super) from: NodeId,
@@ -222,7 +266,7 @@ pub(super) struct LinkEndpoints {
     pub(super) directions: LinkDirections,
 }
 
-/// The directions of a link.
+/// Whether a command applies to one direction of a link (`1>4`) or to both (`1-4`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum LinkDirections {
     One,
@@ -232,33 +276,46 @@ pub(super) enum LinkDirections {
 /// Parses `3` or `S3`.
 pub(crate) fn number_of_node(text: &str) -> Option<NodeId> {
     let digits = text.strip_prefix(['S', 's']).unwrap_or(text);
-    let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-    is_number.then(|| digits.parse().ok()).flatten().map(NodeId::new)
+    parse_digits(digits).map(NodeId::new)
 }
 
-/// Parses one word for a server: `2`, `S2`, `n2`, `node2`, `server-2` or `#2`. It knows no own names, so
-/// [`ParseContext::server`] is better if there is a cluster.
+/// Parses a one-word reference to a server: `2`, `S2`, `n2`, `node2`, `server-2` or `#2`.
+///
+/// Custom names are not recognized, so prefer [`ParseContext::server`] if a cluster is available.
 pub fn server_number(word: &str) -> Option<NodeId> {
-    const NOUNS: [&str; 9] = ["", "#", "s", "n", "node", "server", "member", "peer", "replica"];
+    const PREFIXES: [&str; 9] = ["", "#", "s", "n", "node", "server", "member", "peer", "replica"];
 
-    let (noun, digits) = word.split_at(word.find(|it: char| it.is_ascii_digit())?);
-    let noun = noun
-        .strip_suffix(['-', '_', '#'])
-        .filter(|noun| !noun.is_empty())
-        .unwrap_or(noun);
-    let is_noun = NOUNS.iter().any(|own| own.eq_ignore_ascii_case(noun));
-    number_of_node(digits).filter(|_| is_noun)
+    let first_digit = word.find(|character: char| character.is_ascii_digit())?;
+    let (mut prefix, digits) = word.split_at(first_digit);
+
+    // A separator must follow a noun: `server-2` is a server, but `-2` is not.
+    if let Some(noun) = prefix.strip_suffix(['-', '_', '#'])
+        && !noun.is_empty()
+    {
+        prefix = noun;
+    }
+
+    if !PREFIXES
+        .iter()
+        .any(|allowed| allowed.eq_ignore_ascii_case(prefix))
+    {
+        return None;
+    }
+    number_of_node(digits)
 }
 
 /// Parses a range of milliseconds: `20..30`, `0.5..2`, or `20` for a fixed value.
-pub(super) fn span(text: &str) -> Result<Span, String> {
+pub(super) fn parse_millis_range(text: &str) -> Result<Span, String> {
     let text = text.trim_end_matches("ms").trim();
-    let (min, max) = text.split_once("..").unwrap_or((text, text));
-    let (Some(min), Some(max)) = (millis(min), millis(max.trim_start_matches('='))) else {
+    let (min_text, max_text) = text.split_once("..").unwrap_or((text, text));
+    let min = parse_fractional_millis(min_text);
+    let max = parse_fractional_millis(max_text.trim_start_matches('=')); // Accept `20..=30` too.
+    let (Some(min), Some(max)) = (min, max) else {
         return Err(format!(
             "`{text}` is not a time in milliseconds. Write it as 20, or as a range: 20..30"
         ));
     };
+
     Span::new(min, max).ok_or_else(|| {
         if min > max {
             format!("{text}: the first time must not be longer than the second")
@@ -268,84 +325,113 @@ pub(super) fn span(text: &str) -> Result<Span, String> {
     })
 }
 
-/// Parses a range of whole milliseconds.
-pub(super) fn whole_span(text: &str) -> Result<(u64, u64), String> {
-    let (min, max) = text.split_once("..").unwrap_or((text, text));
-    match (whole(min), whole(max)) {
-        (Some(min), Some(max)) if min > max => Err(format!(
-            "{text}: the first time must not be longer than the second"
-        )),
-        (Some(0), Some(_)) => Err(format!("{text}: an election timeout must be longer than 0 ms")),
-        (Some(_), Some(max)) if max > 3_600_000 => Err(format!("{text}: the limit is one hour")),
-        (Some(min), Some(max)) => Ok((min, max)),
-        _ => Err(format!(
+/// Parses `150..300`, or `150` for a fixed value, into a minimum and a maximum in milliseconds.
+pub(super) fn parse_election_timeout_range(text: &str) -> Result<(u64, u64), String> {
+    let (min_text, max_text) = text.split_once("..").unwrap_or((text, text));
+    let (Some(min), Some(max)) = (parse_whole_number(min_text), parse_whole_number(max_text)) else {
+        return Err(format!(
             "`{text}` is not a range of whole milliseconds. Write it as 150..300. `elect` lets a server time out"
-        )),
+        ));
+    };
+
+    if min > max {
+        return Err(format!(
+            "{text}: the first time must not be longer than the second"
+        ));
     }
+    if min == 0 {
+        return Err(format!("{text}: an election timeout must be longer than 0 ms"));
+    }
+    if max > MILLIS_PER_HOUR {
+        return Err(format!("{text}: the limit is one hour"));
+    }
+    Ok((min, max))
 }
 
-/// Parses a whole number from 1 to `most`.
-pub fn count(text: &str, most: u32) -> Result<u32, String> {
-    whole(text)
-        .and_then(|number| u32::try_from(number).ok())
-        .filter(|number| (1..=most).contains(number))
-        .ok_or_else(|| format!("`{text}` is not a number from 1 to {most}"))
+/// Parses a whole number from 1 to `max`, e.g. `8`.
+pub fn count(text: &str, max: u32) -> Result<u32, String> {
+    if let Some(number) = parse_whole_number(text)
+        && let Ok(number) = u32::try_from(number)
+        && (1..=max).contains(&number)
+    {
+        return Ok(number);
+    }
+    Err(format!("`{text}` is not a number from 1 to {max}"))
 }
 
-/// Parses a percentage into parts per million: `30%`, `0.5%`.
-pub(super) fn share(text: &str) -> Result<u32, String> {
-    let digits = text.trim_end_matches('%').trim();
-    thousandths(digits)
-        .and_then(|thousandths| u32::try_from(thousandths * 10).ok())
-        .filter(|ppm| *ppm <= LinkSettings::ALL_PPM)
-        .ok_or_else(|| format!("`{text}` is not a percentage. Write it as 30% (from 0% to 100%)"))
+/// Parses a percentage into parts per million, e.g. `0.5%` into 5,000.
+pub(super) fn parse_percent_as_ppm(text: &str) -> Result<u32, String> {
+    const PPM_PER_THOUSANDTH_PERCENT: u64 = 10;
+
+    let number = text.trim_end_matches('%').trim();
+    if let Some(thousandths) = parse_thousandths(number)
+        && let Ok(ppm) = u32::try_from(thousandths * PPM_PER_THOUSANDTH_PERCENT)
+        && ppm <= LinkSettings::ALL_PPM
+    {
+        return Ok(ppm);
+    }
+    Err(format!(
+        "`{text}` is not a percentage. Write it as 30% (from 0% to 100%)"
+    ))
 }
 
 /// Parses a time into milliseconds: `10s`, `500ms`, `500`.
-pub(super) fn time_in_millis(text: &str) -> Result<u64, String> {
-    let unreadable = || format!("`{text}` is not a time. Write it as 10s or 500ms");
-    match text.strip_suffix('s').filter(|seconds| !seconds.ends_with('m')) {
-        Some(seconds) => thousandths(seconds.trim()).ok_or_else(unreadable),
-        None => whole(text).ok_or_else(unreadable),
-    }
+pub(super) fn parse_time_as_millis(text: &str) -> Result<u64, String> {
+    let millis = match text.strip_suffix('s') {
+        Some(seconds) if !text.ends_with("ms") => parse_thousandths(seconds.trim()),
+        _ => parse_whole_number(text),
+    };
+    millis.ok_or_else(|| format!("`{text}` is not a time. Write it as 10s or 500ms"))
 }
 
-/// Returns the text if it is not empty.
+/// Returns the text of a required argument, or an error if it is empty.
 pub fn required(text: &str) -> Result<&str, String> {
     optional(text).ok_or_else(|| "An argument is missing".to_owned())
 }
 
-/// Returns the text, or `None` if it is empty.
+/// Returns the text of an optional argument, or `None` if it is empty.
 pub fn optional(text: &str) -> Option<&str> {
-    (!text.is_empty()).then_some(text)
+    if text.is_empty() { None } else { Some(text) }
 }
 
-/// Returns `meaning` if a command has no arguments.
-pub fn bare<T>(text: &str, meaning: T) -> Result<T, String> {
-    if text.is_empty() {
-        Ok(meaning)
+/// Returns `command` if `arguments` is empty, or else an error. For commands without arguments.
+pub fn bare<T>(arguments: &str, command: T) -> Result<T, String> {
+    if arguments.is_empty() {
+        Ok(command)
     } else {
-        Err(format!("This command takes no argument. Delete `{text}`."))
+        Err(format!("This command takes no argument. Delete `{arguments}`."))
     }
 }
 
-fn millis(text: &str) -> Option<Duration> {
-    thousandths(text.trim()).map(Duration::from_micros)
+/// Parses milliseconds with up to three decimals, e.g. `0.5`.
+fn parse_fractional_millis(text: &str) -> Option<Duration> {
+    parse_thousandths(text.trim()).map(Duration::from_micros)
 }
 
-fn whole(text: &str) -> Option<u64> {
-    let text = text.trim().trim_end_matches("ms").trim();
-    let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    is_number.then(|| text.parse().ok()).flatten()
+/// Parses `150` or `150 ms`. The unit is ignored.
+fn parse_whole_number(text: &str) -> Option<u64> {
+    parse_digits(text.trim().trim_end_matches("ms").trim())
 }
 
-/// Parses a number with up to three decimals into thousandths. The limit is one billion.
-fn thousandths(text: &str) -> Option<u64> {
-    let (before, after) = text.split_once('.').unwrap_or((text, "0"));
-    let whole = whole(before).filter(|whole| *whole <= 1_000_000_000)?;
-    let are_digits = after.len() <= 3 && !after.is_empty() && after.bytes().all(|byte| byte.is_ascii_digit());
-    let decimals: u64 = are_digits
-        .then(|| format!("{after:0<3}").parse().ok())
-        .flatten()?;
-    Some(whole * 1000 + decimals)
+/// Parses a number that has only digits, e.g. `42`. Unlike `str::parse`, it rejects a leading `+`.
+fn parse_digits(text: &str) -> Option<u64> {
+    if !text.bytes().all(|byte| byte.is_ascii_digit()) {
+        return None;
+    }
+    text.parse().ok()
+}
+
+/// Parses a number with up to three decimals into thousandths, e.g. `1.5` into 1,500.
+fn parse_thousandths(text: &str) -> Option<u64> {
+    const INTEGER_PART_LIMIT: u64 = 1_000_000_000;
+
+    let (integer_text, decimals) = text.split_once('.').unwrap_or((text, "0"));
+    let integer_part = parse_whole_number(integer_text)?;
+    if integer_part > INTEGER_PART_LIMIT || decimals.is_empty() || decimals.len() > 3 {
+        return None;
+    }
+
+    // Pad the decimals to three digits: `.5` is 500 thousandths.
+    let thousandths = parse_digits(&format!("{decimals:0<3}"))?;
+    Some(integer_part * 1000 + thousandths)
 }

@@ -6,35 +6,42 @@ use raft_consensus::types::{NodeId, SerialNumber, SessionId};
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::{Command, Load};
 
-use super::arguments::{ParseContext, optional, required, time_in_millis};
+use super::arguments::{ParseContext, optional, parse_time_as_millis, required};
 
 /// Parses `x=7` (proposed to the leader) or `2 x=7` (proposed to S2).
-pub(super) fn propose(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_propose(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let text = required(text)?;
-    let (to, command) = addressed(text, context)?;
+    let (to, command) = split_off_receiver(text, context)?;
     Ok(Command::Propose {
         to,
-        command: known(command, context)?,
+        command: validate_machine_command(command, context)?,
     })
 }
 
-/// Splits a server from the beginning of a user's text. A single word is always the user's text.
-fn addressed<'t>(text: &'t str, context: &ParseContext<'_>) -> Result<(Option<NodeId>, &'t str), String> {
-    let Some((first, rest)) = text.split_once(char::is_whitespace) else {
+/// Splits the optional receiving server from the payload of a request, e.g. `2 x=7` into S2 and
+/// `x=7`. A single word is always the payload.
+fn split_off_receiver<'t>(
+    text: &'t str,
+    context: &ParseContext<'_>,
+) -> Result<(Option<NodeId>, &'t str), String> {
+    let Some((first_word, payload)) = text.split_once(char::is_whitespace) else {
         return Ok((None, text));
     };
-    let rest = rest.trim();
+    let payload = payload.trim();
 
-    // A server can be called `Set` or `(a)`, but `set x 1` and `a = 1` do not name it.
-    let is_command = KeyValueCommand::parse(text.as_bytes()).is_ok() || rest.starts_with('=');
-    let is_coincidence = is_command && context.node_called(first).is_some();
-    if !context.names_node(first) || is_coincidence {
+    // A server may be named `Set` or `(a)`, but `set x 1` and `a = 1` do not address that server.
+    let is_store_command = KeyValueCommand::parse(text.as_bytes()).is_ok() || payload.starts_with('=');
+    let is_name_clash = is_store_command && context.node_called(first_word).is_some();
+    if !context.names_node(first_word) || is_name_clash {
         return Ok((None, text));
     }
-    Ok((Some(context.node(first)?), rest))
+
+    let receiver = context.node(first_word)?;
+    Ok((Some(receiver), payload))
 }
 
-fn known(command: &str, context: &ParseContext<'_>) -> Result<String, String> {
+/// Returns a copy of `command` if the state machine accepts it.
+fn validate_machine_command(command: &str, context: &ParseContext<'_>) -> Result<String, String> {
     context
         .machine_vtable
         .check_command(command)
@@ -43,93 +50,112 @@ fn known(command: &str, context: &ParseContext<'_>) -> Result<String, String> {
 }
 
 /// Parses `5` (requests per second), `5 keys 10 skew 80 reads 50 at 2` or `off`.
-pub(super) fn workload(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_workload(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let text = required(text)?;
     if text == "off" {
         return Ok(Command::Load(None));
     }
-    let number = |word: Option<&str>, of: &str| {
-        let word = word.ok_or_else(|| format!("`{of}` needs a number"))?;
-        let number = word.trim_end_matches('%').parse::<u32>();
-        number.map_err(|_| format!("`{word}` is not a number of {of}"))
-    };
+
+    // The rate comes first. Each option after it is a keyword and a value.
     let mut words = text.split_whitespace();
     let mut load = Load {
-        per_second: number(words.next(), "times a second")?,
+        per_second: parse_workload_number(words.next(), "times a second")?,
         ..Load::default()
     };
-    while let Some(word) = words.next() {
-        match word {
-            "keys" => load.keys = number(words.next(), word)?,
-            "skew" => load.skew = number(words.next(), word)?,
-            "reads" => load.reads = number(words.next(), word)?,
-            "at" => load.at = Some(context.node(words.next().unwrap_or_default())?),
-            other => {
+    while let Some(keyword) = words.next() {
+        let value = words.next();
+        match keyword {
+            "keys" => load.keys = parse_workload_number(value, keyword)?,
+            "skew" => load.skew = parse_workload_number(value, keyword)?,
+            "reads" => load.reads = parse_workload_number(value, keyword)?,
+            "at" => load.at = Some(context.node(value.unwrap_or_default())?),
+            _ => {
                 return Err(format!(
-                    "Unknown word `{other}`. Use keys, skew, reads and at, as in 5 keys 3 skew 80 reads 30 at 2"
+                    "Unknown word `{keyword}`. Use keys, skew, reads and at, as in 5 keys 3 skew 80 reads 30 at 2"
                 ));
             }
         }
     }
+
     load.check()?;
     Ok(Command::Load(Some(load)))
 }
 
+/// Parses `80` or `80%`. `label` names the value in error messages.
+fn parse_workload_number(word: Option<&str>, label: &str) -> Result<u32, String> {
+    let word = word.ok_or_else(|| format!("`{label}` needs a number"))?;
+    let digits = word.trim_end_matches('%');
+    digits
+        .parse()
+        .map_err(|_| format!("`{word}` is not a number of {label}"))
+}
+
 /// Parses the time after which an unused session expires: `10s`, `500ms`. The argument is optional.
-pub(super) fn session(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_open_session(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
     let timeout_ms = match optional(text) {
         None => Command::SESSION_TIMEOUT_MS,
-        Some(text) => time_in_millis(text)?,
+        Some(text) => parse_time_as_millis(text)?,
     };
     Ok(Command::OpenSession { to: None, timeout_ms })
 }
 
 /// Parses `4` or `s4` (session s4), or `4 2` (session s4, sent to S2).
-pub(super) fn close_session(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let unreadable = || format!("`{text}` is not a session. Write 4 for the session that entry 4 opened");
+pub(super) fn parse_close_session(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let syntax_error = || format!("`{text}` is not a session. Write 4 for the session that entry 4 opened");
+
     let mut words = required(text)?.split_whitespace();
-    let session = words.next().ok_or_else(unreadable)?;
-    let to = words.next().map(|node| context.node(node)).transpose()?;
+    let session_text = words.next().ok_or_else(syntax_error)?;
+    let to = match words.next() {
+        Some(receiver) => Some(context.node(receiver)?),
+        None => None,
+    };
     if words.next().is_some() {
-        return Err(unreadable());
+        return Err(syntax_error());
     }
-    let session = session_of(session).ok_or_else(unreadable)?;
+
+    let session = parse_session_id(session_text).ok_or_else(syntax_error)?;
     Ok(Command::CloseSession { to, session })
 }
 
-fn session_of(text: &str) -> Option<SessionId> {
+/// Parses `4` or `s4`.
+fn parse_session_id(text: &str) -> Option<SessionId> {
     let number = text.strip_prefix('s').unwrap_or(text);
     number.parse().ok().map(SessionId::new)
 }
 
 /// Parses `4 x=1` (session s4), `4 2 x=1` (sent to S2) or `4#1 x=1` (with an explicit serial
 /// number).
-pub(super) fn propose_in(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let unreadable = || format!("`{text}` needs a session and a command, as in 4 x=1");
-    let (place, rest) = required(text)?
+pub(super) fn parse_propose_in(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let syntax_error = || format!("`{text}` needs a session and a command, as in 4 x=1");
+    let (session_and_serial, request) = required(text)?
         .split_once(char::is_whitespace)
-        .ok_or_else(unreadable)?;
-    let (session, serial) = match place.split_once('#') {
-        Some((session, serial)) => (session, Some(serial.parse().map_err(|_| unreadable())?)),
-        None => (place, None),
+        .ok_or_else(syntax_error)?;
+
+    let (session_text, serial) = match session_and_serial.split_once('#') {
+        Some((session_text, serial_text)) => {
+            let number = serial_text.parse().map_err(|_| syntax_error())?;
+            (session_text, Some(SerialNumber::new(number)))
+        }
+        None => (session_and_serial, None),
     };
-    let session = session_of(session).ok_or_else(unreadable)?;
-    let (to, command) = addressed(rest.trim(), context)?;
+    let session = parse_session_id(session_text).ok_or_else(syntax_error)?;
+
+    let (to, command) = split_off_receiver(request.trim(), context)?;
     Ok(Command::ProposeIn {
         to,
         session,
-        serial: serial.map(SerialNumber::new),
-        command: known(command, context)?,
+        serial,
+        command: validate_machine_command(command, context)?,
     })
 }
 
 /// Parses `x` (read from the leader), `3 x` (read from S3) or `x by lease`.
-pub(super) fn read(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+pub(super) fn parse_read(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let text = required(text)?;
-    let (rest, way) = match text.rsplit_once(" by ") {
-        Some((rest, "log")) => (rest, ReadWay::Log),
-        Some((rest, "index")) => (rest, ReadWay::Index),
-        Some((rest, "lease")) => (rest, ReadWay::Lease),
+    let (request, way) = match text.rsplit_once(" by ") {
+        Some((request, "log")) => (request, ReadWay::Log),
+        Some((request, "index")) => (request, ReadWay::Index),
+        Some((request, "lease")) => (request, ReadWay::Lease),
         Some((_, other)) => {
             return Err(format!(
                 "`{other}` is not a kind of read. Use log, index or lease"
@@ -137,7 +163,11 @@ pub(super) fn read(text: &str, context: &ParseContext<'_>) -> Result<Command, St
         }
         None => (text, ReadWay::Index),
     };
-    let (at, query) = addressed(rest, context)?;
-    let query = query.to_owned();
-    Ok(Command::Read { at, query, way })
+
+    let (receiver, query) = split_off_receiver(request, context)?;
+    Ok(Command::Read {
+        at: receiver,
+        query: query.to_owned(),
+        way,
+    })
 }

@@ -6,94 +6,105 @@ use raft_simulator::playground::{Command, Switch};
 use super::arguments::{ParseContext, count, required};
 use super::rule::{any_rule_named, rule_named};
 
-/// Parses a command that is sent to the leader, or to the server after `via`.
-pub(super) fn asked(
+/// Parses arguments that may end in `via` and a server, e.g. `3 via 2`. The command is then sent to
+/// that server instead of the leader. `parse_arguments` parses the text before `via`.
+fn parse_with_optional_via(
     text: &str,
     context: &ParseContext<'_>,
-    read: impl Fn(&str) -> Result<Command, String>,
+    parse_arguments: impl Fn(&str) -> Result<Command, String>,
 ) -> Result<Command, String> {
-    // `via` and `force` can also be the end of a name, as in `Olivia`.
-    let via = text.rsplit_once("via ");
-    let Some((what, node)) = via.filter(|(what, _)| !ends_with_name(what, "via", context)) else {
-        return read(required(text)?);
-    };
-    let node = context.node(node.trim())?;
-    let command = Box::new(read(required(what.trim())?)?);
-    Ok(Command::Via { node, command })
+    if let Some((arguments, receiver)) = text.rsplit_once("via ")
+        && !is_end_of_custom_name(arguments, "via", context)
+    {
+        let node = context.node(receiver.trim())?;
+        let arguments = required(arguments.trim())?;
+        let command = Box::new(parse_arguments(arguments)?);
+        return Ok(Command::Via { node, command });
+    }
+
+    parse_arguments(required(text)?)
 }
 
-/// True if the last word of a text is a server's own name, once `ending` is added.
-fn ends_with_name(text: &str, ending: &str, context: &ParseContext<'_>) -> bool {
-    let beginning = text.rsplit([' ', ',', '+']).next().unwrap_or_default();
-    !beginning.is_empty() && context.node_called(&format!("{beginning}{ending}")).is_some()
+/// True if `keyword` is really the end of a server's custom name, such as `via` in `Olivia`.
+fn is_end_of_custom_name(preceding_text: &str, keyword: &str, context: &ParseContext<'_>) -> bool {
+    let name_start = preceding_text.rsplit([' ', ',', '+']).next().unwrap_or_default();
+    !name_start.is_empty() && context.node_called(&format!("{name_start}{keyword}")).is_some()
 }
 
-/// Like [`asked`], for commands whose only argument is a server.
-pub(super) fn about_node(
+/// Parses `3` or `3 via 2`, for commands whose only argument is a server.
+pub(super) fn parse_node_command_with_via(
     text: &str,
     context: &ParseContext<'_>,
-    command: fn(NodeId) -> Command,
+    make_command: fn(NodeId) -> Command,
 ) -> Result<Command, String> {
-    asked(text, context, |text| context.node(text).map(command))
+    parse_with_optional_via(text, context, |server| context.node(server).map(make_command))
 }
 
 /// Parses `2`, or `2 force` for a learner that is down or far behind.
-pub(super) fn promote(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    asked(text, context, |text| {
-        let (text, is_forced) = forced(text, context);
-        let command = if is_forced {
-            Command::ForcePromote
+pub(super) fn parse_promote(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    parse_with_optional_via(text, context, |arguments| {
+        let (server, is_forced) = strip_force_keyword(arguments, context);
+        let learner = context.node(server)?;
+        if is_forced {
+            Ok(Command::ForcePromote(learner))
         } else {
-            Command::Promote
-        };
-        context.node(text).map(command)
+            Ok(Command::Promote(learner))
+        }
     })
 }
 
-/// Removes a trailing `force`. Returns true if it was there.
-fn forced<'t>(text: &'t str, context: &ParseContext<'_>) -> (&'t str, bool) {
+/// Removes a trailing `force`, as in `2 force`. Returns the rest, and whether `force` was there.
+fn strip_force_keyword<'t>(text: &'t str, context: &ParseContext<'_>) -> (&'t str, bool) {
     match text.trim_end().strip_suffix("force") {
-        Some(rest) if !ends_with_name(rest, "force", context) => (rest.trim_end(), true),
+        Some(rest) if !is_end_of_custom_name(rest, "force", context) => (rest.trim_end(), true),
         Some(_) | None => (text, false),
     }
 }
 
-/// Parses `1,2,6`, or `1,2,6 + 3,4` with learners. A trailing `force` permits new voters that are
-/// down or far behind.
-pub(super) fn voters(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    asked(text, context, |text| configuration(text, context))
+/// Parses a new configuration and an optional receiver, e.g. `1,2,6 + 3,4 via 2`.
+pub(super) fn parse_reconfigure(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    parse_with_optional_via(text, context, |arguments| parse_configuration(arguments, context))
 }
 
-fn configuration(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let (text, is_forced) = forced(text, context);
-    let (voters, learners) = text.split_once('+').unwrap_or((text, ""));
-    let (voters, learners) = (context.nodes(voters)?, context.nodes(learners)?);
+/// Parses `1,2,6`, or `1,2,6 + 3,4` with learners. A trailing `force` permits new voters that are
+/// down or far behind.
+fn parse_configuration(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let (members, is_forced) = strip_force_keyword(text, context);
+    let (voter_list, learner_list) = members.split_once('+').unwrap_or((members, ""));
+    let voters = context.nodes(voter_list)?;
+    let learners = context.nodes(learner_list)?;
     if voters.is_empty() {
         return Err("Name the voters, as in 1,2,6".to_owned());
     }
-    Ok(if is_forced {
-        Command::ForceReconfigure { voters, learners }
+
+    if is_forced {
+        Ok(Command::ForceReconfigure { voters, learners })
     } else {
-        Command::Reconfigure { voters, learners }
-    })
+        Ok(Command::Reconfigure { voters, learners })
+    }
 }
 
-/// Parses `8`, `8 keep 3`, `4096 bytes keep 3` or `off`.
-pub(super) fn compact(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
-    let every = |number: &str| count(number, u32::MAX).map(u64::from);
+/// Parses when to take snapshots: `8` (entries), `8 keep 3`, `4096 bytes keep 3` or `off`.
+pub(super) fn parse_compact(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
     let words: Vec<&str> = required(text)?.split_whitespace().collect();
-    let (rest, keep) = match words[..] {
-        [ref rest @ .., "keep", keep] => (
-            rest.to_vec(),
-            keep.parse().map_err(|_| format!("`{keep}` is not a number"))?,
-        ),
-        [..] => (words, 0),
+
+    // `keep 3` retains three entries in the log after a snapshot.
+    let (threshold_words, keep) = match words.as_slice() {
+        [threshold_words @ .., "keep", number] => {
+            let keep = number
+                .parse()
+                .map_err(|_| format!("`{number}` is not a number"))?;
+            (threshold_words, keep)
+        }
+        all_words => (all_words, 0),
     };
-    let (entries, bytes) = match rest[..] {
+
+    let parse_threshold = |number: &str| count(number, u32::MAX).map(u64::from);
+    let (entries, bytes) = match threshold_words {
         ["off"] => (None, None),
-        [entries] => (Some(every(entries)?), None),
-        [bytes, "bytes"] => (None, Some(every(bytes)?)),
-        [..] => return Err("Say how often: 8, 8 keep 3, 4096 bytes, or off".to_owned()),
+        [entries] => (Some(parse_threshold(entries)?), None),
+        [bytes, "bytes"] => (None, Some(parse_threshold(bytes)?)),
+        _ => return Err("Say how often: 8, 8 keep 3, 4096 bytes, or off".to_owned()),
     };
     Ok(Command::Compact { entries, bytes, keep })
 }
@@ -107,7 +118,8 @@ pub fn switch(text: &str) -> Result<Switch, String> {
     }
 }
 
-pub(super) fn break_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+/// Parses the rule to break, e.g. `one-vote-per-term`. Fails if the rule is already broken.
+pub(super) fn parse_break_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let rule = rule_named(text)?;
     if context.cluster.settings.rules.keeps(rule) {
         Ok(Command::Break(rule))
@@ -116,10 +128,12 @@ pub(super) fn break_rule(text: &str, context: &ParseContext<'_>) -> Result<Comma
     }
 }
 
-pub(super) fn keep_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+/// Parses the rule to restore, e.g. `one-vote-per-term`. Naming a part of a rule restores the whole
+/// rule. Fails if the rule is not broken.
+pub(super) fn parse_keep_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let rule = any_rule_named(text)?;
-    let mut broken = context.cluster.settings.rules.broken();
-    if broken.any(|broken| broken == rule.whole()) {
+    let mut broken_rules = context.cluster.settings.rules.broken();
+    if broken_rules.any(|broken_rule| broken_rule == rule.whole()) {
         Ok(Command::Keep(rule.whole()))
     } else {
         Err(format!("{rule} is not broken"))

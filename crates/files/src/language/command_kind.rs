@@ -8,7 +8,8 @@ use raft_simulator::playground::Command;
 
 use crate::language::{ClusterCommandSpec, verb_called, verbs};
 
-macro_rules! deeds {
+/// Defines [`CommandKind`] together with the list of its variants and their names.
+macro_rules! command_kinds {
     ($($(#[$doc:meta])* $name:ident = $word:literal,)*) => {
         /// A kind of command that conditions and tasks can name.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -20,7 +21,7 @@ macro_rules! deeds {
             /// All kinds.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// Returns the name.
+            /// Returns the name that conditions and tasks use for this kind, e.g. `crash`.
             pub fn word(self) -> &'static str {
                 match self {
                     $(Self::$name => $word,)*
@@ -30,7 +31,7 @@ macro_rules! deeds {
     };
 }
 
-deeds! {
+command_kinds! {
     /// Propose a command, or start a workload.
     Propose = "propose",
     /// Repeat the last command.
@@ -88,7 +89,7 @@ deeds! {
 }
 
 impl CommandKind {
-    /// Returns the best-known verb of this kind, as a user types it.
+    /// Returns the most familiar verb of this kind, e.g. `latency` for [`Self::Link`].
     pub(crate) fn verb(self) -> &'static str {
         match self {
             Self::Time => "elect",
@@ -159,23 +160,40 @@ impl CommandKind {
 impl FromStr for CommandKind {
     type Err = String;
 
+    /// Parses the name of a kind, e.g. `crash`, or any verb of that kind, e.g. `cut-power`.
     fn from_str(text: &str) -> Result<Self, String> {
-        let found = Self::ALL.iter().copied().find(|deed| deed.word() == text);
-        let found = found.or_else(|| verb_called(text).map(|verb| verb.kind));
-        found.ok_or_else(|| {
-            let words: Vec<&str> = Self::ALL.iter().map(|kind| kind.verb()).collect();
-            let text: String = text.chars().take(24).filter(|c| !c.is_control()).collect();
-            let near = nearest(
-                &text,
-                words
-                    .iter()
-                    .copied()
-                    .chain(verbs().flat_map(ClusterCommandSpec::names)),
-            );
-            let hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
-            format!("Unknown action `{text}`.{hint} Actions: {}", words.join(", "))
-        })
+        if let Some(kind) = Self::ALL.iter().find(|kind| kind.word() == text) {
+            return Ok(*kind);
+        }
+        if let Some(verb) = verb_called(text) {
+            return Ok(verb.kind);
+        }
+        Err(format_unknown_kind_error(text))
     }
+}
+
+/// Returns e.g. ``Unknown action `crsh`. Did you mean `crash`? Actions: propose, retry, …``.
+fn format_unknown_kind_error(text: &str) -> String {
+    const QUOTED_CHARACTERS: usize = 24;
+
+    let excerpt: String = text
+        .chars()
+        .take(QUOTED_CHARACTERS)
+        .filter(|character| !character.is_control())
+        .collect();
+
+    let typical_verbs: Vec<&str> = CommandKind::ALL.iter().map(|kind| kind.verb()).collect();
+    let all_verb_names = verbs().flat_map(ClusterCommandSpec::names);
+    let candidates = typical_verbs.iter().copied().chain(all_verb_names);
+    let hint = match nearest(&excerpt, candidates) {
+        Some(suggestion) => format!(" Did you mean `{suggestion}`?"),
+        None => String::new(),
+    };
+
+    format!(
+        "Unknown action `{excerpt}`.{hint} Actions: {}",
+        typical_verbs.join(", ")
+    )
 }
 
 impl fmt::Display for CommandKind {

@@ -4,66 +4,79 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::is_delayed;
-use raft_simulator::playground::{ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings};
+use raft_simulator::playground::{
+    ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView,
+};
 
-/// The settings of the disks that differ from those of the cluster. A [`ClusterView`] lacks them.
+/// Per-server disk settings that override the cluster-wide ones. A [`ClusterView`] lacks them.
 pub type DiskOverrides = BTreeMap<NodeId, DiskSettings>;
 
-/// Returns the settings of a link without its faults.
-fn mended(link: LinkSettings) -> LinkSettings {
-    let usual = LinkSettings::default();
-    if is_delayed(link.latency, usual.latency) {
-        return usual;
-    }
-    LinkSettings {
-        latency: link.latency,
-        ..usual
-    }
-}
-
-/// Returns the commands that end all faults of links, disks and clocks, restore all links, and start all
-/// servers.
+/// Returns the commands that end all faults of links, disks and clocks, restore all links, and
+/// start all servers.
+///
+/// A scene may have links and disks that are faster than the default. They keep their speed.
 pub fn remedies(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<Command> {
     let mut commands = Vec::new();
     if !cluster.cut.is_empty() {
         commands.push(Command::Heal);
     }
 
-    // A scene can have links and disks that are faster than usual. They stay so.
-    let (link, disk) = (cluster.settings.link, cluster.settings.disk);
-    let is_faulty = |link: &LinkSettings| mended(*link) != *link;
-    if is_faulty(&link) || cluster.links.values().any(is_faulty) {
+    let common_link = cluster.settings.link;
+    let is_faulty = |link: &LinkSettings| remove_link_faults(*link) != *link;
+    if is_faulty(&common_link) || cluster.links.values().any(is_faulty) {
         commands.push(Command::Link {
             from: None,
             to: None,
-            settings: mended(link),
+            settings: remove_link_faults(common_link),
         });
     }
 
+    let common_disk = cluster.settings.disk;
     let is_slow = |disk: &DiskSettings| is_delayed(disk.latency, DiskSettings::default().latency);
-    if is_slow(&disk) || disks.values().any(is_slow) {
-        let settings = if is_slow(&disk) {
+    if is_slow(&common_disk) || disks.values().any(is_slow) {
+        let settings = if is_slow(&common_disk) {
             DiskSettings::default()
         } else {
-            disk
+            common_disk
         };
         commands.push(Command::Disk { node: None, settings });
     }
 
-    for view in &cluster.nodes {
-        let node = view.id;
-        if view.disk.syncs_fail || view.disk.room.is_some() {
-            let fault = DiskFault::Mended;
-            commands.push(Command::DiskFault { node, fault });
-        }
-        if view.clock.drift_ppm != 0 {
-            commands.push(Command::Drift { node, ppm: 0 });
-        }
-        match view.condition {
-            Condition::Down => commands.push(Command::Restart(node)),
-            Condition::Frozen => commands.push(Command::Thaw(node)),
-            Condition::Up => {}
-        }
+    for server in &cluster.nodes {
+        push_server_repairs(server, &mut commands);
     }
     commands
+}
+
+/// Returns the default link settings, but keeps the latency unless it is high enough to be a fault.
+fn remove_link_faults(link: LinkSettings) -> LinkSettings {
+    let defaults = LinkSettings::default();
+    if is_delayed(link.latency, defaults.latency) {
+        return defaults;
+    }
+    LinkSettings {
+        latency: link.latency,
+        ..defaults
+    }
+}
+
+/// Appends the commands that repair a server's disk and clock, and that get it running again.
+fn push_server_repairs(server: &NodeView, commands: &mut Vec<Command>) {
+    let node = server.id;
+
+    let has_disk_fault = server.disk.syncs_fail || server.disk.room.is_some();
+    if has_disk_fault {
+        let fault = DiskFault::Mended;
+        commands.push(Command::DiskFault { node, fault });
+    }
+
+    if server.clock.drift_ppm != 0 {
+        commands.push(Command::Drift { node, ppm: 0 });
+    }
+
+    match server.condition {
+        Condition::Down => commands.push(Command::Restart(node)),
+        Condition::Frozen => commands.push(Command::Thaw(node)),
+        Condition::Up => {}
+    }
 }

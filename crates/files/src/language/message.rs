@@ -6,13 +6,14 @@ use raft_simulator::playground::{Command, MessageId, MessageView, Whereabouts};
 
 use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, required};
 
-/// Names a message by its kind and its link: `append S1→S3`.
+/// Returns a message's kind and link, e.g. `append S1→S3`.
 pub fn message_label(message: &MessageView, names: &ServerNames) -> String {
-    let (from, to) = (names.of(message.envelope.from), names.of(message.envelope.to));
+    let from = names.of(message.envelope.from);
+    let to = names.of(message.envelope.to);
     format!("{} {from}→{to}", message_kind(&message.envelope.message))
 }
 
-/// Names the kind of a message in one or two words.
+/// Returns a short name for the kind of a message, e.g. `vote-request`.
 pub fn message_kind(message: &Message) -> &'static str {
     match message.kind() {
         MessageKind::RequestVote => "vote-request",
@@ -32,91 +33,114 @@ pub fn message_kind(message: &Message) -> &'static str {
     }
 }
 
-/// Parses a message: `17`, `17 append S3→S1` as inserted by the completion, or `3>1` for the oldest one
-/// on that link.
-pub(super) fn on_message(
+/// Parses a reference to a message, and builds the command for it. Accepts `17`, `17 append S3→S1`
+/// as inserted by the completion, or `3>1` for the oldest message on that link.
+pub(super) fn parse_message_command(
     text: &str,
     context: &ParseContext<'_>,
-    command: fn(MessageId) -> Command,
+    make_command: fn(MessageId) -> Command,
 ) -> Result<Command, String> {
     let text = required(text)?;
-    let (number, label) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
-    let is_link = number.contains(['>', '→']) || label.starts_with(['>', '→']);
+    let (first_word, rest) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    let is_link = first_word.contains(['>', '→']) || rest.starts_with(['>', '→']);
     if is_link {
-        return oldest_on(context.link(text)?, context, command);
+        let link = context.link(text)?;
+        return build_command_for_oldest_message(link, context, make_command);
     }
 
-    let id: u64 = number.parse().map_err(|_| {
-        format!("`{number}` is not the number of a message, or a link such as 1>3. :messages lists them")
-    })?;
-    let mut messages = context.cluster.messages.iter();
-    let message = messages.find(|message| message.id == MessageId(id));
-    let message = message.ok_or_else(|| format!("Message {id} has already arrived"))?;
+    let Ok(id) = first_word.parse::<u64>() else {
+        return Err(format!(
+            "`{first_word}` is not the number of a message, or a link such as 1>3. :messages lists them"
+        ));
+    };
+    let messages = &context.cluster.messages;
+    let Some(message) = messages.iter().find(|message| message.id == MessageId(id)) else {
+        return Err(format!("Message {id} has already arrived"));
+    };
 
-    let (label, expected) = (label.trim(), message_label(message, &context.names.shown()));
-    if label.is_empty() || label == expected || is_label_of(message, label, context) {
-        Ok(command(message.id))
+    // The label after the number is optional, but it must describe this message.
+    let typed_label = rest.trim();
+    let actual_label = message_label(message, &context.names.shown());
+    if typed_label.is_empty() || typed_label == actual_label || matches_label(message, typed_label, context) {
+        Ok(make_command(message.id))
     } else {
-        Err(format!("Message {id} is {expected}, not {label}"))
+        Err(format!("Message {id} is {actual_label}, not {typed_label}"))
     }
 }
 
-/// True if a label has the kind and the link of a message, with any names for its servers.
-fn is_label_of(message: &MessageView, label: &str, context: &ParseContext<'_>) -> bool {
-    let Some((kind, link)) = label.split_once(' ') else {
+/// True if a label, e.g. `append 3>1`, has the message's kind and link. The label may use any valid
+/// names for the servers.
+fn matches_label(message: &MessageView, label: &str, context: &ParseContext<'_>) -> bool {
+    let Some((kind, link_text)) = label.split_once(' ') else {
         return false;
     };
-    let ends = LinkEndpoints {
+    let actual_link = LinkEndpoints {
         from: message.envelope.from,
         to: message.envelope.to,
         directions: LinkDirections::One,
     };
-    kind == message_kind(&message.envelope.message) && context.link(link) == Ok(ends)
+    kind == message_kind(&message.envelope.message) && context.link(link_text) == Ok(actual_link)
 }
 
-/// Returns the link that the arguments of a command name, if no message is on it.
+/// Parses a one-way link, e.g. `1>3`. Returns its sender and receiver only if no message is on it.
 pub(crate) fn empty_link(text: &str, context: &ParseContext<'_>) -> Option<(NodeId, NodeId)> {
-    let reworded = || context.link(&super::normalize::link_in(text, context).ok()?).ok();
-    let one_way = context
-        .link(text)
-        .ok()
-        .filter(|ends| ends.directions == LinkDirections::One);
-    let LinkEndpoints { from, to, directions } = one_way.or_else(reworded)?;
-    let mut links = context
-        .cluster
-        .messages
-        .iter()
-        .map(|it| (it.envelope.from, it.envelope.to));
-    (directions == LinkDirections::One && links.all(|link| link != (from, to))).then_some((from, to))
+    let link = match context.link(text) {
+        Ok(link) if link.directions == LinkDirections::One => link,
+        _ => {
+            let normalized = super::normalize::link_in(text, context).ok()?;
+            context.link(&normalized).ok()?
+        }
+    };
+    if link.directions != LinkDirections::One {
+        return None;
+    }
+
+    let messages = &context.cluster.messages;
+    if messages.iter().any(|message| is_on_link(message, link)) {
+        return None;
+    }
+    Some((link.from, link.to))
 }
 
-/// Returns the command for the oldest message on a link to which it applies.
-fn oldest_on(
-    LinkEndpoints { from, to, .. }: LinkEndpoints,
+/// True if the message travels from `link.from` to `link.to`.
+fn is_on_link(message: &MessageView, link: LinkEndpoints) -> bool {
+    message.envelope.from == link.from && message.envelope.to == link.to
+}
+
+/// Builds the command for the oldest message on a link that the command can act on.
+fn build_command_for_oldest_message(
+    link: LinkEndpoints,
     context: &ParseContext<'_>,
-    command: fn(MessageId) -> Command,
+    make_command: fn(MessageId) -> Command,
 ) -> Result<Command, String> {
-    let is_on_link = |message: &&MessageView| (message.envelope.from, message.envelope.to) == (from, to);
-    let mut on_link = context.cluster.messages.iter().filter(is_on_link).peekable();
-    let Some(oldest) = on_link.peek().copied() else {
-        let advice = if context.cluster.settings.manual {
-            "`messages` lists what can happen next"
-        } else {
-            "`wait 5ms` lets time run"
-        };
-        return Err(format!(
-            "No message is on its way from {} to {}. {advice}",
-            context.name(from),
-            context.name(to)
-        ));
+    let messages = context.cluster.messages.iter();
+    let mut messages_on_link = messages.filter(|message| is_on_link(message, link)).peekable();
+    let Some(oldest) = messages_on_link.peek().copied() else {
+        return Err(format_empty_link_error(link, context));
     };
 
-    let applies = |message: &&MessageView| match command(message.id) {
+    let is_applicable = |message: &&MessageView| match make_command(message.id) {
         Command::Hold(_) => message.whereabouts == Whereabouts::OnTheWire,
         Command::Release(_) => matches!(message.whereabouts, Whereabouts::Held { .. }),
         Command::Deliver(_) => message.whereabouts != Whereabouts::Arrived,
         _ => true,
     };
-    // Without one, the cluster says why it refuses the oldest.
-    Ok(command(on_link.find(applies).unwrap_or(oldest).id))
+
+    // If no message qualifies, use the oldest anyway. The simulator then explains why it refuses.
+    let target = messages_on_link.find(is_applicable).unwrap_or(oldest);
+    Ok(make_command(target.id))
+}
+
+/// Returns e.g. ``No message is on its way from S1 to S3. `wait 5ms` lets time run``.
+fn format_empty_link_error(link: LinkEndpoints, context: &ParseContext<'_>) -> String {
+    let advice = if context.cluster.settings.manual {
+        "`messages` lists what can happen next"
+    } else {
+        "`wait 5ms` lets time run"
+    };
+    format!(
+        "No message is on its way from {} to {}. {advice}",
+        context.name(link.from),
+        context.name(link.to)
+    )
 }

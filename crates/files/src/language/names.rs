@@ -1,7 +1,8 @@
-//! Finds the server that a lecturer's own name means.
+//! Resolves the custom names that a lecturer can give to servers.
 //!
-//! A server can have a typed name (`0`, `Alice`), a shown name (`S0`, `Alice`) and a short one (`S0`, `Al`).
-//! The parser asks only where it expects a server, so keys and values are never rewritten.
+//! A custom name has three forms: as typed (`0`, `Alice`), as displayed (`S0`, `Alice`) and
+//! shortened (`S0`, `Al`). The parser resolves a name only where it expects a server, so keys and
+//! values are never rewritten.
 
 #[cfg(test)]
 mod tests;
@@ -12,100 +13,125 @@ use raft_simulator::__private::ServerNames;
 use super::arguments::{LEADER, number_of_node};
 use crate::language::typed_logs::shown_names;
 
-/// Words of the language. Only a name with the same capitals means a server, so `To` does not capture `to`.
+/// Keywords of the command language. A keyword refers to a server only if the server's name matches
+/// it in case too, so a server named `To` does not capture `to`.
 const KEYWORDS: [&str; 8] = [LEADER, "all", "at", "by", "force", "of", "to", "via"];
 
-/// The names of the servers, and where a command was typed.
+/// Maps custom names to servers, by the rules of the place that a command comes from.
 #[derive(Clone, Copy, Debug)]
 pub struct ServerNameResolver<'a> {
     names: &'a ServerNames,
     source: CommandSource,
 }
 
-/// Decides which names hide the usual ones. For rows from `0` to `4`, released files mean the second server
-/// by `1` and the first by `S1`. On the screen it is the reverse, because the second one is shown as `S1`.
-#[derive(Clone, Copy, Debug)]
+/// Where a command comes from. This decides which forms of a custom name override default names.
+///
+/// Suppose that the servers are named `0` to `4`. In released files, `1` is the second server and
+/// `S1` is the first. On the screen it is the reverse, because the second server is shown as `S1`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CommandSource {
-    Written,
+    File,
     Screen,
 }
 
 impl<'a> ServerNameResolver<'a> {
-    /// For servers without own names.
+    /// Creates a resolver for servers without custom names.
     pub fn usual() -> Self {
         Self::on_screen(ServerNames::usual())
     }
 
-    /// For commands that a user types on the screen. `names` are the typed or the shown ones.
+    /// Creates a resolver for commands typed on the screen. `names` may be in their typed or their
+    /// displayed form.
     pub const fn on_screen(names: &'a ServerNames) -> Self {
         let source = CommandSource::Screen;
         Self { names, source }
     }
 
-    /// For commands in a file. `names` are the typed ones.
+    /// Creates a resolver for commands in a file. `names` must be in their typed form.
     pub(crate) const fn in_file(names: &'a ServerNames) -> Self {
-        let source = CommandSource::Written;
+        let source = CommandSource::File;
         Self { names, source }
     }
 
-    /// Returns the names for sentences.
+    /// Returns the names in their displayed form, for messages to the user.
     pub fn shown(self) -> ServerNames {
         shown_names(self.names)
     }
 
-    /// Returns the names that always read back as their servers.
-    pub(super) fn spelled(self) -> ServerNames {
+    /// Returns the names to write into commands. Each of them parses back to the same server.
+    pub(super) fn names_for_commands(self) -> ServerNames {
         match self.source {
-            CommandSource::Written => self.names.clone(),
+            CommandSource::File => self.names.clone(),
             CommandSource::Screen => self.shown(),
         }
     }
 
-    /// True if a usual name would pick a server that the screen shows under another number, as `S5` would among
-    /// `S0` to `S4`. A released file can rely on that, so only the screen refuses it.
+    /// True if the default name `word` would pick a server, `id`, that the screen shows under
+    /// another number. Among `S0` to `S4`, for example, `S5` would pick the server shown as `S4`.
+    ///
+    /// Always false for files, because a released file may rely on such a name.
     pub(super) fn is_misleading(self, word: &str, id: NodeId) -> bool {
-        let shown = self.shown().of(id).to_string();
-        let has_other_number = number_of_node(&shown).is_some_and(|number| number != id);
-        matches!(self.source, CommandSource::Screen) && word.starts_with(['S', 's']) && has_other_number
+        if self.source != CommandSource::Screen || !word.starts_with(['S', 's']) {
+            return false;
+        }
+
+        let displayed_name = self.shown().of(id).to_string();
+        number_of_node(&displayed_name).is_some_and(|displayed_id| displayed_id != id)
     }
 
-    /// Returns the server that has joined later, and that the screen shows under this name.
-    pub(super) fn find_joined(self, word: &str, ids: impl Iterator<Item = NodeId>) -> Option<NodeId> {
-        if self.names.is_empty() || matches!(self.source, CommandSource::Written) {
+    /// Returns the server among `ids` that joined after the custom names were assigned, and that
+    /// the screen shows as `word`.
+    pub(super) fn find_joined_server(self, word: &str, ids: impl Iterator<Item = NodeId>) -> Option<NodeId> {
+        if self.names.is_empty() || self.source == CommandSource::File {
             return None;
         }
 
-        let shown = self.shown();
-        let mut joined = ids.filter(|id| id.number() > shown.all().count() as u64);
-        joined.find(|id| shown.of(*id).to_string().eq_ignore_ascii_case(word))
+        let displayed_names = self.shown();
+        let named_server_count = displayed_names.all().count() as u64;
+        let mut joined_ids = ids.filter(|id| id.number() > named_server_count);
+        joined_ids.find(|id| displayed_names.of(*id).to_string().eq_ignore_ascii_case(word))
     }
 
-    /// Returns the server to which a lecturer has given this name. `is_usual` says that the word is also valid
-    /// without such names, as `3`, `S3` and `leader` are.
-    pub(super) fn find(self, word: &str, is_usual: bool) -> Option<NodeId> {
+    /// Returns the server whose custom name, in any of its forms, is `word`.
+    ///
+    /// `is_default_name` says that `word` also refers to a server without custom names, as `3`,
+    /// `S3` and `leader` do.
+    pub(super) fn find(self, word: &str, is_default_name: bool) -> Option<NodeId> {
         if self.names.is_empty() {
             return None;
         }
 
-        let shown = self.shown();
-        let short = shown.shortened();
-        let (forms, hiding) = match self.source {
-            CommandSource::Written => ([self.names, &shown, &short], 1),
-            CommandSource::Screen => ([&short, &shown, self.names], 2),
+        // List the forms to search, by priority. Only some forms may override a default name.
+        let typed = self.names;
+        let displayed = self.shown();
+        let short = displayed.shortened();
+        let forms: &[&ServerNames] = match self.source {
+            CommandSource::File if is_default_name => &[typed],
+            CommandSource::File => &[typed, &displayed, &short],
+            CommandSource::Screen if is_default_name => &[&short, &displayed],
+            CommandSource::Screen => &[&short, &displayed, typed],
         };
-        let forms = if is_usual { &forms[..hiding] } else { &forms[..] };
+        let candidates = || forms.iter().flat_map(|names| names.all());
 
-        let all = || forms.iter().flat_map(|names| names.all());
-        let exact = all().find(|(_, name)| *name == word);
-        if exact.is_some() || KEYWORDS.contains(&word) {
-            return exact.map(|(id, _)| id);
+        // Prefer an exact match. For a keyword, no other match counts.
+        if let Some((id, _)) = candidates().find(|(_, name)| *name == word) {
+            return Some(id);
+        }
+        if KEYWORDS.contains(&word) {
+            return None;
         }
 
-        let lower = word.to_lowercase();
-        let in_other_capitals = all().find(|(_, name)| name.to_lowercase() == lower);
+        // Then ignore case.
+        let lowercase_word = word.to_lowercase();
+        if let Some((id, _)) = candidates().find(|(_, name)| name.to_lowercase() == lowercase_word) {
+            return Some(id);
+        }
 
-        // `a` means `(a)`. But `1` stays the first server, whichever one is called `(1)`.
-        let without_brackets = || self.names.find(word).filter(|_| !is_usual);
-        in_other_capitals.map(|(id, _)| id).or_else(without_brackets)
+        // Finally ignore parentheses, so that `a` means `(a)`. But `1` remains the first server,
+        // even if another server is named `(1)`.
+        if is_default_name {
+            return None;
+        }
+        typed.find(word)
     }
 }

@@ -1,110 +1,152 @@
 //! Network commands: cutting and restoring links, latency and loss.
 
-use std::collections::BTreeSet;
-
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, LinkSettings};
 
 use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, required};
 use super::faults::remedies;
 
-pub(super) fn cut(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let LinkEndpoints { from, to, directions } = required(text).and_then(|text| context.link(text))?;
+/// Parses the link to cut: `1>4` for one direction, or `1-4` for both.
+pub(super) fn parse_cut(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let LinkEndpoints { from, to, directions } = context.link(required(text)?)?;
     Ok(match directions {
         LinkDirections::One => Command::CutOneWay { from, to },
         LinkDirections::Both => Command::Cut { from, to },
     })
 }
 
-pub(super) fn mend(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let LinkEndpoints { from, to, directions } = required(text).and_then(|text| context.link(text))?;
+/// Parses the link to restore: `1>4` for one direction, or `1-4` for both.
+pub(super) fn parse_restore(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let LinkEndpoints { from, to, directions } = context.link(required(text)?)?;
     Ok(match directions {
         LinkDirections::One => Command::MendOneWay { from, to },
         LinkDirections::Both => Command::Mend { from, to },
     })
 }
 
-/// Isolates a server from all others: the named one, or else the selected one.
-pub(super) fn isolate(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let id = context.node_or_selected(text)?;
+/// Parses the server to cut off from all others, e.g. `3`. The default is the selected server.
+pub(super) fn parse_isolate(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let isolated_id = context.node_or_selected(text)?;
+
     let ids = context.cluster.nodes.iter().map(|node| node.id);
-    let others: Vec<NodeId> = ids.filter(|other| *other != id).collect();
-    if others.is_empty() {
-        return Err(format!("{} is the only server", context.name(id)));
+    let other_ids: Vec<NodeId> = ids.filter(|id| *id != isolated_id).collect();
+    if other_ids.is_empty() {
+        return Err(format!("{} is the only server", context.name(isolated_id)));
     }
-    Ok(Command::Partition(vec![vec![id], others]))
+    Ok(Command::Partition(vec![vec![isolated_id], other_ids]))
 }
 
-/// Restores all links, or those of one server. `all` ends every fault.
-pub(super) fn heal(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+/// Parses the argument of `heal`: nothing restores all links, `3` restores the links of S3, and
+/// `all` ends every fault.
+pub(super) fn parse_heal(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     match text {
         "" => Ok(vec![Command::Heal]),
         "all" => Ok(remedies(context.cluster, context.disks)),
-        server => reconnect(context.node(server)?, context),
+        server => {
+            let id = context.node(server)?;
+            Ok(vec![build_reconnect_command(id, context)?])
+        }
     }
 }
 
-/// Restores the links of one server. In a partition, the server moves to the largest group.
-fn reconnect(id: NodeId, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
-    let cluster_view = context.cluster;
-    let links = cluster_view.cut.iter().copied();
-    let (own, others): (Vec<_>, Vec<_>) = links.partition(|(from, to)| *from == id || *to == id);
-    if own.is_empty() {
+/// Returns the command that restores the links of one server, and leaves other links cut.
+fn build_reconnect_command(id: NodeId, context: &ParseContext<'_>) -> Result<Command, String> {
+    let cut_links = context.cluster.cut.iter().copied();
+    let (server_cuts, other_cuts): (Vec<_>, Vec<_>) =
+        cut_links.partition(|(from, to)| *from == id || *to == id);
+    if server_cuts.is_empty() {
         return Err(format!("No link of {} is cut", context.name(id)));
     }
-    if others.is_empty() {
-        return Ok(vec![Command::Heal]);
+    if other_cuts.is_empty() {
+        return Ok(Command::Heal);
     }
 
-    let without_it = |group: &BTreeSet<NodeId>| group.iter().copied().filter(|other| *other != id).collect();
-    let mut groups: Vec<Vec<NodeId>> = cluster_view.partition.iter().map(without_it).collect();
-    groups.retain(|group| !group.is_empty());
-    if groups.len() < 2 {
-        return Ok(vec![Command::CutOnly(others.into_iter().collect())]);
+    // Find out whether the other servers are partitioned among themselves.
+    let mut other_groups = Vec::new();
+    for group in &context.cluster.partition {
+        let members: Vec<NodeId> = group.iter().copied().filter(|member| *member != id).collect();
+        if !members.is_empty() {
+            other_groups.push(members);
+        }
     }
 
-    let home = cluster_view.partition.iter().find(|group| group.contains(&id));
-    let is_home = |group: &[NodeId]| home.is_some_and(|home| home.contains(&group[0]));
-    let size = |group: &Vec<NodeId>| group.len() + usize::from(is_home(group));
-    let largest = groups.iter_mut().max_by_key(|group| size(group));
-    let largest = largest.expect("there are at least two groups");
-    if is_home(largest) {
+    if other_groups.len() < 2 {
+        Ok(Command::CutOnly(other_cuts))
+    } else {
+        move_to_largest_group(id, other_groups, context)
+    }
+}
+
+/// Returns the partition in which server `id` has moved to the largest group. `groups` are the
+/// current groups without that server. There must be at least two, and none may be empty.
+fn move_to_largest_group(
+    id: NodeId,
+    mut groups: Vec<Vec<NodeId>>,
+    context: &ParseContext<'_>,
+) -> Result<Command, String> {
+    let current_group = context.cluster.partition.iter().find(|group| group.contains(&id));
+    let is_current_group =
+        |group: &[NodeId]| current_group.is_some_and(|current| current.contains(&group[0]));
+
+    // Compare the sizes before the move, so the server still counts for its current group.
+    let size_before_move = |group: &[NodeId]| {
+        if is_current_group(group) {
+            group.len() + 1
+        } else {
+            group.len()
+        }
+    };
+    let largest_group = groups
+        .iter_mut()
+        .max_by_key(|group| size_before_move(group))
+        .expect("there are at least two groups");
+    if is_current_group(largest_group) {
         return Err(format!(
             "{} is in the largest group already. `heal` ends the partition",
             context.name(id)
         ));
     }
-    largest.push(id);
-    Ok(vec![Command::Partition(groups)])
+
+    largest_group.push(id);
+    Ok(Command::Partition(groups))
 }
 
-/// Changes one setting of a link, or of all links. The other settings stay the same.
-pub(super) fn link_setting(
+/// Parses a new value for one setting of a link (`1>4 30%`, `1-4 30%`) or of all links (`30%`).
+///
+/// `set_value` parses the value into the link's current settings, so the others stay unchanged.
+pub(super) fn parse_link_setting(
     text: &str,
     context: &ParseContext<'_>,
-    change: fn(&mut LinkSettings, &str) -> Result<(), String>,
+    set_value: fn(&mut LinkSettings, &str) -> Result<(), String>,
 ) -> Result<Vec<Command>, String> {
-    let (ends, rest) = required(text).and_then(|text| context.link_and_rest(text))?;
-    let links = match ends {
-        None => vec![None],
-        Some(LinkEndpoints {
-            from,
-            to,
-            directions: LinkDirections::One,
-        }) => vec![Some((from, to))],
-        Some(LinkEndpoints {
-            from,
-            to,
-            directions: LinkDirections::Both,
-        }) => vec![Some((from, to)), Some((to, from))],
+    let (link, value) = context.split_link_and_value(required(text)?)?;
+
+    // Without a link, change the settings that all links share.
+    let Some(link) = link else {
+        let mut settings = context.cluster.settings.link;
+        set_value(&mut settings, value)?;
+        return Ok(vec![Command::Link {
+            from: None,
+            to: None,
+            settings,
+        }]);
     };
 
-    let command = |link: Option<(NodeId, NodeId)>| {
-        let common = context.cluster.settings.link;
-        let mut settings = link.map_or(common, |(from, to)| context.cluster.link(from, to));
-        change(&mut settings, rest)?;
-        let (from, to) = link.unzip();
-        Ok(Command::Link { from, to, settings })
-    };
-    links.into_iter().map(command).collect()
+    // Each direction has separate settings, and needs a separate command.
+    let mut directed_links = vec![(link.from, link.to)];
+    if link.directions == LinkDirections::Both {
+        directed_links.push((link.to, link.from));
+    }
+
+    let mut commands = Vec::new();
+    for (from, to) in directed_links {
+        let mut settings = context.cluster.link(from, to);
+        set_value(&mut settings, value)?;
+        commands.push(Command::Link {
+            from: Some(from),
+            to: Some(to),
+            settings,
+        });
+    }
+    Ok(commands)
 }

@@ -3,43 +3,49 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 
-use super::arguments::{ParseContext, count, required, share, span};
+use super::arguments::{ParseContext, count, parse_millis_range, parse_percent_as_ppm, required};
 
-/// Parses `3`, `2,3`, `1-3` or `all`. `all` leaves out the servers that the command does not change.
-pub(super) fn on_nodes(
+/// Parses `3`, `2,3`, `1-3` or `all`, and builds one command for each of these servers.
+///
+/// `is_applicable` says whether the command changes a server in that condition. `all` skips the
+/// servers that it would not change.
+pub(super) fn parse_node_list_command(
     text: &str,
     context: &ParseContext<'_>,
-    changes: fn(Condition) -> bool,
-    command: fn(&NodeView) -> Command,
+    is_applicable: fn(Condition) -> bool,
+    make_command: fn(&NodeView) -> Command,
 ) -> Result<Vec<Command>, String> {
-    let nodes = context.cluster.nodes.iter();
-    let nodes: Vec<&NodeView> = if required(text)? == "all" {
-        nodes.filter(|node| changes(node.condition)).collect()
+    let all_nodes = context.cluster.nodes.iter();
+    let targets: Vec<&NodeView> = if required(text)? == "all" {
+        all_nodes.filter(|node| is_applicable(node.condition)).collect()
     } else {
         let ids = context.nodes(text)?;
-        let named: Vec<_> = nodes.filter(|node| ids.contains(&node.id)).collect();
-        // Otherwise the command would stop halfway.
-        let unchanged = named.iter().find(|node| !changes(node.condition));
-        if let Some(node) = unchanged.filter(|_| named.len() > 1) {
-            let condition = match node.condition {
-                Condition::Up => "running",
-                Condition::Frozen => "frozen",
-                Condition::Down => "down",
-            };
-            return Err(format!("{} is {condition}. Leave it out.", context.name(node.id)));
-        }
-        named
+        all_nodes.filter(|node| ids.contains(&node.id)).collect()
     };
-    if nodes.is_empty() {
+    if targets.is_empty() {
         return Err("This command would not change any server.".to_owned());
     }
-    Ok(nodes.into_iter().map(command).collect())
+
+    // Check a list of several servers in advance. Otherwise the command would stop halfway.
+    if targets.len() > 1
+        && let Some(node) = targets.iter().find(|node| !is_applicable(node.condition))
+    {
+        let condition = match node.condition {
+            Condition::Up => "running",
+            Condition::Frozen => "frozen",
+            Condition::Down => "down",
+        };
+        return Err(format!("{} is {condition}. Leave it out.", context.name(node.id)));
+    }
+
+    Ok(targets.into_iter().map(make_command).collect())
 }
 
 pub(super) fn is_up(condition: Condition) -> bool {
     condition == Condition::Up
 }
 
+/// True if the server is running or frozen.
 pub(super) fn is_alive(condition: Condition) -> bool {
     condition != Condition::Down
 }
@@ -48,78 +54,99 @@ pub(super) fn is_frozen(condition: Condition) -> bool {
     condition == Condition::Frozen
 }
 
-/// Takes a snapshot at the named servers, or else at the selected one.
-pub(super) fn snapshot(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+/// Parses the servers that take a snapshot, e.g. `2,3`. The default is the selected server.
+pub(super) fn parse_snapshot(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     if text.is_empty() {
-        return Ok(vec![Command::Snapshot(context.node_or_selected(text)?)]);
+        let selected_id = context.node_or_selected(text)?;
+        return Ok(vec![Command::Snapshot(selected_id)]);
     }
-    on_nodes(text, context, is_up, |node| Command::Snapshot(node.id))
+    parse_node_list_command(text, context, is_up, |node| Command::Snapshot(node.id))
 }
 
-/// Starts stopped servers, and thaws frozen ones.
-pub(super) fn restart(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
-    let command = |node: &NodeView| match node.condition {
+/// Parses the servers to restart, e.g. `2,3` or `all`. A frozen server is thawed instead.
+pub(super) fn parse_restart(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+    let restart_or_thaw = |node: &NodeView| match node.condition {
         Condition::Frozen => Command::Thaw(node.id),
         Condition::Up | Condition::Down => Command::Restart(node.id),
     };
-    on_nodes(text, context, |condition| !is_up(condition), command)
+    parse_node_list_command(text, context, |condition| !is_up(condition), restart_or_thaw)
 }
 
-/// Starts an election at the named server, or else at the selected one.
-pub(super) fn elect(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+/// Parses the server that starts an election, e.g. `2`. The default is the selected server.
+pub(super) fn parse_elect(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let id = context.node_or_selected(text)?;
-    if context.cluster.leaders().iter().any(|leader| leader.id == id) {
+
+    let is_leader = context.cluster.leaders().iter().any(|leader| leader.id == id);
+    if is_leader {
+        let example_server = context.argument(NodeId::new(3));
         return Err(format!(
-            "{} is the leader already. Name another server, as in `elect {}`.",
-            context.name(id),
-            context.argument(NodeId::new(3))
+            "{} is the leader already. Name another server, as in `elect {example_server}`.",
+            context.name(id)
         ));
     }
+
+    // Firing the server's election timer starts the election.
     Ok(Command::FireTimer(id))
 }
 
-/// Parses a command whose only argument is a server.
-pub(super) fn node_command(
+/// Parses a single server, e.g. `2`, and builds the command for it.
+pub(super) fn parse_node_command(
     text: &str,
     context: &ParseContext<'_>,
-    command: fn(NodeId) -> Command,
+    make_command: fn(NodeId) -> Command,
 ) -> Result<Command, String> {
-    let id = required(text).and_then(|text| context.node(text))?;
-    Ok(command(id))
+    let id = context.node(required(text)?)?;
+    Ok(make_command(id))
 }
 
-pub(super) fn drift(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let (node, amount) = required(text)?
+/// Parses a server and its clock drift: `3 30%` for a fast clock, or `3 -30%` for a slow one.
+pub(super) fn parse_drift(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let (server, percentage) = required(text)?
         .split_once(char::is_whitespace)
         .ok_or("Name the server and the percentage, as in 3 -30%")?;
-    let (node, amount) = (context.node(node)?, amount.trim());
-    let ppm = i32::try_from(share(amount.trim_start_matches('-'))?).unwrap_or(i32::MAX);
-    let ppm = if amount.starts_with('-') { -ppm } else { ppm };
+    let node = context.node(server)?;
+
+    let percentage = percentage.trim();
+    let magnitude = parse_percent_as_ppm(percentage.trim_start_matches('-'))?;
+    let magnitude = i32::try_from(magnitude).unwrap_or(i32::MAX);
+    let ppm = if percentage.starts_with('-') {
+        -magnitude
+    } else {
+        magnitude
+    };
     Ok(Command::Drift { node, ppm })
 }
 
-/// Parses `1..3` (latency of all disks), `2 50..80` (latency of S2's disk), `2 fails`, `2 full`, `2
-/// full 100` or `2 repaired`.
-pub(super) fn disk(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
-    let (node, rest) = match required(text)?.split_once(char::is_whitespace) {
-        Some((node, rest)) => (Some(context.node(node)?), rest.trim()),
+/// Parses `1..3` (latency of all disks), `2 50..80` (latency of S2's disk), or a server and a
+/// fault, e.g. `2 fails`.
+pub(super) fn parse_disk(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let (node, setting) = match required(text)?.split_once(char::is_whitespace) {
+        Some((server, setting)) => (Some(context.node(server)?), setting.trim()),
         None => (None, text),
     };
-    if let (Some(node), Some(fault)) = (node, fault(rest)?) {
+
+    if let Some(fault) = parse_disk_fault(setting)?
+        && let Some(node) = node
+    {
         return Ok(Command::DiskFault { node, fault });
     }
-    let settings = DiskSettings { latency: span(rest)? };
+
+    let latency = parse_millis_range(setting)?;
+    let settings = DiskSettings { latency };
     Ok(Command::Disk { node, settings })
 }
 
-/// Parses a disk fault. Returns `None` if the text is something else.
-fn fault(text: &str) -> Result<Option<DiskFault>, String> {
+/// Parses `fails`, `full`, `full 100` or `repaired`. Returns `None` if the text is not a fault.
+fn parse_disk_fault(text: &str) -> Result<Option<DiskFault>, String> {
     let words: Vec<&str> = text.split_whitespace().collect();
     Ok(match words[..] {
         ["fails"] => Some(DiskFault::SyncsFail),
         ["full"] => Some(DiskFault::Full(0)),
-        ["full", room] => Some(DiskFault::Full(u64::from(count(room, u32::MAX)?))),
+        ["full", free_space] => {
+            let free_space = count(free_space, u32::MAX)?;
+            Some(DiskFault::Full(u64::from(free_space)))
+        }
         ["repaired"] => Some(DiskFault::Mended),
-        [] | [..] => None,
+        _ => None,
     })
 }

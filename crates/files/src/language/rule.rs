@@ -7,7 +7,8 @@ use raft_play_syntax::nearest::nearest;
 
 use crate::notation::scalar::brief;
 
-/// The names that the paper and courses have for a rule, or for the mistake of breaking it.
+/// Other names for a rule, or for the mistake of breaking it, from the paper and from courses.
+/// The names of one rule are separated by spaces.
 const SYNONYMS: [(Rule, &str); 4] = [
     (Rule::UpToDateCheck, "election-restriction up-to-date"),
     (
@@ -21,11 +22,12 @@ const SYNONYMS: [(Rule, &str); 4] = [
     (Rule::CheckPreviousEntry, "consistency-check log-matching"),
 ];
 
-/// Returns the rule with this name, as the palette or as files write it.
+/// Parses the name of a whole rule, as in commands (`one-vote-per-term`) or in files
+/// (`OneVotePerTerm`).
 ///
 /// # Errors
 ///
-/// Lists the rules.
+/// Fails if the name is unknown, or if it names only a part of a rule.
 pub fn rule_named(text: &str) -> Result<Rule, String> {
     match any_rule_named(text)? {
         AnyRule::Whole(rule) => Ok(rule),
@@ -35,52 +37,74 @@ pub fn rule_named(text: &str) -> Result<Rule, String> {
     }
 }
 
-/// Like [`rule_named`], also for a part of a rule.
+/// Like [`rule_named`], but also accepts a part of a rule.
 ///
 /// # Errors
 ///
-/// Lists the rules.
+/// Fails if the name is unknown. The message suggests a similar name, or lists all rules.
 pub fn any_rule_named(text: &str) -> Result<AnyRule, String> {
-    let found = AnyRule::all().find(|rule| rule.word() == text || rule.name() == text);
-    let by_synonym = || {
-        let is_called = |names: &str| {
-            names
-                .split(' ')
-                .any(|name| is_same_name(name, &text.replace(' ', "")))
-        };
-        let (rule, _) = SYNONYMS.iter().find(|(_, names)| is_called(names))?;
-        Some(AnyRule::Whole(*rule))
-    };
-
-    found.or_else(by_synonym).ok_or_else(|| {
-        let words: Vec<_> = AnyRule::all().map(AnyRule::word).collect();
-        let squeezed = |name: &str| name.to_lowercase().replace(['-', '_', ' '], "");
-        let like: Vec<_> = words
-            .iter()
-            .copied()
-            .filter(|word| squeezed(word).contains(&squeezed(text)))
-            .collect();
-        let only = (like.len() == 1).then(|| like[0]);
-        if let Some(near) = only
-            .or_else(|| nearest(text, words.iter().copied()))
-            .or_else(|| with_same_words(text))
-        {
-            return format!("There is no rule `{}`. Did you mean `{near}`?", brief(text));
-        }
-        format!(
-            "There is no rule `{}`. The rules are {}",
-            brief(text),
-            words.join(", ")
-        )
-    })
+    if let Some(rule) = AnyRule::all().find(|rule| rule.word() == text || rule.name() == text) {
+        return Ok(rule);
+    }
+    if let Some(rule) = find_rule_by_synonym(text) {
+        return Ok(AnyRule::Whole(rule));
+    }
+    Err(format_unknown_rule_error(text))
 }
 
-/// Returns the first rule whose name shares the most words with a text, if these are at least two.
-fn with_same_words(text: &str) -> Option<&'static str> {
-    let shared = |name: &&str| {
-        let is_typed = |word: &&str| text.split(['-', '_', ' ']).any(|typed| typed == *word);
-        name.split('-').filter(is_typed).count()
-    };
-    let names = AnyRule::all().map(AnyRule::word).filter(|name| shared(name) >= 2);
-    names.min_by_key(|name| std::cmp::Reverse(shared(name)))
+/// Returns the rule for a name in [`SYNONYMS`], e.g. `figure-8` or `Figure 8`.
+fn find_rule_by_synonym(text: &str) -> Option<Rule> {
+    let typed_name = text.replace(' ', "");
+    for (rule, synonyms) in SYNONYMS {
+        if synonyms
+            .split(' ')
+            .any(|synonym| is_same_name(synonym, &typed_name))
+        {
+            return Some(rule);
+        }
+    }
+    None
+}
+
+/// Returns e.g. ``There is no rule `one-vote-per`. Did you mean `one-vote-per-term`?``
+fn format_unknown_rule_error(text: &str) -> String {
+    let rule_names: Vec<&str> = AnyRule::all().map(AnyRule::word).collect();
+    let suggestion = find_only_name_containing(text, &rule_names)
+        .or_else(|| nearest(text, rule_names.iter().copied()))
+        .or_else(|| find_name_with_most_shared_words(text, &rule_names));
+
+    match suggestion {
+        Some(name) => format!("There is no rule `{}`. Did you mean `{name}`?", brief(text)),
+        None => format!(
+            "There is no rule `{}`. The rules are {}",
+            brief(text),
+            rule_names.join(", ")
+        ),
+    }
+}
+
+/// Returns the name that contains `text`, ignoring case and separators, if exactly one name does.
+fn find_only_name_containing<'a>(text: &str, names: &[&'a str]) -> Option<&'a str> {
+    let normalize = |name: &str| name.to_lowercase().replace(['-', '_', ' '], "");
+    let fragment = normalize(text);
+
+    let names = names.iter().copied();
+    let matching_names: Vec<&str> = names.filter(|name| normalize(name).contains(&fragment)).collect();
+    match matching_names[..] {
+        [name] => Some(name),
+        _ => None,
+    }
+}
+
+/// Returns the first name that shares the most words with `text`. It must share at least two.
+fn find_name_with_most_shared_words<'a>(text: &str, names: &[&'a str]) -> Option<&'a str> {
+    let typed_words: Vec<&str> = text.split(['-', '_', ' ']).collect();
+    let count_shared_words = |name: &str| name.split('-').filter(|word| typed_words.contains(word)).count();
+
+    // On a tie, `min_by_key` returns the first name, whereas `max_by_key` would return the last.
+    names
+        .iter()
+        .copied()
+        .filter(|name| count_shared_words(name) >= 2)
+        .min_by_key(|name| std::cmp::Reverse(count_shared_words(name)))
 }

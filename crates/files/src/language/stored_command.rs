@@ -1,4 +1,5 @@
-//! A command in a RON file: a typed line in quotation marks, or a released spelling such as `Crash(3)`.
+//! Commands in RON files. A command is either a typed line in quotation marks, e.g. `"crash 3"`, or
+//! a serialized [`Command`] in the released file format, e.g. `Crash(3)`.
 
 use raft_consensus::types::VirtualTime;
 use raft_play_syntax::position;
@@ -14,42 +15,45 @@ use crate::language::command_kind::CommandKind;
 use crate::notation::scalar::{brief, is_unsafe};
 use crate::notation::{only_part, ron_options};
 
-/// A command as a file has it. After reading, [`locate_orders`] must check it.
+/// A command as written in a file. After deserializing, [`locate_orders`] must validate it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredCommand {
     spelling: CommandSpelling,
-    /// Address of its text in memory. RON tells no positions, but lends parts of the text.
+    /// Memory address of the command's source text. RON reports no positions for values, but it
+    /// borrows slices of the file's text, so this address yields the offset in the file.
     address: usize,
-    /// Its line in the file, from 1. It is 0 if that is unknown.
+    /// Line number in the file, from 1. It is 0 if unknown.
     line: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum CommandSpelling {
+    /// A serialized command, e.g. `Crash(3)`.
     Released(Command),
+    /// A line as a user would type it, e.g. `crash leader`.
     Typed(String),
-    /// RON that is neither.
+    /// RON that is neither a string nor a command.
     Wrong(String),
 }
 
-/// An order with its moment.
+/// A stored command and the time at which it runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TimedStoredCommand {
     /// The virtual time.
     pub at: VirtualTime,
-    /// Number of events at this time that come first.
+    /// Number of events at this time that run before the command.
     pub after: u32,
-    /// The order.
+    /// The command.
     pub stored: StoredCommand,
 }
 
-/// An order that means nothing in its cluster.
+/// An error for a stored command that is not valid in its cluster.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {problem}")]
 pub struct StoredCommandError {
-    /// Its line, from 1.
+    /// The command's line number in the file, from 1.
     pub line: usize,
-    /// The reason.
+    /// The command and what is wrong with it.
     pub problem: String,
 }
 
@@ -71,7 +75,8 @@ impl From<TimedCommand> for TimedStoredCommand {
 }
 
 impl TimedStoredCommand {
-    /// Returns the command, or `None` if it depends on the cluster.
+    /// Returns the timed command if it is stored in serialized form. Returns `None` for a typed
+    /// line, whose meaning depends on the cluster.
     pub fn released(&self) -> Option<TimedCommand> {
         Some(TimedCommand {
             at: self.at,
@@ -82,7 +87,8 @@ impl TimedStoredCommand {
 }
 
 impl StoredCommand {
-    /// Returns the command, or `None` if it depends on the cluster.
+    /// Returns the command if it is stored in serialized form, e.g. `Crash(3)`. Returns `None` for
+    /// a typed line, whose meaning depends on the cluster.
     pub const fn released(&self) -> Option<&Command> {
         match &self.spelling {
             CommandSpelling::Released(command) => Some(command),
@@ -90,32 +96,38 @@ impl StoredCommand {
         }
     }
 
-    /// Returns its kind, or `None` if it is no command.
+    /// Returns the kind of the command, or `None` if the text is not a command.
     pub fn kind(&self) -> Option<CommandKind> {
         match &self.spelling {
             CommandSpelling::Released(command) => Some(CommandKind::of(command)),
-            CommandSpelling::Typed(line) => Some(verb_in(line, MachineVtable::key_value()).ok()?.0.kind),
+            CommandSpelling::Typed(line) => {
+                let (verb, _) = verb_in(line, MachineVtable::key_value()).ok()?;
+                Some(verb.kind)
+            }
             CommandSpelling::Wrong(_) => None,
         }
     }
 
-    /// Returns the name of its verb, if it is a typed line.
+    /// Returns the name of a typed line's verb, e.g. `crash` for `kill 2`.
     pub(crate) fn verb(&self) -> Option<&'static str> {
         match &self.spelling {
-            CommandSpelling::Typed(line) => Some(verb_in(line, MachineVtable::key_value()).ok()?.0.name),
+            CommandSpelling::Typed(line) => {
+                let (verb, _) = verb_in(line, MachineVtable::key_value()).ok()?;
+                Some(verb.name)
+            }
             CommandSpelling::Released(_) | CommandSpelling::Wrong(_) => None,
         }
     }
 
-    /// Returns the order as a person has written it.
+    /// Returns the command as text, e.g. `crash leader` or `Crash(3)`.
     pub(crate) fn text(&self) -> String {
         match &self.spelling {
-            CommandSpelling::Released(command) => super::unparse::released(command),
+            CommandSpelling::Released(command) => super::unparse::format_as_ron(command),
             CommandSpelling::Typed(text) | CommandSpelling::Wrong(text) => text.clone(),
         }
     }
 
-    /// Returns an error about this order.
+    /// Builds an error that quotes this command and gives its line number.
     pub(crate) fn error(&self, problem: impl std::fmt::Display) -> StoredCommandError {
         StoredCommandError {
             line: self.line,
@@ -123,64 +135,82 @@ impl StoredCommand {
         }
     }
 
-    /// Returns an error if this is no command in any cluster. `start` is its place in `text`.
-    fn check(&self, text: &str, start: usize) -> Result<(), SpannedError> {
-        let problem = match &self.spelling {
-            CommandSpelling::Released(_) => return Ok(()),
-            // In its place, the same text gives the error with its position.
+    /// Returns an error if the command could not be valid in any cluster. `offset` is the command's
+    /// byte offset in `file_text`.
+    fn check_syntax(&self, file_text: &str, offset: usize) -> Result<(), SpannedError> {
+        match &self.spelling {
+            CommandSpelling::Released(_) => Ok(()),
             CommandSpelling::Wrong(ron) => {
-                let alone = only_part(text, start..start + ron.len());
-                return ron_options().from_str::<Command>(&alone).map(drop);
+                // Parse the command again with the text before it blanked out. RON then reports
+                // the error at its position in the file.
+                let isolated_text = only_part(file_text, offset..offset + ron.len());
+                ron_options().from_str::<Command>(&isolated_text)?;
+                Ok(())
             }
-            CommandSpelling::Typed(line) if line.contains(is_unsafe) || line.contains('\n') => {
-                "a command is one line without control characters".to_owned()
+            CommandSpelling::Typed(line) => {
+                check_typed_line(line).map_err(|message| build_error_at_offset(message, file_text, offset))
             }
-            CommandSpelling::Typed(line) => match verb_in(line, MachineVtable::key_value()) {
-                Ok(_) => return Ok(()),
-                Err(problem) => problem.to_string(),
-            },
-        };
-
-        let (line, col) = position(text, start);
-        let start = Position { line, col };
-        Err(SpannedError {
-            code: ron::Error::Message(problem),
-            span: Span { start, end: start },
-        })
+        }
     }
 }
 
-/// Checks the orders that were read from `text`, and notes their lines.
+/// Checks that a typed command is a single line with a known verb. Its arguments are not checked.
+fn check_typed_line(line: &str) -> Result<(), String> {
+    if line.contains(is_unsafe) || line.contains('\n') {
+        return Err("a command is one line without control characters".to_owned());
+    }
+    verb_in(line, MachineVtable::key_value()).map_err(|error| error.to_string())?;
+    Ok(())
+}
+
+/// Builds a RON error that points at a byte offset in `file_text`.
+fn build_error_at_offset(message: String, file_text: &str, offset: usize) -> SpannedError {
+    let (line, col) = position(file_text, offset);
+    let start = Position { line, col };
+    SpannedError {
+        code: ron::Error::Message(message),
+        span: Span { start, end: start },
+    }
+}
+
+/// Sets the line number of each command, and checks its syntax.
+///
+/// `file_text` must be the very string that the commands were deserialized from, not a copy,
+/// because they are located by their memory addresses.
 pub fn locate_orders<'a>(
     stored_commands: impl IntoIterator<Item = &'a mut StoredCommand>,
-    text: &str,
+    file_text: &str,
 ) -> Result<(), SpannedError> {
-    let line_ends: Vec<usize> = text.match_indices('\n').map(|(place, _)| place).collect();
-    for stored in stored_commands {
-        let start = stored.address.saturating_sub(text.as_ptr().addr());
-        stored.line = line_ends.partition_point(|end| *end < start) + 1;
-        stored.check(text, start)?;
+    let newline_offsets: Vec<usize> = file_text.match_indices('\n').map(|(offset, _)| offset).collect();
+
+    for command in stored_commands {
+        let offset = command.address.saturating_sub(file_text.as_ptr().addr());
+        let lines_before = newline_offsets.partition_point(|newline| *newline < offset);
+        command.line = lines_before + 1;
+        command.check_syntax(file_text, offset)?;
     }
     Ok(())
 }
 
 impl<'de> Deserialize<'de> for StoredCommand {
+    /// Reads `"crash 3"`, `":crash 3"` or `Crash(3)`. Any other RON value is kept as text, so that
+    /// [`locate_orders`] can report it with its position.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let ron = <&RawValue>::deserialize(deserializer)?.trim().get_ron();
-        let spelling = if let Ok(line) = ron::from_str::<String>(ron) {
+        let source = <&RawValue>::deserialize(deserializer)?.trim().get_ron();
+
+        let spelling = if let Ok(line) = ron::from_str::<String>(source) {
             let line = line.trim();
-            CommandSpelling::Typed(line.strip_prefix(':').unwrap_or(line).to_owned())
+            let line = line.strip_prefix(':').unwrap_or(line);
+            CommandSpelling::Typed(line.to_owned())
+        } else if let Ok(command) = ron_options().from_str::<Command>(source) {
+            CommandSpelling::Released(command)
         } else {
-            let command = ron_options().from_str(ron);
-            command.map_or_else(
-                |_| CommandSpelling::Wrong(ron.to_owned()),
-                CommandSpelling::Released,
-            )
+            CommandSpelling::Wrong(source.to_owned())
         };
 
         Ok(Self {
             spelling,
-            address: ron.as_ptr().addr(),
+            address: source.as_ptr().addr(),
             line: 0,
         })
     }
@@ -195,7 +225,7 @@ impl Serialize for StoredCommand {
     }
 }
 
-/// A list of orders. A single one needs no brackets.
+/// A list of stored commands. In a file, a single command needs no brackets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct StoredCommands(pub Vec<StoredCommand>);
@@ -207,12 +237,13 @@ impl StoredCommands {
 }
 
 impl<'de> Deserialize<'de> for StoredCommands {
+    /// Reads a list, e.g. `["crash 3", "heal"]`, or a single command, e.g. `"crash 3"`.
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let ron = <&RawValue>::deserialize(deserializer)?.trim().get_ron();
-        let stored_commands = if ron.starts_with('[') {
-            ron_options().from_str(ron)
+        let source = <&RawValue>::deserialize(deserializer)?.trim().get_ron();
+        let stored_commands = if source.starts_with('[') {
+            ron_options().from_str(source)
         } else {
-            ron_options().from_str(ron).map(|stored| vec![stored])
+            ron_options().from_str(source).map(|command| vec![command])
         };
         stored_commands
             .map(Self)

@@ -1,15 +1,17 @@
-//! The words that users bring from RaftScope, etcdctl, redis-cli, Jepsen, MIT's tester and plain English.
+//! Synonyms for commands, from RaftScope, etcdctl, redis-cli, Jepsen, MIT's tester and plain
+//! English.
 //!
-//! Help shows none of them, but its search finds them. A synonym matches only whole words, so it never makes
-//! a prefix ambiguous. It must not match a line that is valid without it, such as `del 17` for `deliver 17`.
+//! The help does not list synonyms, but its search finds them. A synonym matches only whole words,
+//! so it never makes a prefix ambiguous. It must not match a line that is valid without it, such as
+//! `del 17` for `deliver 17`.
 
 mod pattern;
 
 pub(super) use self::pattern::SynonymMatch;
-use self::pattern::of_store;
+use self::pattern::store_synonym;
 pub use self::pattern::{CommandSynonym, means, unclear};
 
-/// The first one that matches counts. [`CommandSynonym`] explains the patterns.
+/// All synonyms of the language. The first match wins. [`CommandSynonym`] explains the patterns.
 pub(super) static SYNONYMS: &[CommandSynonym] = &[
     // Settings. They come first, because `set loss 10` is not about a key.
     means("set|change [the] SETTING [to|=] X", "SETTING X"),
@@ -156,7 +158,7 @@ pub(super) static SYNONYMS: &[CommandSynonym] = &[
         "add-server|add-node|add-member|add-learner|add-peer|member-add X",
         "join as X",
     ),
-    of_store("add SERVER", "join as SERVER"),
+    store_synonym("add SERVER", "join as SERVER"),
     means(
         "member-remove|remove-member|remove-server|remove-node|remove-peer|kick|evict X",
         "remove X",
@@ -171,40 +173,40 @@ pub(super) static SYNONYMS: &[CommandSynonym] = &[
     means("snap …", "snapshot …"),
     means("compaction X", "compact X"),
     // Clients.
-    of_store("set|put|store|assign WORD [to|=] VALUE", "propose WORD=VALUE"),
-    of_store("set|put|let ASSIGNMENT", "propose ASSIGNMENT"),
-    of_store("[let] WORD =|:= VALUE", "propose WORD=VALUE"),
-    of_store(
+    store_synonym("set|put|store|assign WORD [to|=] VALUE", "propose WORD=VALUE"),
+    store_synonym("set|put|let ASSIGNMENT", "propose ASSIGNMENT"),
+    store_synonym("[let] WORD =|:= VALUE", "propose WORD=VALUE"),
+    store_synonym(
         "set|put WORD VALUE at|on|via RECEIVER",
         "propose RECEIVER WORD=VALUE",
     ),
-    of_store("RECEIVER ASSIGNMENT", "propose RECEIVER ASSIGNMENT"),
-    of_store("get|query|fetch|lookup WORD", "read WORD"),
-    of_store("get|query WORD from|at|on RECEIVER", "read RECEIVER WORD"),
+    store_synonym("RECEIVER ASSIGNMENT", "propose RECEIVER ASSIGNMENT"),
+    store_synonym("get|query|fetch|lookup WORD", "read WORD"),
+    store_synonym("get|query WORD from|at|on RECEIVER", "read RECEIVER WORD"),
     unclear(
         "delete|rm SERVER",
         "`remove 3` removes a server, and `propose delete x` deletes a key",
     ),
-    of_store("del|delete|unset|rm KEY", "propose delete KEY"),
-    of_store("append WORD VALUE", "propose append WORD VALUE"),
-    of_store(
+    store_synonym("del|delete|unset|rm KEY", "propose delete KEY"),
+    store_synonym("append WORD VALUE", "propose append WORD VALUE"),
+    store_synonym(
         "cas|compare-and-set|compare-and-swap WORD OLD VALUE",
         "propose cas WORD OLD VALUE",
     ),
-    of_store("one VALUE", "propose x=VALUE"),
-    of_store("request|client-request [to|at] RECEIVER", "propose RECEIVER x=1"),
+    store_synonym("one VALUE", "propose x=VALUE"),
+    store_synonym("request|client-request [to|at] RECEIVER", "propose RECEIVER x=1"),
     means("request|client-request|submit|client …", "propose …"),
     unclear(
         "set|put|append …",
         "Name a key and a value, each as one word: `x=1`",
     )
-    .in_store(),
+    .for_store_only(),
     unclear(
         "incr|decr|incrby|decrby|increment|decrement …",
         "The store can't calculate. It has `x=1`, `append x 1` and `cas x 1 2`",
     )
-    .in_store(),
-    // Time. These count only where `until` and `wait` are commands.
+    .for_store_only(),
+    // Time. These apply only in a vocabulary that has the commands `until` and `wait`.
     means("run|wait|sleep until|till X", "until X"),
     means("run|wait|sleep|advance|skip for TIME", "wait TIME"),
     means("run|sleep|advance|skip|forward|tick TIME", "wait TIME"),

@@ -1,4 +1,4 @@
-//! From a command back to the line that a person would type.
+//! Formats a command as the line that a user would type. This is the inverse of the parser.
 
 pub(super) mod run;
 pub(super) mod settings;
@@ -12,23 +12,29 @@ use raft_simulator::playground::{Command, DiskFault, LinkSettings, Load, Message
 use ron::Options;
 use ron::extensions::Extensions;
 
-use super::shape::form_of;
+use super::shape::find_shape_arguments;
 use super::{ParseContext, commands_of};
 
-/// Returns a line that means exactly this command in a cluster. A command for which the palette has no
-/// words gets its released spelling.
+/// Returns a line that parses to exactly this command in the cluster, e.g. `crash S3`. If there is
+/// no such line, returns the command in RON.
 pub(crate) fn spelling_of(command: &Command, context: &ParseContext<'_>) -> String {
-    // A lesson takes ` # ` for the beginning of a comment, and has no unusual blanks.
-    let is_plain =
-        |line: &str| !line.contains(" #") && !line.contains(|it: char| it.is_whitespace() && it != ' ');
-    let means_it = |line: &String| {
-        is_plain(line) && commands_of(line, context).is_ok_and(|meant| meant == [command.clone()])
-    };
-    let mut guesses = guesses(command, context).into_iter();
-    guesses.find(means_it).unwrap_or_else(|| released(command))
+    let parses_back = |line: &str| commands_of(line, context).is_ok_and(|parsed| parsed == [command.clone()]);
+
+    list_candidate_lines(command, context)
+        .into_iter()
+        .find(|line| is_safe_in_lesson(line) && parses_back(line))
+        .unwrap_or_else(|| format_as_ron(command))
 }
 
-/// Returns the line that sends a request to this server instead of the leader. Returns `None` for any other command.
+/// True if a lesson can hold this line. In a lesson, ` #` starts a comment, and the only
+/// whitespace in a line is the space.
+fn is_safe_in_lesson(line: &str) -> bool {
+    let is_unusual_whitespace = |character: char| character.is_whitespace() && character != ' ';
+    !line.contains(" #") && !line.contains(is_unusual_whitespace)
+}
+
+/// Returns the line that sends a client request to `server` instead of the leader, e.g.
+/// `write S2 x=1`. Returns `None` for any other command.
 pub fn spell_request_at(request: &Command, server: NodeId, context: &ParseContext<'_>) -> Option<String> {
     let mut request = request.clone();
     match &mut request {
@@ -39,65 +45,84 @@ pub fn spell_request_at(request: &Command, server: NodeId, context: &ParseContex
         | Command::Read { at: to, .. } => *to = Some(server),
         _ => return None,
     }
-    of_client(&request, &context.names.spelled())
+    format_client_command(&request, &context.names.names_for_commands())
 }
 
-/// Returns the spelling of scripts: `Crash(3)`.
-pub(super) fn released(command: &Command) -> String {
+/// Serializes a command as in script files, e.g. `Crash(3)`.
+pub(super) fn format_as_ron(command: &Command) -> String {
     let extensions = Extensions::IMPLICIT_SOME | Extensions::UNWRAP_NEWTYPES;
-    let text = Options::default()
+    Options::default()
         .with_default_extension(extensions)
-        .to_string(command);
-    text.expect("strings, numbers, lists and enums can be serialized")
+        .to_string(command)
+        .expect("strings, numbers, lists and enums can be serialized")
 }
 
-/// Returns lines that may mean a command, the most natural one first.
-fn guesses(command: &Command, context: &ParseContext<'_>) -> Vec<String> {
-    let names = context.names.spelled();
-    if let Some(line) = of_client(command, &names) {
+/// Returns lines that may parse to `command`, the most natural one first. They are not verified.
+fn list_candidate_lines(command: &Command, context: &ParseContext<'_>) -> Vec<String> {
+    let names = context.names.names_for_commands();
+    if let Some(line) = format_client_command(command, &names) {
         return vec![line];
     }
 
-    // No other line contains a user's text, so each `S1` in it is a server.
-    let lines = with_usual_names(command, context, &names);
+    // Only client commands contain free text. In all other lines, each `S1` is a server, so it is
+    // safe to replace it with the custom name.
+    let lines = list_candidates_with_default_names(command, context, &names);
     lines.iter().map(|line| names.replace_usual_names(line)).collect()
 }
 
-/// Like [`guesses`], for a command of no client. The lines name each server as `S1` does.
-fn with_usual_names(command: &Command, context: &ParseContext<'_>, names: &ServerNames) -> Vec<String> {
+/// Like [`list_candidate_lines`], for commands other than client requests. The lines use default
+/// server names, e.g. `elect S2` and `fire-timer S2`.
+fn list_candidates_with_default_names(
+    command: &Command,
+    context: &ParseContext<'_>,
+    names: &ServerNames,
+) -> Vec<String> {
     match command {
         Command::FireTimer(id) => vec![format!("elect {id}"), format!("fire-timer {id}")],
         Command::Partition(groups) => {
-            let alone = groups.iter().flatten().take(1).map(|id| format!("isolate {id}"));
-            let groups: Vec<String> = groups.iter().map(|group| list(group, names)).collect();
-            alone.chain([format!("partition {}", groups.join("|"))]).collect()
+            let mut lines = Vec::new();
+            if let Some(first_server) = groups.iter().flatten().next() {
+                lines.push(format!("isolate {first_server}"));
+            }
+            lines.push(format_partition(groups, names));
+            lines
         }
         Command::CutOnly(_) => {
             let ids: Vec<NodeId> = context.cluster.nodes.iter().map(|node| node.id).collect();
-            Vec::from_iter(form_of(command, &ids).map(|form| format!("shape {form}")))
+            match find_shape_arguments(command, &ids) {
+                Some(arguments) => vec![format!("shape {arguments}")],
+                None => Vec::new(),
+            }
         }
-        Command::Link { from, to, settings } => of_link(from.zip(*to), settings),
-        Command::Drop(id) => of_message("drop", *id, context),
-        Command::Hold(id) => of_message("hold", *id, context),
-        Command::Release(id) => of_message("release", *id, context),
-        Command::Deliver(id) => of_message("deliver", *id, context),
-        Command::Duplicate(id) => of_message("duplicate", *id, context),
+        Command::Link { from, to, settings } => list_link_candidates(from.zip(*to), settings),
+        Command::Drop(id) => list_message_candidates("drop", *id, context),
+        Command::Hold(id) => list_message_candidates("hold", *id, context),
+        Command::Release(id) => list_message_candidates("release", *id, context),
+        Command::Deliver(id) => list_message_candidates("deliver", *id, context),
+        Command::Duplicate(id) => list_message_candidates("duplicate", *id, context),
         Command::Via { node, command } => {
-            let lines = with_usual_names(command, context, names).into_iter();
-            lines.map(|line| format!("{line} via {node}")).collect()
+            let lines = list_candidates_with_default_names(command, context, names);
+            lines.iter().map(|line| format!("{line} via {node}")).collect()
         }
-        _ => Vec::from_iter(of_server(command, names).or_else(|| of_cluster(command, names))),
+        _ => {
+            let line =
+                format_server_command(command, names).or_else(|| format_cluster_command(command, names));
+            line.into_iter().collect()
+        }
     }
 }
 
-fn of_client(command: &Command, names: &ServerNames) -> Option<String> {
+/// Returns e.g. `write S2 x=1` or `read x by lease`, or `None` if this is not a client command.
+fn format_client_command(command: &Command, names: &ServerNames) -> Option<String> {
+    let receiver = |id: &Option<NodeId>| format_optional_server(*id, names);
+
     Some(match command {
-        Command::Propose { to, command } => format!("write{} {command}", server(*to, names)),
+        Command::Propose { to, command } => format!("write{} {command}", receiver(to)),
         Command::OpenSession { timeout_ms, .. } if *timeout_ms == Command::SESSION_TIMEOUT_MS => {
             "open-session".to_owned()
         }
         Command::OpenSession { timeout_ms, .. } => format!("open-session {timeout_ms}ms"),
-        Command::CloseSession { to, session } => format!("close-session {session}{}", server(*to, names)),
+        Command::CloseSession { to, session } => format!("close-session {session}{}", receiver(to)),
         Command::ProposeIn {
             to,
             session,
@@ -105,36 +130,46 @@ fn of_client(command: &Command, names: &ServerNames) -> Option<String> {
             command,
         } => {
             let serial = serial.map(|serial| serial.to_string()).unwrap_or_default();
-            format!("propose-in {session}{serial}{} {command}", server(*to, names))
+            format!("propose-in {session}{serial}{} {command}", receiver(to))
         }
-        Command::Retry { to } => format!("retry{}", server(*to, names)),
+        Command::Retry { to } => format!("retry{}", receiver(to)),
         Command::Read { at, query, way } => {
-            let way = match way {
+            let suffix = match way {
                 ReadWay::Index => "",
                 ReadWay::Log => " by log",
                 ReadWay::Lease => " by lease",
             };
-            format!("read{} {query}{way}", server(*at, names))
+            format!("read{} {query}{suffix}", receiver(at))
         }
         Command::Load(None) => "workload off".to_owned(),
-        Command::Load(Some(load)) => names.replace_usual_names(&of_workload(load)),
+        Command::Load(Some(load)) => names.replace_usual_names(&format_workload(load)),
         _ => return None,
     })
 }
 
-fn of_workload(load: &Load) -> String {
-    let usual = Load::default();
-    let parts = [
-        (load.keys != usual.keys).then(|| format!(" keys {}", load.keys)),
-        (load.skew != usual.skew).then(|| format!(" skew {}", load.skew)),
-        (load.reads != usual.reads).then(|| format!(" reads {}", load.reads)),
-        load.at.map(|id| format!(" at {id}")),
-    ];
-    let parts: String = parts.into_iter().flatten().collect();
-    format!("workload {}{parts}", load.per_second)
+/// Returns e.g. `workload 5 reads 50 at S2`. Options that have their default value are omitted.
+fn format_workload(load: &Load) -> String {
+    let defaults = Load::default();
+    let mut parts = vec![format!("workload {}", load.per_second)];
+
+    if load.keys != defaults.keys {
+        parts.push(format!("keys {}", load.keys));
+    }
+    if load.skew != defaults.skew {
+        parts.push(format!("skew {}", load.skew));
+    }
+    if load.reads != defaults.reads {
+        parts.push(format!("reads {}", load.reads));
+    }
+    if let Some(receiver) = load.at {
+        parts.push(format!("at {receiver}"));
+    }
+    parts.join(" ")
 }
 
-fn of_server(command: &Command, names: &ServerNames) -> Option<String> {
+/// Formats a command for a server's process, timers, disk, clock or address, e.g. `crash S3`.
+/// Returns `None` for other commands. The line uses default server names.
+fn format_server_command(command: &Command, names: &ServerNames) -> Option<String> {
     Some(match command {
         Command::Crash(id) => format!("crash {id}"),
         Command::CutPower(id) => format!("cut-power {id}"),
@@ -142,14 +177,12 @@ fn of_server(command: &Command, names: &ServerNames) -> Option<String> {
         Command::Restart(id) => format!("restart {id}"),
         Command::Freeze(id) => format!("freeze {id}"),
         Command::Thaw(id) => format!("thaw {id}"),
-        Command::TieTimers(ids) => format!("tie-timers {}", list(ids, names)).trim_end().to_owned(),
+        Command::TieTimers(ids) if ids.is_empty() => "tie-timers".to_owned(),
+        Command::TieTimers(ids) => format!("tie-timers {}", format_server_list(ids, names)),
         Command::SpreadTimers => "spread-timers".to_owned(),
         Command::Disk { node, settings } => {
-            format!(
-                "disk{} {}",
-                server(*node, ServerNames::usual()),
-                span(settings.latency)
-            )
+            let server = format_optional_server(*node, ServerNames::usual());
+            format!("disk{server} {}", format_millis_range(settings.latency))
         }
         Command::DiskFault { node, fault } => match fault {
             DiskFault::SyncsFail => format!("disk {node} fails"),
@@ -157,7 +190,7 @@ fn of_server(command: &Command, names: &ServerNames) -> Option<String> {
             DiskFault::Full(room) => format!("disk {node} full {room}"),
             DiskFault::Mended => format!("disk {node} repaired"),
         },
-        Command::Drift { node, ppm } => format!("drift {node} {}", percent(*ppm)),
+        Command::Drift { node, ppm } => format!("drift {node} {}", format_ppm_as_percent(*ppm)),
         Command::Snapshot(id) => format!("snapshot {id}"),
         Command::Readdress(id) => format!("readdress {id}"),
         Command::LoseRoute { at, of } => format!("lose-route {at} of {of}"),
@@ -168,14 +201,9 @@ fn of_server(command: &Command, names: &ServerNames) -> Option<String> {
     })
 }
 
-fn of_cluster(command: &Command, names: &ServerNames) -> Option<String> {
-    let switch =
-        |name: &str, switch: &Switch| format!("{name} {}", if switch.is_on() { "on" } else { "off" });
-    let members = |voters: &[NodeId], learners: &[NodeId]| match learners {
-        [] => format!("reconfigure {}", list(voters, names)),
-        _ => format!("reconfigure {} + {}", list(voters, names), list(learners, names)),
-    };
-
+/// Formats a command for links, limits, membership, options or rules, e.g. `cut S1-S2` or
+/// `prevote on`. Returns `None` for other commands. The line uses default server names.
+fn format_cluster_command(command: &Command, names: &ServerNames) -> Option<String> {
     Some(match command {
         Command::Cut { from, to } => format!("cut {from}-{to}"),
         Command::CutOneWay { from, to } => format!("cut {from}>{to}"),
@@ -199,62 +227,126 @@ fn of_cluster(command: &Command, names: &ServerNames) -> Option<String> {
         Command::ForcePromote(id) => format!("promote {id} force"),
         Command::Demote(id) => format!("demote {id}"),
         Command::Remove(id) => format!("remove {id}"),
-        Command::Reconfigure { voters, learners } => members(voters, learners),
-        Command::ForceReconfigure { voters, learners } => members(voters, learners) + " force",
-        Command::AutoPromote(it) => switch("autopromote", it),
-        Command::Reroute(it) => switch("reroute", it),
-        Command::Gossip(it) => switch("gossip", it),
-        Command::PreVote(it) => switch("prevote", it),
-        Command::CheckQuorum(it) => switch("checkquorum", it),
-        Command::Lease(it) => switch("lease", it),
-        Command::Manual(it) => switch("manual", it),
+        Command::Reconfigure { voters, learners } => format_reconfigure(voters, learners, names),
+        Command::ForceReconfigure { voters, learners } => {
+            format_reconfigure(voters, learners, names) + " force"
+        }
+        Command::AutoPromote(switch) => format_switch("autopromote", *switch),
+        Command::Reroute(switch) => format_switch("reroute", *switch),
+        Command::Gossip(switch) => format_switch("gossip", *switch),
+        Command::PreVote(switch) => format_switch("prevote", *switch),
+        Command::CheckQuorum(switch) => format_switch("checkquorum", *switch),
+        Command::Lease(switch) => format_switch("lease", *switch),
+        Command::Manual(switch) => format_switch("manual", *switch),
         Command::Break(rule) => format!("break {rule}"),
         Command::Keep(rule) => format!("keep {rule}"),
         _ => return None,
     })
 }
 
-/// Returns a line for each setting of a link. Usually only one of them has changed.
-fn of_link(link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> Vec<String> {
-    let link = link.map(|(from, to)| format!(" {from}>{to}")).unwrap_or_default();
+/// Returns e.g. `prevote on`.
+fn format_switch(verb: &str, switch: Switch) -> String {
+    let state = if switch.is_on() { "on" } else { "off" };
+    format!("{verb} {state}")
+}
+
+/// Returns e.g. `reconfigure 1,2,3`, or `reconfigure 1,2 + 3` if there are learners.
+fn format_reconfigure(voters: &[NodeId], learners: &[NodeId], names: &ServerNames) -> String {
+    let voter_list = format_server_list(voters, names);
+    if learners.is_empty() {
+        format!("reconfigure {voter_list}")
+    } else {
+        format!(
+            "reconfigure {voter_list} + {}",
+            format_server_list(learners, names)
+        )
+    }
+}
+
+/// Returns e.g. `partition 1,2|3,4,5`.
+fn format_partition(groups: &[Vec<NodeId>], names: &ServerNames) -> String {
+    let server_lists: Vec<String> = groups
+        .iter()
+        .map(|group| format_server_list(group, names))
+        .collect();
+    format!("partition {}", server_lists.join("|"))
+}
+
+/// Returns one line for each setting of a link, e.g. `loss S1>S2 30%`, and then `shape flaky`.
+/// Usually the user has changed only one setting. A `link` of `None` means all links.
+fn list_link_candidates(link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> Vec<String> {
+    let link = match link {
+        Some((from, to)) => format!(" {from}>{to}"),
+        None => String::new(),
+    };
+
     vec![
-        format!("latency{link} {}", span(settings.latency)),
-        format!("loss{link} {}", percent(settings.loss_ppm)),
-        format!("duplication{link} {}", percent(settings.duplication_ppm)),
-        format!("reordering{link} {}", percent(settings.reordering_ppm)),
-        format!("straggling{link} {}", percent(settings.straggling_ppm)),
+        format!("latency{link} {}", format_millis_range(settings.latency)),
+        format!("loss{link} {}", format_ppm_as_percent(settings.loss_ppm)),
+        format!(
+            "duplication{link} {}",
+            format_ppm_as_percent(settings.duplication_ppm)
+        ),
+        format!(
+            "reordering{link} {}",
+            format_ppm_as_percent(settings.reordering_ppm)
+        ),
+        format!(
+            "straggling{link} {}",
+            format_ppm_as_percent(settings.straggling_ppm)
+        ),
         "shape flaky".to_owned(),
     ]
 }
 
-fn of_message(verb: &str, id: MessageId, context: &ParseContext<'_>) -> Vec<String> {
-    let message = context.cluster.messages.iter().find(|message| message.id == id);
-    let by_link = message.map(|message| format!("{verb} {}>{}", message.envelope.from, message.envelope.to));
-    by_link.into_iter().chain([format!("{verb} {id}")]).collect()
+/// Returns lines that name a message by its link and by its number, e.g. `drop S1>S2` and
+/// `drop 17`.
+fn list_message_candidates(verb: &str, id: MessageId, context: &ParseContext<'_>) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(message) = context.cluster.messages.iter().find(|message| message.id == id) {
+        lines.push(format!(
+            "{verb} {}>{}",
+            message.envelope.from, message.envelope.to
+        ));
+    }
+    lines.push(format!("{verb} {id}"));
+    lines
 }
 
-/// Returns a server after a space, or nothing.
-fn server(id: Option<NodeId>, names: &ServerNames) -> String {
-    id.map(|id| format!(" {}", names.of(id))).unwrap_or_default()
+/// Returns a space and the server's name, or an empty string for `None`.
+fn format_optional_server(id: Option<NodeId>, names: &ServerNames) -> String {
+    match id {
+        Some(id) => format!(" {}", names.of(id)),
+        None => String::new(),
+    }
 }
 
-/// Returns `1,2`, or `S1,S2` if own names will replace them.
-fn list(ids: &[NodeId], names: &ServerNames) -> String {
-    let word = |id: &NodeId| {
+/// Returns e.g. `1,2`. If there are custom names, returns `S1,S2`, in which the caller can replace
+/// the default names.
+fn format_server_list(ids: &[NodeId], names: &ServerNames) -> String {
+    let format_id = |id: &NodeId| {
         if names.is_empty() {
             id.number().to_string()
         } else {
             id.to_string()
         }
     };
-    ids.iter().map(word).collect::<Vec<_>>().join(",")
+    let servers: Vec<String> = ids.iter().map(format_id).collect();
+    servers.join(",")
 }
 
-fn span(span: Span) -> String {
-    let millis = |time: Duration| f64::from(u32::try_from(time.as_micros()).unwrap_or(u32::MAX)) / 1_000.0;
-    format!("{}..{}", millis(span.min()), millis(span.max()))
+/// Returns a range in milliseconds, e.g. `0.5..2`.
+fn format_millis_range(range: Span) -> String {
+    let to_millis = |time: Duration| {
+        let micros = u32::try_from(time.as_micros()).unwrap_or(u32::MAX);
+        f64::from(micros) / 1_000.0
+    };
+    format!("{}..{}", to_millis(range.min()), to_millis(range.max()))
 }
 
-fn percent(ppm: impl Into<f64>) -> String {
-    format!("{}%", ppm.into() / 10_000.0)
+/// Formats parts per million as a percentage, e.g. 5,000 as `0.5%`.
+fn format_ppm_as_percent(ppm: impl Into<f64>) -> String {
+    const PPM_PER_PERCENT: f64 = 10_000.0;
+
+    format!("{}%", ppm.into() / PPM_PER_PERCENT)
 }

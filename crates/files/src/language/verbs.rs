@@ -1,4 +1,4 @@
-//! The list of all commands for a cluster.
+//! The table of all commands for a cluster. A verb is the first word of a command, e.g. `crash`.
 
 mod client;
 mod cluster;
@@ -20,70 +20,84 @@ type ParseFn<T> = fn(&str, &ParseContext<'_>) -> Result<T, String>;
 /// Parses the arguments of a verb.
 #[derive(Debug)]
 enum VerbParser {
-    One(ParseFn<Command>),
-    Several(ParseFn<Vec<Command>>),
+    SingleCommand(ParseFn<Command>),
+    MultipleCommands(ParseFn<Vec<Command>>),
 }
 
-/// The first word of a command for a cluster.
+/// A verb for a cluster: its names, its help texts, and the parser for its arguments.
 #[derive(Debug)]
 pub struct ClusterCommandSpec {
-    /// The name.
+    /// The main name, e.g. `crash`.
     pub name: &'static str,
-    /// Other words for it.
+    /// Other names, e.g. `stop` and `kill`.
     pub aliases: &'static [&'static str],
-    /// The name with the arguments that it needs. Placeholders are in capitals.
+    /// The name and the required arguments, e.g. `crash N`. Placeholders are in capitals.
     pub usage: &'static str,
-    /// The same with alternatives, and with optional arguments in brackets.
+    /// The full syntax, with alternatives, and with optional arguments in brackets.
     pub syntax: &'static str,
-    /// Its effect, in one sentence.
+    /// A one-sentence description of the effect.
     pub what: &'static str,
-    /// The kind that a task must permit.
+    /// The kind of command that a homework task must permit for this verb to be allowed.
     pub kind: CommandKind,
-    /// A whole line for five servers with a leader other than S2. Some need an earlier command or a message
-    /// on its way, as `restart 2` and `drop leader>2` do.
+    /// An example line for five servers with a leader other than S2. Some examples need an earlier
+    /// command or a message in flight, as `restart 2` and `drop leader>2` do.
     pub example: &'static str,
+    /// Selects how arguments in another wording are normalized.
     pub(super) form: ArgumentForm,
     parser: VerbParser,
 }
 
-/// The meaning of a verb's arguments.
+/// The result of parsing a verb's arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParsedCommands {
-    /// The commands.
+    /// The commands to execute.
     pub commands: Vec<Command>,
-    /// The whole line in our own words, if the arguments were in others.
+    /// The whole line in standard syntax, if the arguments had to be normalized.
     pub reworded: Option<String>,
 }
 
+/// Defines a verb whose arguments parse to a single command.
 const fn verb(
     name: &'static str,
     usage: &'static str,
-    what: &'static str,
+    description: &'static str,
     kind: CommandKind,
     parse: ParseFn<Command>,
 ) -> ClusterCommandSpec {
-    ClusterCommandSpec::new([name, usage, what], kind, VerbParser::One(parse))
+    ClusterCommandSpec::new(name, usage, description, kind, VerbParser::SingleCommand(parse))
 }
 
-/// Like [`verb`], for one that can mean several commands.
-const fn several(
+/// Defines a verb whose arguments may parse to several commands, as in `crash 2,3`.
+const fn multi_command_verb(
     name: &'static str,
     usage: &'static str,
-    what: &'static str,
+    description: &'static str,
     kind: CommandKind,
     parse: ParseFn<Vec<Command>>,
 ) -> ClusterCommandSpec {
-    ClusterCommandSpec::new([name, usage, what], kind, VerbParser::Several(parse))
+    ClusterCommandSpec::new(
+        name,
+        usage,
+        description,
+        kind,
+        VerbParser::MultipleCommands(parse),
+    )
 }
 
 impl ClusterCommandSpec {
-    const fn new([name, usage, what]: [&'static str; 3], kind: CommandKind, parser: VerbParser) -> Self {
+    const fn new(
+        name: &'static str,
+        usage: &'static str,
+        description: &'static str,
+        kind: CommandKind,
+        parser: VerbParser,
+    ) -> Self {
         Self {
             name,
             aliases: &[],
             usage,
             syntax: usage,
-            what,
+            what: description,
             kind,
             example: name,
             form: ArgumentForm::Words,
@@ -91,14 +105,15 @@ impl ClusterCommandSpec {
         }
     }
 
-    const fn or(self, aliases: &'static [&'static str]) -> Self {
+    const fn with_aliases(self, aliases: &'static [&'static str]) -> Self {
         Self { aliases, ..self }
     }
 
-    const fn in_full(self, syntax: &'static str) -> Self {
+    const fn with_syntax(self, syntax: &'static str) -> Self {
         Self { syntax, ..self }
     }
 
+    /// Sets the form of the arguments, and an example line that has such arguments.
     const fn like(self, form: ArgumentForm, example: &'static str) -> Self {
         Self {
             example,
@@ -107,7 +122,7 @@ impl ClusterCommandSpec {
         }
     }
 
-    /// Returns what the lookup must know about it.
+    /// Returns the verb's entry for a [`CommandVocabulary`].
     pub fn lookup_entry(&self) -> CommandLookupEntry {
         CommandLookupEntry {
             name: self.name,
@@ -122,38 +137,50 @@ impl ClusterCommandSpec {
         [self.name].into_iter().chain(self.aliases.iter().copied())
     }
 
-    /// Returns the commands that these arguments mean in a cluster.
-    pub fn parse(&self, text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
-        self.read(text, context).map(|parsed| parsed.commands)
+    /// Parses the verb's arguments into commands, e.g. `2,3` or `2 and 3` for `crash`.
+    pub fn parse(&self, arguments: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+        self.read(arguments, context).map(|parsed| parsed.commands)
     }
 
-    /// Like [`parse`](Self::parse), and also tells our own words.
-    pub fn read(&self, text: &str, context: &ParseContext<'_>) -> Result<ParsedCommands, String> {
-        let error = match self.parse_exactly(text, context) {
+    /// Like [`parse`](Self::parse), but also returns the normalized line if the arguments are not
+    /// in standard syntax, e.g. `crash 2,3` for `2 and 3`.
+    pub fn read(&self, arguments: &str, context: &ParseContext<'_>) -> Result<ParsedCommands, String> {
+        // Try the arguments as typed first, so that normalizing never changes a valid line.
+        let original_error = match self.parse_standard_syntax(arguments, context) {
             Ok(commands) => {
-                let reworded = None;
-                return Ok(ParsedCommands { commands, reworded });
+                return Ok(ParsedCommands {
+                    commands,
+                    reworded: None,
+                });
             }
             Err(error) => error,
         };
 
-        let (name, arguments) = reworded(self, text, context)?;
-        let verb = verb_called(name).expect("arguments are reworded only for verbs that exist");
-        match verb.parse_exactly(&arguments, context) {
+        // Normalize the arguments and try again. This may also select another verb.
+        let (verb_name, new_arguments) = reworded(self, arguments, context)?;
+        let verb = verb_called(verb_name).expect("arguments are reworded only for verbs that exist");
+        match verb.parse_standard_syntax(&new_arguments, context) {
             Ok(commands) => Ok(ParsedCommands {
                 commands,
-                reworded: Some(format!("{name} {arguments}").trim_end().to_owned()),
+                reworded: Some(format!("{verb_name} {new_arguments}").trim_end().to_owned()),
             }),
-            // The first error quotes the user's own text.
-            Err(_) if arguments.is_empty() || arguments.eq_ignore_ascii_case(text) => Err(error),
+            // If normalizing did not help, prefer the original error, which quotes the user's text.
+            Err(_) if new_arguments.is_empty() || new_arguments.eq_ignore_ascii_case(arguments) => {
+                Err(original_error)
+            }
             Err(error) => Err(error),
         }
     }
 
-    fn parse_exactly(&self, text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+    /// Parses arguments without normalizing them: `2,3` is accepted, but `2 and 3` is not.
+    fn parse_standard_syntax(
+        &self,
+        arguments: &str,
+        context: &ParseContext<'_>,
+    ) -> Result<Vec<Command>, String> {
         match self.parser {
-            VerbParser::One(parse) => parse(text, context).map(|command| vec![command]),
-            VerbParser::Several(parse) => parse(text, context),
+            VerbParser::SingleCommand(parse) => parse(arguments, context).map(|command| vec![command]),
+            VerbParser::MultipleCommands(parse) => parse(arguments, context),
         }
     }
 }
@@ -172,10 +199,11 @@ pub fn verbs() -> impl Iterator<Item = &'static ClusterCommandSpec> {
 
 /// Returns the verb with this name or alias.
 pub fn verb_called(name: &str) -> Option<&'static ClusterCommandSpec> {
-    verbs().find(|verb| verb.names().any(|own| is_same_name(own, name)))
+    verbs().find(|verb| verb.names().any(|candidate| is_same_name(candidate, name)))
 }
 
-/// Returns the verb and the arguments of a line, which can be a synonym.
+/// Splits a line into its verb and its arguments, and resolves aliases, prefixes and synonyms. For
+/// example, `shut down 2` yields the verb `crash` and the arguments `2`.
 pub fn verb_in(
     line: &str,
     vtable: &'static MachineVtable,

@@ -1,6 +1,6 @@
 //! Finds the command of a typed line: by its name, an alias, a unique prefix or a synonym.
 //!
-//! The screen and all files share this lookup. They differ only in the commands that they have.
+//! The screen and all file formats share this lookup. They differ only in the commands they offer.
 
 use std::fmt;
 
@@ -13,42 +13,43 @@ use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};
 use super::verbs::verbs;
 use crate::notation::scalar::brief;
 
-/// People type these before a command.
+/// Prefixes that users type before a command out of habit. They are ignored.
 const PREAMBLES: [&str; 6] = [":", "cfg.", "etcdctl ", "redis-cli ", "nemesis ", "please "];
 
-/// A command, as far as the lookup knows it.
+/// The properties of a command that the lookup needs.
 #[derive(Clone, Copy, Debug)]
 pub struct CommandLookupEntry {
-    /// The name.
+    /// The main name.
     pub name: &'static str,
-    /// Other words for it, which help shows.
+    /// Other names, which the help lists.
     pub aliases: &'static [&'static str],
-    /// True if its argument is the user's own text, which is never changed.
+    /// True if the argument is free text, which is never rewritten.
     pub takes_text: bool,
-    /// False if only a whole word means it.
+    /// True if the names can be abbreviated to a unique prefix.
     pub has_prefixes: bool,
 }
 
 impl CommandLookupEntry {
+    /// Returns the main name, followed by the aliases.
     fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         [self.name].into_iter().chain(self.aliases.iter().copied())
     }
 }
 
-/// The commands of one place, such as the screen.
+/// The commands that are available in one place, such as the screen or a file.
 #[derive(Clone, Debug)]
 pub struct CommandVocabulary {
     /// The commands.
     pub lookup_entries: Vec<CommandLookupEntry>,
-    /// Synonyms that only this place has. They come before those of the language.
+    /// Additional synonyms for this vocabulary. They take precedence over the shared ones.
     pub synonyms: &'static [CommandSynonym],
-    /// Names that mean a command elsewhere, so they are no prefix here.
+    /// Names of commands in other vocabularies. They are not accepted as abbreviations in this one.
     pub reserved: &'static [&'static str],
     /// The state machine. Only the key-value store has `set` and `get`.
     pub machine_vtable: &'static MachineVtable,
 }
 
-/// A typed line in our own words.
+/// A typed line after its alias, abbreviation or synonym has been resolved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CanonicalLine {
     /// The main name of its command.
@@ -59,35 +60,47 @@ pub struct CanonicalLine {
     pub is_translated: bool,
 }
 
-impl fmt::Display for CanonicalLine {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(format!("{} {}", self.name, self.arguments).trim_end())
+impl CanonicalLine {
+    /// Creates a line that is not marked as translated from a synonym.
+    fn new(command: &CommandLookupEntry, arguments: &str) -> Self {
+        Self {
+            name: command.name,
+            arguments: arguments.trim().to_owned(),
+            is_translated: false,
+        }
     }
 }
 
-/// Why a line has no command.
+impl fmt::Display for CanonicalLine {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let line = format!("{} {}", self.name, self.arguments);
+        formatter.write_str(line.trim_end())
+    }
+}
+
+/// Why the lookup found no command for a line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommandLookupError {
-    /// Nothing is called so.
-    #[error("`{}` is no command for a cluster. {}", brief(.word), suggestion(*.near))]
+    /// No command has this name.
+    #[error("`{}` is no command for a cluster. {}", brief(.word), format_unknown_command_hint(*.near))]
     Unknown {
         /// The first word.
         word: String,
         /// The command with a similar name or synonym.
         near: Option<&'static str>,
     },
-    /// Several names begin so.
+    /// The word is a prefix of several commands.
     #[error("`{}` can mean {}. Type more of the name.", brief(.word), .names.join(", "))]
     Ambiguous {
         /// The first word.
         word: String,
-        /// The commands.
+        /// The names of these commands.
         names: Vec<&'static str>,
     },
     /// A known phrase that has several meanings here, or none.
     #[error("{0}")]
     Unclear(&'static str),
-    /// A command of the key-value store, with another state machine.
+    /// The line is a command of the key-value store, but the cluster runs a custom state machine.
     #[error(
         "`{}` could be meant for your state machine. Send it with `propose` or `read` before it",
         brief(.0)
@@ -95,20 +108,21 @@ pub enum CommandLookupError {
     OtherMachine(String),
 }
 
-fn suggestion(near: Option<&str>) -> String {
-    match near {
-        Some(near) => format!("Did you mean `{near}`?"),
+/// Returns e.g. ``Did you mean `crash`?``, or else says how to list all commands.
+fn format_unknown_command_hint(similar_name: Option<&str>) -> String {
+    match similar_name {
+        Some(name) => format!("Did you mean `{name}`?"),
         None => "`raft-play grade --words` lists them".to_owned(),
     }
 }
 
 impl CommandVocabulary {
-    /// Returns the commands for a cluster.
+    /// Creates the vocabulary that has only the commands for a cluster, and none for the screen.
     pub fn of_verbs(vtable: &'static MachineVtable) -> Self {
         Self {
             lookup_entries: verbs().map(super::ClusterCommandSpec::lookup_entry).collect(),
             synonyms: &[],
-            // On the screen, this opens a save. It must not mean `open-session` in a file.
+            // On the screen, `open` opens a save. It must not mean `open-session` in a file.
             reserved: &["open"],
             machine_vtable: vtable,
         }
@@ -116,138 +130,166 @@ impl CommandVocabulary {
 
     /// Returns the command with this name or alias.
     pub fn called(&self, word: &str) -> Option<&CommandLookupEntry> {
-        let is_called =
-            |lookup_entry: &&CommandLookupEntry| lookup_entry.names().any(|own| is_same_name(own, word));
-        self.lookup_entries.iter().find(is_called)
+        self.lookup_entries
+            .iter()
+            .find(|entry| entry.names().any(|name| is_same_name(name, word)))
     }
 
     /// Returns the command with this name, alias or unique prefix.
     pub fn find(&self, word: &str) -> Result<&CommandLookupEntry, CommandLookupError> {
-        if let Some(lookup_entry) = self.called(word) {
-            return Ok(lookup_entry);
+        if let Some(entry) = self.called(word) {
+            return Ok(entry);
         }
 
-        let prefix = plain(word);
-        let may_begin = !prefix.is_empty() && !self.reserved.contains(&prefix.as_str());
-        let begins = |lookup_entry: &&CommandLookupEntry| {
-            may_begin
-                && lookup_entry.has_prefixes
-                && lookup_entry.names().any(|own| name_begins_with(own, word))
-        };
-        let begun: Vec<&CommandLookupEntry> = self.lookup_entries.iter().filter(begins).collect();
-        match begun[..] {
-            [only] => Ok(only),
+        let candidates = self.find_all_by_prefix(word);
+        match candidates[..] {
+            [entry] => Ok(entry),
             [] => Err(CommandLookupError::Unknown {
                 word: word.to_owned(),
                 near: self.nearest(word),
             }),
             [..] => Err(CommandLookupError::Ambiguous {
                 word: word.to_owned(),
-                names: begun.iter().map(|lookup_entry| lookup_entry.name).collect(),
+                names: candidates.iter().map(|entry| entry.name).collect(),
             }),
         }
     }
 
-    /// Returns the command whose name or synonym is similar to a word.
+    /// Returns all commands whose name or alias can be abbreviated to `prefix`.
+    fn find_all_by_prefix(&self, prefix: &str) -> Vec<&CommandLookupEntry> {
+        let normalized_prefix = plain(prefix);
+        if normalized_prefix.is_empty() || self.reserved.contains(&normalized_prefix.as_str()) {
+            return Vec::new();
+        }
+
+        self.lookup_entries
+            .iter()
+            .filter(|entry| entry.has_prefixes)
+            .filter(|entry| entry.names().any(|name| name_begins_with(name, prefix)))
+            .collect()
+    }
+
+    /// Suggests a command for an unknown word, e.g. `crash` for `crsh`.
     pub fn nearest(&self, word: &str) -> Option<&'static str> {
         let word = word.to_lowercase();
-        let by_synonym = |near: &str| self.meant_by(near).first().copied();
-        let by_name = || {
-            let near = nearest(
-                &word,
-                self.lookup_entries.iter().flat_map(CommandLookupEntry::names),
-            )?;
-            Some(self.called(near)?.name)
-        };
 
-        by_synonym(&word).or_else(by_name).or_else(|| {
-            let known = self.all_synonyms().flat_map(CommandSynonym::keywords);
-            by_synonym(nearest(&word, known)?)
-        })
+        // The word may be the keyword of a synonym.
+        if let Some(name) = self.meant_by(&word).first().copied() {
+            return Some(name);
+        }
+
+        // Or it may be a misspelled name or alias.
+        let all_names = self.lookup_entries.iter().flat_map(CommandLookupEntry::names);
+        if let Some(similar_name) = nearest(&word, all_names)
+            && let Some(entry) = self.called(similar_name)
+        {
+            return Some(entry.name);
+        }
+
+        // Or it may be a misspelled keyword of a synonym.
+        let all_keywords = self.all_synonyms().flat_map(CommandSynonym::keywords);
+        let similar_keyword = nearest(&word, all_keywords)?;
+        self.meant_by(similar_keyword).first().copied()
     }
 
-    /// Returns the commands that have a synonym with this word, the most likely one first.
+    /// Returns the names of the commands that have a synonym with this keyword, the most likely
+    /// command first.
     pub fn meant_by(&self, word: &str) -> Vec<&'static str> {
-        let ranked = |synonym: &CommandSynonym| {
-            let rank = synonym.keywords().position(|own| is_same_name(own, word))?;
-            Some((rank, self.called(synonym.command()?)?.name))
-        };
+        // The earlier the word stands among a synonym's keywords, the better its command ranks.
+        let mut ranked_names = Vec::new();
+        for synonym in self.all_synonyms() {
+            if let Some(rank) = synonym.keywords().position(|keyword| is_same_name(keyword, word))
+                && let Some(command_name) = synonym.command()
+                && let Some(entry) = self.called(command_name)
+            {
+                ranked_names.push((rank, entry.name));
+            }
+        }
 
-        let mut meant: Vec<_> = self.all_synonyms().filter_map(ranked).collect();
-        meant.sort_by_key(|(rank, _)| *rank);
-        meant.into_iter().map(|(_, name)| name).collect()
+        ranked_names.sort_by_key(|(rank, _)| *rank);
+        ranked_names.into_iter().map(|(_, name)| name).collect()
     }
 
-    /// Returns the words for which [`meant_by`](Self::meant_by) finds a command.
-    pub fn synonyms_of(&self, name: &str) -> impl Iterator<Item = &'static str> {
-        let own = self
-            .all_synonyms()
-            .filter(move |synonym| synonym.command() == Some(name));
-        own.flat_map(CommandSynonym::keywords)
+    /// Returns the keywords of a command's synonyms. This is the inverse of
+    /// [`meant_by`](Self::meant_by).
+    pub fn synonyms_of(&self, command_name: &str) -> impl Iterator<Item = &'static str> {
+        self.all_synonyms()
+            .filter(move |synonym| synonym.command() == Some(command_name))
+            .flat_map(CommandSynonym::keywords)
     }
 
     fn all_synonyms(&self) -> impl Iterator<Item = &'static CommandSynonym> + use<> {
         self.synonyms.iter().chain(SYNONYMS)
     }
 
-    /// Returns a line in our own words.
-    pub fn read(&self, typed: &str) -> Result<CanonicalLine, CommandLookupError> {
-        let typed = without_preamble(typed.trim());
-        let line = |lookup_entry: &CommandLookupEntry, arguments: &str, is_translated| CanonicalLine {
-            name: lookup_entry.name,
-            arguments: arguments.trim().to_owned(),
-            is_translated,
-        };
+    /// Resolves a typed line to a command's main name and its arguments. For example, `kill 2` and
+    /// `please shut down 2.` both become `crash 2`.
+    pub fn read(&self, typed_line: &str) -> Result<CanonicalLine, CommandLookupError> {
+        let line = strip_preambles(typed_line.trim());
 
-        // No synonym may take a line in which each word can be the user's own, as in `save to disk`.
-        let (word, arguments) = command_in(typed);
-        if let Some(lookup_entry) = self
-            .find(word)
-            .ok()
-            .filter(|lookup_entry| lookup_entry.takes_text)
+        // A command that takes free text keeps it unchanged. No synonym may match `save to disk`.
+        let (first_word, arguments) = command_in(line);
+        if let Ok(entry) = self.find(first_word)
+            && entry.takes_text
         {
-            return Ok(line(lookup_entry, arguments, false));
+            return Ok(CanonicalLine::new(entry, arguments));
         }
 
-        let tidy = without_punctuation(typed);
-        let words: Vec<&str> = tidy.split_whitespace().collect();
+        // Try the synonyms. Skip those whose command is not in this vocabulary.
+        let cleaned_line = strip_punctuation(line);
+        let words: Vec<&str> = cleaned_line.split_whitespace().collect();
         for synonym in self.all_synonyms() {
-            let ours = match synonym.read(&words, self.machine_vtable) {
+            let translated_line = match synonym.match_line(&words, self.machine_vtable) {
                 None => continue,
-                Some(SynonymMatch::Line(ours)) => ours,
+                Some(SynonymMatch::Line(translated_line)) => translated_line,
                 Some(SynonymMatch::Unclear(advice)) => return Err(CommandLookupError::Unclear(advice)),
                 Some(SynonymMatch::OtherMachine) => {
-                    return Err(CommandLookupError::OtherMachine(typed.to_owned()));
+                    return Err(CommandLookupError::OtherMachine(line.to_owned()));
                 }
             };
-            let (name, arguments) = command_in(&ours);
-            if let Some(lookup_entry) = self.called(name) {
-                return Ok(line(lookup_entry, arguments, true));
+            let (name, arguments) = command_in(&translated_line);
+            if let Some(entry) = self.called(name) {
+                return Ok(CanonicalLine {
+                    is_translated: true,
+                    ..CanonicalLine::new(entry, arguments)
+                });
             }
         }
 
-        let (word, arguments) = command_in(&tidy);
-        Ok(line(self.find(word)?, arguments, false))
+        // Otherwise the first word must be a name, an alias or a unique prefix.
+        let (first_word, arguments) = command_in(&cleaned_line);
+        let entry = self.find(first_word)?;
+        Ok(CanonicalLine::new(entry, arguments))
     }
 }
 
-fn without_preamble(mut line: &str) -> &str {
+/// Removes the [`PREAMBLES`] from the start of a line, e.g. turns `please crash 2` into `crash 2`.
+fn strip_preambles(mut line: &str) -> &str {
     for preamble in PREAMBLES {
-        // `cfg.x=1` sets a key.
-        if command_in(line).0 != "propose" {
+        // Leave a proposal unchanged: `cfg.x=1` sets the key `cfg.x`.
+        let (command_word, _) = command_in(line);
+        if command_word != "propose" {
             line = line.strip_prefix(preamble).unwrap_or(line).trim_start();
         }
     }
     line
 }
 
-/// Removes the end of a sentence or a statement, and the brackets of a call such as `crash(2)`.
-fn without_punctuation(line: &str) -> String {
-    let bare = line.trim_end_matches([';', '.', '!', ' ']);
-    let is_name = |name: &str| name.chars().all(|it| it.is_alphanumeric() || "-_".contains(it));
-    match bare.strip_suffix(')').and_then(|call| call.split_once('(')) {
-        Some((name, arguments)) if !name.is_empty() && is_name(name) => format!("{name} {arguments}"),
-        _ if bare.is_empty() => line.to_owned(),
-        _ => bare.to_owned(),
+/// Removes trailing punctuation and the parentheses of a call, e.g. turns `crash(2);` into
+/// `crash 2`. A line that consists only of punctuation is returned unchanged.
+fn strip_punctuation(line: &str) -> String {
+    let trimmed = line.trim_end_matches([';', '.', '!', ' ']);
+    if trimmed.is_empty() {
+        return line.to_owned();
     }
+
+    let is_name_character = |character: char| character.is_alphanumeric() || "-_".contains(character);
+    if let Some(call) = trimmed.strip_suffix(')')
+        && let Some((name, arguments)) = call.split_once('(')
+        && !name.is_empty()
+        && name.chars().all(is_name_character)
+    {
+        return format!("{name} {arguments}");
+    }
+    trimmed.to_owned()
 }

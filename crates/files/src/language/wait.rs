@@ -15,45 +15,55 @@ pub const WAIT_MAX: Duration = Duration::from_secs(60);
 /// Maximum time after `wait`.
 const TIME_MAX: Duration = Duration::from_secs(3600);
 
-/// How long time runs.
+/// A command that advances virtual time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WaitCommand {
-    /// Up to the event that makes this true.
+    /// Runs up to the event that makes the condition true.
     Until(Condition),
-    /// For this time. The events at its end are not executed yet.
+    /// Runs for this duration. Events at its very end are not executed yet.
     For(Duration),
-    /// For this number of events. Only this can name every moment of a run.
+    /// Runs this number of events. Only this variant can reach every moment of a run.
     Events(u32),
 }
 
 impl WaitCommand {
-    /// Parses the text after `until`.
+    /// Parses the text after `until`, e.g. `S2 leads`.
     pub fn until(text: &str, context: &ParseContext<'_>) -> Result<Self, String> {
+        // For `until 2s`, suggest the equivalent `wait` command.
         if let Ok(wait) = Self::time(text) {
             return Err(format!("`{text}` is no condition. Write: {wait}"));
         }
+
         Condition::typed(text, |word| context.node_called(word))
             .map(Self::Until)
             .map_err(|error| error.to_string())
     }
 
-    /// Returns the line that a person would type, or `None` if own names would give it another meaning.
+    /// Returns the line that a user would type, e.g. `wait 300ms` or `until Bob leads`. Returns
+    /// `None` if custom server names would give that line another meaning.
     pub(crate) fn spelled(&self, context: &ParseContext<'_>) -> Option<String> {
         let Self::Until(condition) = self else {
             return Some(self.to_string());
         };
-        let text = condition_with_names(condition, &context.names.spelled());
-        let is_same = Self::until(&text, context).is_ok_and(|read| read == *self);
-        is_same.then(|| format!("until {text}"))
+
+        let condition_text = condition_with_names(condition, &context.names.names_for_commands());
+        let reparsed = Self::until(&condition_text, context).ok()?;
+        if reparsed != *self {
+            return None;
+        }
+        Some(format!("until {condition_text}"))
     }
 
     /// Parses the text after `wait`: `300ms`, `1.5s` or `3 events`.
     pub fn time(text: &str) -> Result<Self, String> {
-        let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
+        let unit_start = text.find(char::is_alphabetic).unwrap_or(text.len());
+        let (number, unit) = text.split_at(unit_start);
         let number = number.trim();
+
+        // Parse the number as seconds. If the unit is `ms`, divide the result by 1,000.
         let nanos = seconds::parse(number).ok().map(VirtualTime::nanos);
         let wait = match unit {
-            "s" => nanos.map(Duration::from_nanos).map(Self::For),
+            "s" => nanos.map(|nanos| Self::For(Duration::from_nanos(nanos))),
             "ms" => nanos.map(|nanos| Self::For(Duration::from_nanos(nanos / 1_000))),
             "event" | "events" => number.parse().ok().map(Self::Events),
             _ => None,
@@ -71,16 +81,17 @@ impl WaitCommand {
 }
 
 impl fmt::Display for WaitCommand {
+    /// Writes the command as a user would type it, e.g. `wait 1.5ms` or `wait 3 events`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Until(condition) => write!(formatter, "until {condition}"),
             Self::For(time) => {
-                let millis = format!("{}.{:06}", time.as_millis(), time.subsec_nanos() % 1_000_000);
-                write!(
-                    formatter,
-                    "wait {}ms",
-                    millis.trim_end_matches('0').trim_end_matches('.')
-                )
+                let nanos_in_last_milli = time.subsec_nanos() % 1_000_000;
+                let millis = format!("{}.{nanos_in_last_milli:06}", time.as_millis());
+
+                // Drop trailing zeros: `1.500000` becomes `1.5`, and `2.000000` becomes `2`.
+                let millis = millis.trim_end_matches('0').trim_end_matches('.');
+                write!(formatter, "wait {millis}ms")
             }
             Self::Events(1) => formatter.write_str("wait 1 event"),
             Self::Events(count) => write!(formatter, "wait {count} events"),
@@ -88,10 +99,9 @@ impl fmt::Display for WaitCommand {
     }
 }
 
-/// Parses the text after `seed`.
+/// Parses the text after `seed`, e.g. `7`.
 pub fn seed(text: &str) -> Result<u64, String> {
-    let seed = text.parse();
-    seed.map_err(|_| {
+    text.parse().map_err(|_| {
         format!(
             "`{}` is not a seed. Write a whole number, as in: seed 7",
             brief(text)

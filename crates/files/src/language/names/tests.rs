@@ -10,29 +10,30 @@ const NUMBERS: [&str; 3] = ["0", "1", "2"];
 const LETTERS: [&str; 3] = ["(a)", "(b)", "(c)"];
 const DASHED: [&str; 3] = ["node-0", "node-1", "node_2"];
 
-fn names(names: [&str; 3]) -> ServerNames {
+fn to_server_names(names: [&str; 3]) -> ServerNames {
     ServerNames::try_from(names.map(str::to_owned).to_vec()).unwrap()
 }
 
-fn cluster(names: ServerNames) -> Rehearsal {
+/// Creates a cluster of three servers. It parses lines as commands from a file.
+fn new_cluster(names: ServerNames) -> Rehearsal {
     let save = save::parse("(nodes: 3)", "new").unwrap();
     Rehearsal::of(&save).unwrap().named(names)
 }
 
-fn usual(line: &str) -> Vec<Command> {
-    cluster(ServerNames::default()).read(line).unwrap()
+fn parse_with_default_names(line: &str) -> Vec<Command> {
+    new_cluster(ServerNames::default()).read(line).unwrap()
 }
 
-fn typed_on_screen(own: [&str; 3], line: &str) -> Result<Vec<Command>, String> {
-    let own = names(own);
-    let names = ServerNameResolver::on_screen(&own);
-    cluster(ServerNames::default())
+fn parse_on_screen(custom_names: [&str; 3], line: &str) -> Result<Vec<Command>, String> {
+    let custom_names = to_server_names(custom_names);
+    let names = ServerNameResolver::on_screen(&custom_names);
+    new_cluster(ServerNames::default())
         .with_cluster(|context| commands_of(line, &ParseContext { names, ..*context }))
 }
 
 #[test]
-fn each_form_of_a_name_means_its_server_and_users_text_stays() {
-    for (own, line, meaning) in [
+fn resolves_each_form_of_a_custom_name_but_leaves_free_text_unchanged() {
+    for (custom_names, line, equivalent_line) in [
         (PEOPLE, "elect Bob", "elect 2"),
         (PEOPLE, "elect bOB", "elect 2"),
         (PEOPLE, "elect Bo", "elect 2"),
@@ -64,24 +65,30 @@ fn each_form_of_a_name_means_its_server_and_users_text_stays() {
         (NUMBERS, "elect S0", "elect 1"),
         (NUMBERS, "loss 1%", "loss 1%"),
     ] {
-        assert_eq!(cluster(names(own)).read(line), Ok(usual(meaning)), "{line}");
-        assert_eq!(typed_on_screen(own, line), Ok(usual(meaning)), "{line}");
+        let expected = parse_with_default_names(equivalent_line);
+        let mut cluster = new_cluster(to_server_names(custom_names));
+        assert_eq!(cluster.read(line), Ok(expected.clone()), "{line}");
+        assert_eq!(parse_on_screen(custom_names, line), Ok(expected), "{line}");
     }
 }
 
 #[test]
-fn numbered_rows_keep_their_released_meaning_in_files_and_on_the_screen() {
-    for (line, in_file, on_screen) in [
+fn numeric_names_keep_their_released_meaning_in_files_and_on_the_screen() {
+    for (line, meaning_in_file, meaning_on_screen) in [
         ("elect 1", "elect 2", "elect 1"),
         ("elect S1", "elect 1", "elect 2"),
     ] {
-        assert_eq!(cluster(names(NUMBERS)).read(line), Ok(usual(in_file)));
-        assert_eq!(typed_on_screen(NUMBERS, line), Ok(usual(on_screen)));
+        let mut cluster = new_cluster(to_server_names(NUMBERS));
+        assert_eq!(cluster.read(line), Ok(parse_with_default_names(meaning_in_file)));
+        assert_eq!(
+            parse_on_screen(NUMBERS, line),
+            Ok(parse_with_default_names(meaning_on_screen))
+        );
     }
 }
 
 #[test]
-fn errors_use_the_names() {
+fn error_messages_use_custom_names() {
     for (line, error) in [
         (
             "elect to",
@@ -95,21 +102,22 @@ fn errors_use_the_names() {
         ("cut 2-Bob", "Bob has no link to itself"),
         ("heal 2", "No link of Bob is cut"),
     ] {
-        assert_eq!(typed_on_screen(PEOPLE, line), Err(error.to_owned()));
+        assert_eq!(parse_on_screen(PEOPLE, line), Err(error.to_owned()));
     }
 }
 
 #[test]
-fn a_condition_has_names_only_where_it_has_servers() {
-    let watched = |names: ServerNames, text: &str| {
-        cluster(names).with_cluster(|context| {
+fn conditions_resolve_custom_names_only_where_a_server_is_expected() {
+    // Also checks that the condition can be formatted as a line again.
+    let parse_until = |names: ServerNames, text: &str| {
+        new_cluster(names).with_cluster(|context| {
             let wait = WaitCommand::until(text, context).expect(text);
             assert!(wait.spelled(context).is_some(), "{text}");
             wait
         })
     };
 
-    for (own, text, meaning) in [
+    for (custom_names, text, equivalent_text) in [
         (
             PEOPLE,
             "Bob leads and not Tom is down",
@@ -127,15 +135,15 @@ fn a_condition_has_names_only_where_it_has_servers() {
         (NUMBERS, "2 leaders and term 1 at 1", "2 leaders and term 1 at S2"),
     ] {
         assert_eq!(
-            watched(names(own), text),
-            watched(ServerNames::default(), meaning),
+            parse_until(to_server_names(custom_names), text),
+            parse_until(ServerNames::default(), equivalent_text),
             "{text}"
         );
     }
 }
 
 #[test]
-fn a_spelled_command_has_the_names_and_reads_back() {
+fn formatted_commands_use_custom_names_and_parse_back() {
     let lines = [
         "elect 1",
         "cut 1-2",
@@ -144,15 +152,17 @@ fn a_spelled_command_has_the_names_and_reads_back() {
         "write 2 x=S1",
         "disk 2 5..9",
     ];
-    for own in [PEOPLE, NUMBERS, LETTERS, DASHED, ["S0", "S1", "S2"]] {
-        let mut cluster = cluster(names(own));
+    for custom_names in [PEOPLE, NUMBERS, LETTERS, DASHED, ["S0", "S1", "S2"]] {
+        let mut cluster = new_cluster(to_server_names(custom_names));
         for line in lines {
-            let spelled = cluster.spell(&usual(line)[0]);
-            assert_eq!(cluster.read(&spelled), Ok(usual(line)), "{spelled}");
+            let commands = parse_with_default_names(line);
+            let formatted_line = cluster.spell(&commands[0]);
+            assert_eq!(cluster.read(&formatted_line), Ok(commands), "{formatted_line}");
         }
     }
-    assert_eq!(
-        cluster(names(PEOPLE)).spell(&usual("write 2 x=S1")[0]),
-        "write Bob x=S1"
-    );
+
+    // The receiver is renamed, but the `S1` in the value is not.
+    let commands = parse_with_default_names("write 2 x=S1");
+    let mut cluster = new_cluster(to_server_names(PEOPLE));
+    assert_eq!(cluster.spell(&commands[0]), "write Bob x=S1");
 }

@@ -1,4 +1,4 @@
-//! Matches the words of a line with the pattern of a synonym.
+//! Matches a typed line against the pattern of a synonym, and rewrites it as a standard command.
 
 use raft_play_syntax::__private::is_same_name;
 use raft_simulator::__private::MachineVtable;
@@ -15,9 +15,9 @@ const WORDS_MAX: usize = 64;
 /// The most words of a phrase with hyphens.
 const PHRASE_MAX: usize = 3;
 
-/// A phrase that means one of our commands.
+/// An alternative phrase for a command, e.g. `make X leader` for `transfer X`.
 ///
-/// Its pattern consists of these parts. Capitals do not count in what the user types.
+/// Its pattern consists of the following parts, separated by spaces. Matching ignores case.
 ///
 /// | part | matches |
 /// |---|---|
@@ -26,45 +26,49 @@ const PHRASE_MAX: usize = 3;
 /// | `[the]` | this part, or nothing |
 /// | `X`, `Y` | at least one word |
 /// | `…` | any number of words |
-/// | another name in capitals | what `fits` says |
+/// | another name in capitals | a kind of argument, as defined in `matches_placeholder` |
 #[derive(Clone, Copy, Debug)]
 pub struct CommandSynonym {
     pattern: &'static str,
     target: SynonymTarget,
-    /// True if another state machine could have a command that looks like this.
+    /// True if the synonym is only for the key-value store, because a custom state machine could
+    /// have a command that looks the same.
     needs_store: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
 enum SynonymTarget {
-    /// Our line, with the placeholders of the pattern.
+    /// A template for the standard command, with the placeholders of the pattern.
     Line(&'static str),
-    /// The advice, with a line that the user can type.
+    /// Advice that names commands which the user can type instead.
     Unclear(&'static str),
 }
 
 /// The meaning of a line that matches a synonym.
 pub(in crate::language) enum SynonymMatch {
+    /// The line, rewritten as a standard command.
     Line(String),
+    /// Advice for a phrase that has several meanings or none.
     Unclear(&'static str),
+    /// The synonym is for the key-value store, but the cluster runs a custom state machine.
     OtherMachine,
 }
 
-/// Returns a synonym for one of our lines.
-pub const fn means(pattern: &'static str, line: &'static str) -> CommandSynonym {
+/// Creates a synonym that rewrites lines which match `pattern` as `template`.
+pub const fn means(pattern: &'static str, template: &'static str) -> CommandSynonym {
     CommandSynonym {
         pattern,
-        target: SynonymTarget::Line(line),
+        target: SynonymTarget::Line(template),
         needs_store: false,
     }
 }
 
-/// Like [`means`], only for the key-value store.
-pub(super) const fn of_store(pattern: &'static str, line: &'static str) -> CommandSynonym {
-    means(pattern, line).in_store()
+/// Like [`means`], but the synonym applies only if the state machine is the key-value store.
+pub(super) const fn store_synonym(pattern: &'static str, template: &'static str) -> CommandSynonym {
+    means(pattern, template).for_store_only()
 }
 
-/// Returns a phrase that never runs, because it has several meanings or none.
+/// Creates a phrase that has several meanings or none. It runs no command, and shows `advice`.
 pub const fn unclear(pattern: &'static str, advice: &'static str) -> CommandSynonym {
     CommandSynonym {
         pattern,
@@ -73,158 +77,211 @@ pub const fn unclear(pattern: &'static str, advice: &'static str) -> CommandSyno
     }
 }
 
-/// The placeholders of a pattern, each with the text that it has matched.
+/// The parts of a pattern, each with the text that it has matched.
 type PatternCaptures = Vec<(&'static str, String)>;
 
 impl CommandSynonym {
-    pub(super) const fn in_store(self) -> Self {
+    /// Restricts the synonym to clusters whose state machine is the key-value store.
+    pub(super) const fn for_store_only(self) -> Self {
         Self {
             needs_store: true,
             ..self
         }
     }
 
-    /// Returns the first word of our line.
+    /// Returns the name of the command that the synonym stands for, or `None` if it is unclear.
     pub fn command(&self) -> Option<&'static str> {
         match self.target {
-            SynonymTarget::Line(line) => line.split(' ').next(),
+            SynonymTarget::Line(template) => template.split(' ').next(),
             SynonymTarget::Unclear(_) => None,
         }
     }
 
-    /// Returns the words by which a search finds it: those of its first part that is a required word.
+    /// Returns the words by which a search finds the synonym, e.g. `make` and `set` for the pattern
+    /// `make|set X [the] leader`. They come from the first part that is a required literal.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let mut parts = self.pattern.split(' ');
-        let first = parts.find(|part| !part.starts_with('[') && !is_placeholder(part));
-        first.into_iter().flat_map(|part| part.split('|'))
+        let is_required_literal = |part: &&str| !part.starts_with('[') && !is_placeholder(part);
+        let first_literal = self.pattern.split(' ').find(is_required_literal);
+        first_literal.into_iter().flat_map(|part| part.split('|'))
     }
 
-    /// Returns the meaning of a line, or `None` if it does not match.
-    pub(in crate::language) fn read(&self, words: &[&str], vtable: &MachineVtable) -> Option<SynonymMatch> {
+    /// Returns the meaning of the line with these words, or `None` if the pattern does not match.
+    pub(in crate::language) fn match_line(
+        &self,
+        words: &[&str],
+        vtable: &MachineVtable,
+    ) -> Option<SynonymMatch> {
         if words.len() > WORDS_MAX {
             return None;
         }
         let parts: Vec<&'static str> = self.pattern.split(' ').collect();
-        let captures = captures(&parts, words)?;
+        let captures = match_pattern(&parts, words)?;
 
+        if self.needs_store && vtable.is_custom_machine() {
+            return Some(SynonymMatch::OtherMachine);
+        }
         Some(match self.target {
-            _ if self.needs_store && vtable.is_custom_machine() => SynonymMatch::OtherMachine,
             SynonymTarget::Unclear(advice) => SynonymMatch::Unclear(advice),
-            SynonymTarget::Line(line) => SynonymMatch::Line(filled(line, &captures)),
+            SynonymTarget::Line(template) => SynonymMatch::Line(fill_template(template, &captures)),
         })
     }
 }
 
+/// True for `…` and for a name in capitals, such as `SERVER`.
 fn is_placeholder(part: &str) -> bool {
-    part == "…" || part.chars().all(|letter| letter.is_ascii_uppercase())
+    part == "…" || part.chars().all(|character| character.is_ascii_uppercase())
 }
 
-/// Matches all words. An earlier placeholder takes as few words as it can.
-fn captures(parts: &[&'static str], words: &[&str]) -> Option<PatternCaptures> {
-    let Some((first, later)) = parts.split_first() else {
-        return words.is_empty().then(Vec::new);
+/// Matches the parts of a pattern against all of `words`, with backtracking. Returns the text that
+/// each part has matched, or `None` if the pattern does not match.
+fn match_pattern(parts: &[&'static str], words: &[&str]) -> Option<PatternCaptures> {
+    let Some((first_part, remaining_parts)) = parts.split_first() else {
+        // The pattern has ended, so no words may be left.
+        return if words.is_empty() { Some(Vec::new()) } else { None };
     };
-    let optional = first.strip_prefix('[').and_then(|part| part.strip_suffix(']'));
-    let part = optional.unwrap_or(first);
+    let without_brackets = first_part
+        .strip_prefix('[')
+        .and_then(|part| part.strip_suffix(']'));
+    let is_optional = without_brackets.is_some();
+    let part = without_brackets.unwrap_or(first_part);
 
-    // `clock skew` is one phrase, although `clock` is one, too.
-    let mut counts: Vec<usize> = (0..=words.len()).collect();
-    if !is_placeholder(part) {
-        counts.truncate(PHRASE_MAX + 1);
-        counts.reverse();
-    }
+    // A placeholder takes as few words as possible. A literal takes as many as possible, so that
+    // `clock skew` matches as one phrase although `clock` alone matches too.
+    let word_counts: Vec<usize> = if is_placeholder(part) {
+        (0..=words.len()).collect()
+    } else {
+        (0..=words.len().min(PHRASE_MAX)).rev().collect()
+    };
 
-    for count in counts {
-        let (taken, left) = words.split_at(count);
-        if fits(part, taken)
-            && let Some(mut captured) = captures(later, left)
+    for word_count in word_counts {
+        let (part_words, remaining_words) = words.split_at(word_count);
+        if matches_part(part, part_words)
+            && let Some(mut captures) = match_pattern(remaining_parts, remaining_words)
         {
-            captured.push((part, text_of(part, taken)));
-            return Some(captured);
+            captures.push((part, format_capture(part, part_words)));
+            return Some(captures);
         }
     }
-    optional.and_then(|_| captures(later, words))
+
+    // Try again without this part, if the pattern allows that.
+    if is_optional {
+        match_pattern(remaining_parts, words)
+    } else {
+        None
+    }
 }
 
-/// True if a part of a pattern matches exactly these words.
-fn fits(part: &str, words: &[&str]) -> bool {
-    let is_among = |list: &str, word: &str| list.split(' ').any(|own| is_same_name(own, word));
-    let is_number = |text: &str| text.starts_with(|first: char| first.is_ascii_digit());
+/// True if one part of a pattern, e.g. `stop|halt` or `SERVER`, matches exactly these words.
+fn matches_part(part: &str, words: &[&str]) -> bool {
+    if is_placeholder(part) {
+        matches_placeholder(part, words)
+    } else {
+        part.split('|').any(|phrase| matches_phrase(phrase, words))
+    }
+}
 
-    match (part, words) {
+/// True if the words are the kind of argument that a placeholder stands for, e.g. `node 2` for
+/// `SERVER`.
+fn matches_placeholder(placeholder: &str, words: &[&str]) -> bool {
+    let is_in_list = |list: &str, word: &str| list.split(' ').any(|name| is_same_name(name, word));
+    let starts_with_digit = |word: &str| word.starts_with(|first: char| first.is_ascii_digit());
+
+    match (placeholder, words) {
         ("…", _) | ("X" | "Y", [_, ..]) => true,
-        ("WORD", [word]) => is_whole(word) && !word.contains('='),
-        ("VALUE" | "OLD", [word]) => is_whole(word) && *word != "=",
-        // `del 17` and `del 1>3` deliver a message.
-        ("KEY", [word]) => is_whole(word) && word.parse::<u64>().is_err() && !word.contains(['>', '→', '=']),
-        ("ASSIGNMENT", [word]) => is_whole(word) && word.find('=').is_some_and(|place| place > 0),
+
+        // Keys and values.
+        ("WORD", [word]) => is_complete_word(word) && !word.contains('='),
+        ("VALUE" | "OLD", [word]) => is_complete_word(word) && *word != "=",
+        ("KEY", [word]) => {
+            // `del 17` and `del 1>3` deliver a message, so a number or a link is not a key.
+            let is_number = word.parse::<u64>().is_ok();
+            is_complete_word(word) && !is_number && !word.contains(['>', '→', '='])
+        }
+        ("ASSIGNMENT", [word]) => is_complete_word(word) && word.find('=').is_some_and(|index| index > 0),
+
+        // Servers and links. `NAMED` is a server that is not given as a bare number.
         ("SERVER" | "RECEIVER", [word]) => server_number(word).is_some() || word.eq_ignore_ascii_case(LEADER),
         ("SERVER" | "RECEIVER", [noun, number]) => {
-            is_among("node server", noun) && server_number(number).is_some()
+            is_in_list("node server", noun) && server_number(number).is_some()
         }
-        ("LINK", [word]) => {
-            let ends = word.split_once('-');
-            word.contains(['>', '→']) || ends.is_some_and(|(from, _)| server_number(from).is_some())
-        }
-        ("NAMED", _) => fits("SERVER", words) && !fits("NUMBER", words),
+        ("NAMED", _) => matches_placeholder("SERVER", words) && !matches_placeholder("NUMBER", words),
         ("ID", [word]) => server_number(word).is_some(),
+        ("LINK", [word]) => {
+            let is_one_way = word.contains(['>', '→']);
+            is_one_way
+                || word
+                    .split_once('-')
+                    .is_some_and(|(from, _)| server_number(from).is_some())
+        }
+
+        // Amounts and settings.
         ("NUMBER", [word]) => word.parse::<u64>().is_ok(),
-        ("SHARE", [word]) => is_number(word) && word.ends_with('%'),
-        ("TIME", [word]) => is_number(word) && word.ends_with('s'),
-        ("TIME", [number, unit]) => is_number(number) && is_among("s ms", unit),
-        ("SETTING", [word]) => is_among(SETTINGS, word),
-        ("SWITCH", [word]) => is_among(SWITCHES, word),
-        _ if is_placeholder(part) => false,
-        _ => part.split('|').any(|phrase| is_phrase(phrase, words)),
+        ("SHARE", [word]) => starts_with_digit(word) && word.ends_with('%'),
+        ("TIME", [word]) => starts_with_digit(word) && word.ends_with('s'),
+        ("TIME", [number, unit]) => starts_with_digit(number) && is_in_list("s ms", unit),
+        ("SETTING", [word]) => is_in_list(SETTINGS, word),
+        ("SWITCH", [word]) => is_in_list(SWITCHES, word),
+
+        _ => false,
     }
 }
 
-/// True if the words are a phrase, in which each hyphen can be a space or nothing.
-fn is_phrase(phrase: &str, words: &[&str]) -> bool {
+/// True if the words spell a phrase. `shut-down` also matches `shut down` and `shutdown`.
+fn matches_phrase(phrase: &str, words: &[&str]) -> bool {
     match words {
         [] => false,
-        // `-9` is not `9`.
+        // A leading hyphen is significant: `-9` must not match `9`.
         [word] if phrase.starts_with('-') => phrase == *word,
         [word] => is_same_name(phrase, word),
         [..] => words.join("-").eq_ignore_ascii_case(phrase),
     }
 }
 
-/// False for a part of a quotation that has several words.
-fn is_whole(word: &str) -> bool {
-    let word = unquoted(word);
+/// True for `a` and `"a"`. False for `""`, and for `"a` or `b"`, which are only a part of `"a b"`.
+fn is_complete_word(word: &str) -> bool {
+    let word = strip_quotes(word);
     !word.is_empty() && !word.starts_with(['"', '\'']) && !word.ends_with(['"', '\''])
 }
 
-fn unquoted(word: &str) -> &str {
-    let within = |mark: char| word.strip_prefix(mark)?.strip_suffix(mark);
-    within('"').or_else(|| within('\'')).unwrap_or(word)
+/// Removes a matching pair of double or single quotes around a word.
+fn strip_quotes(word: &str) -> &str {
+    let strip_pair = |quote: char| word.strip_prefix(quote)?.strip_suffix(quote);
+    strip_pair('"').or_else(|| strip_pair('\'')).unwrap_or(word)
 }
 
-/// Returns the text that replaces a placeholder in our line.
-fn text_of(part: &str, words: &[&str]) -> String {
-    match (part, words) {
-        ("WORD" | "VALUE" | "OLD" | "KEY" | "ASSIGNMENT", [word]) => unquoted(word).to_owned(),
-        // Before a user's text, only these two forms mean a server.
+/// Returns the text that replaces a placeholder in the template, e.g. `S2` if `RECEIVER` has
+/// matched `node 2`.
+fn format_capture(placeholder: &str, words: &[&str]) -> String {
+    match (placeholder, words) {
+        ("WORD" | "VALUE" | "OLD" | "KEY" | "ASSIGNMENT", [word]) => strip_quotes(word).to_owned(),
+
+        // In front of a request's payload, the parser accepts `2` and `S2`, but not `n2` or
+        // `node 2`. Convert those forms.
         ("RECEIVER", [word]) if number_of_node(word).is_some() => (*word).to_owned(),
-        ("RECEIVER", [.., word]) => {
-            server_number(word).map_or_else(|| LEADER.to_owned(), |id| id.to_string())
-        }
+        ("RECEIVER", [.., last_word]) => match server_number(last_word) {
+            Some(id) => id.to_string(),
+            None => LEADER.to_owned(),
+        },
+
         _ => words.join(" "),
     }
 }
 
-/// Replaces the placeholders of our line.
-fn filled(line: &str, captures: &PatternCaptures) -> String {
-    let fill = |piece: &str| {
-        let part = piece.trim_end_matches([' ', '=']);
-        let found = captures
-            .iter()
-            .find(|(own, _)| *own == part && is_placeholder(part));
-        found.map_or_else(
-            || piece.to_owned(),
-            |(_, text)| format!("{text}{}", &piece[part.len()..]),
-        )
-    };
-    line.split_inclusive([' ', '=']).map(fill).collect()
+/// Replaces the placeholders in a template, e.g. turns `propose WORD=VALUE` into `propose x=1`.
+fn fill_template(template: &str, captures: &PatternCaptures) -> String {
+    const SEPARATORS: [char; 2] = [' ', '='];
+
+    let mut line = String::new();
+    for word_and_separator in template.split_inclusive(SEPARATORS) {
+        let word = word_and_separator.trim_end_matches(SEPARATORS);
+        let separator = &word_and_separator[word.len()..];
+
+        let capture = captures.iter().find(|(part, _)| *part == word);
+        match capture {
+            Some((_, captured_text)) if is_placeholder(word) => line.push_str(captured_text),
+            _ => line.push_str(word),
+        }
+        line.push_str(separator);
+    }
+    line
 }

@@ -1,7 +1,7 @@
-//! Tells the commands of a run as typed lines, without repeating the run.
+//! Formats the commands of a run as typed lines, without replaying the run.
 //!
-//! The lines are for people. Nothing reads them back, so a file that must give the same run uses
-//! [`spelling_of`](super::spelling_of), which checks each line in its cluster.
+//! These lines are only displayed, and are never executed. A file that must reproduce the run uses
+//! [`spelling_of`](super::spelling_of), which verifies each line against the cluster.
 
 use std::collections::BTreeMap;
 
@@ -9,190 +9,232 @@ use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{ClusterView, Command, DiskFault, LinkSettings, NODES_MAX, WorldImage};
 
-use super::{form_of, list, of_client, of_cluster, of_link, of_server};
+use super::{
+    find_shape_arguments, format_client_command, format_cluster_command, format_partition,
+    format_server_command, format_server_list, list_link_candidates,
+};
 use crate::language::command_kind::CommandKind;
 use crate::language::{ServerNameResolver, StoredCommand, command_in, verb_called};
 
-/// Spells the commands of one run, in their order.
+/// Formats the commands of one run, in the order in which they ran.
+///
+/// A [`Command::Link`] carries all settings of a link, although the user typed only one. The
+/// formatter therefore tracks the link settings, to tell which of them a command has changed.
 pub(crate) struct RunCommandFormatter {
-    /// The word for each server: its own name, or its number.
-    words: ServerNames,
+    /// How to write each server: its custom name, or else its number.
+    names: ServerNames,
     /// The servers that exist at the end of the run.
     servers: Vec<NodeId>,
-    /// A command has all settings of a link, so only the earlier ones tell which of them it has changed.
-    /// `None` if they are unknown.
-    common: Option<LinkSettings>,
-    own: BTreeMap<(NodeId, NodeId), LinkSettings>,
+    /// The current settings of all links without an override. `None` if they are unknown.
+    common_link: Option<LinkSettings>,
+    /// The current settings of individual links, by sender and receiver.
+    link_overrides: BTreeMap<(NodeId, NodeId), LinkSettings>,
 }
 
-/// Returns the name of the verb that gives this command now.
+/// Returns the verb that a user would type for this command in the cluster's current state, e.g.
+/// `loss` for a [`Command::Link`] that changes the loss rate.
 pub fn verb_of(command: &Command, cluster: &ClusterView) -> &'static str {
-    let unparser = RunCommandFormatter {
-        own: cluster.links.clone(),
-        ..RunCommandFormatter::new(ServerNames::usual(), 0).with_common_link(cluster.settings.link)
-    };
-    unparser.verb(command)
+    let mut formatter =
+        RunCommandFormatter::new(ServerNames::usual(), 0).with_common_link(cluster.settings.link);
+    formatter.link_overrides.clone_from(&cluster.links);
+    formatter.verb(command)
 }
 
 impl RunCommandFormatter {
-    /// Begins a run that ends with this number of servers. `names` are the typed ones.
-    pub(crate) fn new(names: &ServerNames, servers: u64) -> Self {
-        let words = if names.is_empty() {
+    /// Creates a formatter for a run that ends with `server_count` servers. `typed_names` are the
+    /// custom names as the lecturer typed them.
+    pub(crate) fn new(typed_names: &ServerNames, server_count: u64) -> Self {
+        let names = if typed_names.is_empty() {
+            // Write servers as plain numbers: `crash 3` instead of `crash S3`.
             (1..=NODES_MAX).map(|number| Some(number.to_string())).collect()
         } else {
-            ServerNameResolver::on_screen(names).spelled()
+            ServerNameResolver::on_screen(typed_names).names_for_commands()
         };
+
         Self {
-            words,
-            servers: (1..=servers.min(NODES_MAX)).map(NodeId::new).collect(),
-            common: None,
-            own: BTreeMap::new(),
+            names,
+            servers: (1..=server_count.min(NODES_MAX)).map(NodeId::new).collect(),
+            common_link: None,
+            link_overrides: BTreeMap::new(),
         }
     }
 
     /// Sets the settings that all links have at the start.
-    pub(crate) fn with_common_link(self, settings: LinkSettings) -> Self {
-        let common = Some(settings);
-        Self { common, ..self }
+    pub(crate) fn with_common_link(mut self, settings: LinkSettings) -> Self {
+        self.common_link = Some(settings);
+        self
     }
 
-    /// Takes the settings of the links from the state at the start.
-    pub(crate) fn with_links_of(self, start: &WorldImage) -> Self {
-        let own = start
+    /// Copies the common and the individual link settings from the initial state of the run.
+    pub(crate) fn with_links_of(mut self, start: &WorldImage) -> Self {
+        self.link_overrides = start
             .links
             .iter()
-            .filter_map(|(id, link)| Some((*id, link.settings?)));
-        Self {
-            own: own.collect(),
-            ..self.with_common_link(start.settings.link)
-        }
+            .filter_map(|(endpoints, link)| Some((*endpoints, link.settings?)))
+            .collect();
+        self.with_common_link(start.settings.link)
     }
 
-    /// Goes on to the moment after a command.
+    /// Updates the tracked link settings to their state after `command`.
     pub(crate) fn pass(&mut self, command: &Command) {
-        match *command {
-            Command::Link {
-                from: Some(from),
-                to: Some(to),
-                settings,
-            } => {
-                self.own.insert((from, to), settings);
+        let Command::Link { from, to, settings } = *command else {
+            return;
+        };
+
+        match (from, to) {
+            (Some(from), Some(to)) => {
+                self.link_overrides.insert((from, to), settings);
             }
-            Command::Link {
-                from: None,
-                to: None,
-                settings,
-            } => {
-                self.common = Some(settings);
-                self.own.clear();
+            // A command for all links also replaces the settings of individual links.
+            (None, None) => {
+                self.common_link = Some(settings);
+                self.link_overrides.clear();
             }
             _ => {}
         }
     }
 
-    /// Returns the name of the verb for a command.
+    /// Returns the main name of the verb that a user would type for a command, e.g. `propose`.
     pub(crate) fn verb(&self, command: &Command) -> &'static str {
-        let verb = verb_called(command_in(&self.of_command(command)).0);
-        verb.map_or_else(|| CommandKind::of(command).verb(), |verb| verb.name)
+        let line = self.format_command(command);
+        let (first_word, _) = command_in(&line);
+        match verb_called(first_word) {
+            Some(verb) => verb.name,
+            None => CommandKind::of(command).verb(),
+        }
     }
 
-    /// Returns the line for commands that were typed together.
+    /// Formats commands that came from one typed line, e.g. as `crash 2,3` or `heal all`. Commands
+    /// without such a short form are joined with semicolons.
     pub(crate) fn line(&self, commands: &[&Command]) -> String {
         if let [command] = commands {
-            return self.of_command(command);
+            return self.format_command(command);
+        }
+        if let Some(line) = self.format_as_verb_with_server_list(commands) {
+            return line;
+        }
+        if commands.iter().all(|command| is_part_of_heal_all(command)) {
+            return "heal all".to_owned();
         }
 
-        let on_servers: Option<Vec<_>> = commands.iter().map(|command| on_server(command)).collect();
-        let (verbs, ids): (Vec<&str>, Vec<NodeId>) = on_servers.into_iter().flatten().unzip();
-        match verbs.first() {
-            Some(verb) if verbs.iter().all(|other| other == verb) => {
-                format!(
-                    "{verb} {}",
-                    self.words.replace_usual_names(&list(&ids, &self.words))
-                )
-            }
-            _ if commands.iter().all(|command| is_remedy(command)) => "heal all".to_owned(),
-            _ => {
-                let lines: Vec<String> = commands.iter().map(|command| self.of_command(command)).collect();
-                lines.join("; ")
-            }
-        }
+        let lines: Vec<String> = commands
+            .iter()
+            .map(|command| self.format_command(command))
+            .collect();
+        lines.join("; ")
     }
 
-    /// Like [`line`](Self::line), with a comment that names the receiver of a write.
+    /// Returns e.g. `crash 2,3` if all commands apply the same verb to one server each.
+    fn format_as_verb_with_server_list(&self, commands: &[&Command]) -> Option<String> {
+        let (shared_verb, _) = to_verb_and_server(commands.first()?)?;
+
+        let mut ids = Vec::new();
+        for command in commands {
+            let (verb, id) = to_verb_and_server(command)?;
+            if verb != shared_verb {
+                return None;
+            }
+            ids.push(id);
+        }
+
+        let server_list = format_server_list(&ids, &self.names);
+        Some(format!(
+            "{shared_verb} {}",
+            self.names.replace_usual_names(&server_list)
+        ))
+    }
+
+    /// Like [`line`](Self::line), but names the receiver of a write: `write x=1  # at server 2`.
     pub(crate) fn line_with_receiver(&self, commands: &[&Command]) -> String {
         match commands {
             [Command::Propose { to: Some(to), .. }] => {
-                format!("{}  # at server {}", self.line(commands), self.words.of(*to))
+                format!("{}  # at server {}", self.line(commands), self.names.of(*to))
             }
             _ => self.line(commands),
         }
     }
 
-    fn of_command(&self, command: &Command) -> String {
+    /// Formats a single command, e.g. as `crash 3`. Falls back to RON if it has no typed form.
+    fn format_command(&self, command: &Command) -> String {
         match command {
-            // Usually the screen has chosen the receiver.
+            // Omit the receiver, because usually the screen has chosen it, and not the user.
             Command::Propose { command, .. } => format!("write {command}"),
             Command::Via { node, command } => {
-                format!("{} via {}", self.of_command(command), self.words.of(*node))
+                format!("{} via {}", self.format_command(command), self.names.of(*node))
             }
-            _ => of_client(command, &self.words)
-                .or_else(|| Some(self.words.replace_usual_names(&self.with_usual_names(command)?)))
-                .unwrap_or_else(|| StoredCommand::from(command.clone()).text()),
+            _ => {
+                if let Some(line) = format_client_command(command, &self.names) {
+                    line
+                } else if let Some(line) = self.format_with_default_names(command) {
+                    self.names.replace_usual_names(&line)
+                } else {
+                    StoredCommand::from(command.clone()).text()
+                }
+            }
         }
     }
 
-    /// Returns a line without a user's text. It names each server as `S1` does.
-    fn with_usual_names(&self, command: &Command) -> Option<String> {
+    /// Formats a command other than a client request with default server names, e.g. `isolate S3`.
+    /// Returns `None` if the command has no typed form.
+    fn format_with_default_names(&self, command: &Command) -> Option<String> {
         Some(match command {
             Command::FireTimer(id) => format!("fire-timer {id}"),
             Command::Partition(groups) => match &groups[..] {
-                [alone, others] if alone.len() == 1 && others.len() + 1 == self.servers.len() => {
-                    format!("isolate {}", alone[0])
+                [isolated, others] if isolated.len() == 1 && others.len() + 1 == self.servers.len() => {
+                    format!("isolate {}", isolated[0])
                 }
-                _ => {
-                    let groups: Vec<String> = groups.iter().map(|group| list(group, &self.words)).collect();
-                    format!("partition {}", groups.join("|"))
-                }
+                _ => format_partition(groups, &self.names),
             },
             Command::CutOnly(_) => {
-                // Some servers may have joined later.
-                let mut clusters = (1..=self.servers.len()).rev().map(|count| &self.servers[..count]);
-                format!("shape {}", clusters.find_map(|ids| form_of(command, ids))?)
+                // Some servers may have joined after the command, so try smaller clusters too.
+                let mut cluster_sizes = (1..=self.servers.len()).rev();
+                let arguments =
+                    cluster_sizes.find_map(|size| find_shape_arguments(command, &self.servers[..size]))?;
+                format!("shape {arguments}")
             }
+            // A typed line names both ends of a link, or neither.
             Command::Link { from, to, settings } if from.is_some() == to.is_some() => {
-                self.of_link(from.zip(*to), settings)
+                self.format_link_changes(from.zip(*to), settings)
             }
             Command::Drop(id) => format!("drop {id}"),
             Command::Hold(id) => format!("hold {id}"),
             Command::Release(id) => format!("release {id}"),
             Command::Deliver(id) => format!("deliver {id}"),
             Command::Duplicate(id) => format!("duplicate {id}"),
-            _ => return of_server(command, &self.words).or_else(|| of_cluster(command, &self.words)),
+            _ => format_server_command(command, &self.names)
+                .or_else(|| format_cluster_command(command, &self.names))?,
         })
     }
 
-    /// Spells the settings that have changed.
-    fn of_link(&self, link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> String {
-        /// The number of the first lines of [`of_link`] that most users mean: latency and loss.
-        const MAIN: usize = 2;
+    /// Formats the settings that differ from the link's previous ones, e.g. `loss 30%` or
+    /// `latency 20..30; loss 30%`. A `link` of `None` means all links.
+    fn format_link_changes(&self, link: Option<(NodeId, NodeId)>, settings: &LinkSettings) -> String {
+        /// Latency and loss, which most users mean, are the first lines of
+        /// [`list_link_candidates`].
+        const MAIN_SETTING_COUNT: usize = 2;
 
-        let before = link.and_then(|link| self.own.get(&link).copied()).or(self.common);
-        let (old, new) = (
-            of_link(link, &before.unwrap_or_default()),
-            of_link(link, settings),
-        );
-        let is_unsure = before.is_none() || old == new;
+        let link_override = link.and_then(|link| self.link_overrides.get(&link).copied());
+        let old_settings = link_override.or(self.common_link);
+        let old_lines = list_link_candidates(link, &old_settings.unwrap_or_default());
+        let new_lines = list_link_candidates(link, settings);
 
-        let lines = new.iter().zip(&old).enumerate();
-        let changed = lines.filter(|(place, (new, old))| new != old || is_unsure && *place < MAIN);
-        let changed: Vec<&str> = changed.map(|(_, (new, _))| new.as_str()).collect();
-        changed.join("; ")
+        // If it is unclear which setting the user typed, also show the main ones.
+        let is_change_unknown = old_settings.is_none() || old_lines == new_lines;
+
+        let mut lines = Vec::new();
+        for (index, new_line) in new_lines.iter().enumerate() {
+            let has_changed = *new_line != old_lines[index];
+            let is_main_setting = index < MAIN_SETTING_COUNT;
+            if has_changed || (is_change_unknown && is_main_setting) {
+                lines.push(new_line.as_str());
+            }
+        }
+        lines.join("; ")
     }
 }
 
-/// Returns the verb and the server of a command whose verb takes a list of servers.
-const fn on_server(command: &Command) -> Option<(&'static str, NodeId)> {
+/// Returns the verb and the server of a command whose verb accepts a list of servers.
+const fn to_verb_and_server(command: &Command) -> Option<(&'static str, NodeId)> {
     Some(match *command {
         Command::Crash(id) => ("crash", id),
         Command::CutPower(id) => ("cut-power", id),
@@ -203,8 +245,8 @@ const fn on_server(command: &Command) -> Option<(&'static str, NodeId)> {
     })
 }
 
-/// True if `heal all` can give this command.
-const fn is_remedy(command: &Command) -> bool {
+/// True if `heal all` can produce this command.
+const fn is_part_of_heal_all(command: &Command) -> bool {
     matches!(
         command,
         Command::Heal

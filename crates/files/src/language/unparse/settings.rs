@@ -1,41 +1,48 @@
-//! Spells the settings of a cluster as the lines that would set them.
+//! Formats the settings of a cluster as the commands that would set them.
 
 use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::Limits;
 use raft_simulator::__private::explain::is_delayed;
 use raft_simulator::playground::{Command, Settings, Span, Switch};
 
-use super::{of_cluster, of_workload, span};
+use super::{format_cluster_command, format_millis_range, format_workload};
 use crate::language::ParseContext;
 
-/// Returns a line for each setting that is not the default. Faults and broken rules are left out, because they have
-/// lists of their own.
+/// Returns a line for each setting that differs from its default, e.g. `prevote on` or
+/// `heartbeat 40`. Faults and broken rules are left out, because they are listed separately.
 pub fn spell_changed_settings(context: &ParseContext<'_>) -> Vec<String> {
     let settings = &context.cluster.settings;
-    let usual = Settings::default();
-    let names = context.names.spelled();
+    let defaults = Settings::default();
+    let names = context.names.names_for_commands();
 
-    let switches = switched_on(settings).into_iter();
-    let commands = switches.chain(changed_limits(&settings.limits, &usual.limits));
+    let mut commands = list_enabled_switches(settings);
+    commands.extend(list_changed_limits(&settings.limits, &defaults.limits));
     let mut lines: Vec<String> = commands
-        .filter_map(|command| of_cluster(&command, &names))
+        .iter()
+        .filter_map(|command| format_cluster_command(command, &names))
         .collect();
 
     if is_plain_figure_2(settings.rules) {
         lines.push("figure-2".to_owned());
     }
-    if settings.election_timeout != usual.election_timeout {
-        lines.push(format!("election-timeout {}", span(settings.election_timeout)));
+    if settings.election_timeout != defaults.election_timeout {
+        let range = format_millis_range(settings.election_timeout);
+        lines.push(format!("election-timeout {range}"));
     }
-    if settings.heartbeat != usual.heartbeat {
-        lines.push(format!("heartbeat {}", settings.heartbeat.as_secs_f64() * 1000.0));
+    if settings.heartbeat != defaults.heartbeat {
+        let millis = settings.heartbeat.as_secs_f64() * 1000.0;
+        lines.push(format!("heartbeat {millis}"));
     }
-    lines.extend(settings.load.as_ref().map(of_workload));
-    lines.extend(changed_latencies(context, &usual));
+    if let Some(load) = &settings.load {
+        lines.push(format_workload(load));
+    }
+    lines.extend(format_changed_latencies(context, &defaults));
+
     lines.iter().map(|line| names.replace_usual_names(line)).collect()
 }
 
-fn switched_on(settings: &Settings) -> Vec<Command> {
+/// Returns the commands that turn on the options which are enabled in `settings`.
+fn list_enabled_switches(settings: &Settings) -> Vec<Command> {
     let switches = [
         (settings.manual, Command::Manual(Switch::On)),
         (settings.protections.pre_vote, Command::PreVote(Switch::On)),
@@ -48,14 +55,17 @@ fn switched_on(settings: &Settings) -> Vec<Command> {
         (settings.reroute, Command::Reroute(Switch::On)),
         (settings.gossip, Command::Gossip(Switch::On)),
     ];
+
     switches
         .into_iter()
-        .filter_map(|(is_on, command)| is_on.then_some(command))
+        .filter(|(is_on, _)| *is_on)
+        .map(|(_, command)| command)
         .collect()
 }
 
-fn changed_limits(limits: &Limits, usual: &Limits) -> Vec<Command> {
-    let commands_for = |limits: &Limits| {
+/// Returns the commands that set the limits which differ from their defaults.
+fn list_changed_limits(limits: &Limits, defaults: &Limits) -> Vec<Command> {
+    let to_commands = |limits: &Limits| {
         [
             Command::Batch {
                 entries: limits.entries_per_request.try_into().unwrap_or(u32::MAX),
@@ -74,43 +84,41 @@ fn changed_limits(limits: &Limits, usual: &Limits) -> Vec<Command> {
         ]
     };
 
-    let defaults = commands_for(usual);
-    commands_for(limits)
+    let default_commands = to_commands(defaults);
+    to_commands(limits)
         .into_iter()
-        .filter(|command| !defaults.contains(command))
+        .filter(|command| !default_commands.contains(command))
         .collect()
 }
 
-/// Returns the lines for links and disks whose latency is unusual, but too short to be a fault.
-fn changed_latencies(context: &ParseContext<'_>, usual: &Settings) -> Vec<String> {
-    let settings = &context.cluster.settings;
+/// Returns lines such as `latency S1>S2 1..2` and `disk 0.5..1`, for links and disks whose latency
+/// was changed, but is too short to count as a fault.
+fn format_changed_latencies(context: &ParseContext<'_>, defaults: &Settings) -> Vec<String> {
     let mut lines = Vec::new();
-    let mut add = |command: String, latency: Span, inherited: Span, default: Span| {
-        if latency != inherited && !is_delayed(latency, default) {
-            lines.push(format!("{command} {}", span(latency)));
+
+    // `inherited` is the latency that would apply without this setting.
+    let mut push_if_changed = |prefix: &str, latency: Span, inherited: Span, default: Span| {
+        let is_fault = is_delayed(latency, default);
+        if latency != inherited && !is_fault {
+            lines.push(format!("{prefix} {}", format_millis_range(latency)));
         }
     };
 
-    let default = usual.link.latency;
-    add("latency".to_owned(), settings.link.latency, default, default);
+    // Links: the common latency inherits from the default, and each link from the common latency.
+    let default = defaults.link.latency;
+    let common = context.cluster.settings.link.latency;
+    push_if_changed("latency", common, default, default);
     for ((from, to), link) in &context.cluster.links {
-        add(
-            format!("latency {from}>{to}"),
-            link.latency,
-            settings.link.latency,
-            default,
-        );
+        push_if_changed(&format!("latency {from}>{to}"), link.latency, common, default);
     }
 
-    let default = usual.disk.latency;
-    add("disk".to_owned(), settings.disk.latency, default, default);
+    // Disks inherit in the same way.
+    let default = defaults.disk.latency;
+    let common = context.cluster.settings.disk.latency;
+    push_if_changed("disk", common, default, default);
     for (server, disk) in context.disks {
-        add(
-            format!("disk {server}"),
-            disk.latency,
-            settings.disk.latency,
-            default,
-        );
+        push_if_changed(&format!("disk {server}"), disk.latency, common, default);
     }
+
     lines
 }

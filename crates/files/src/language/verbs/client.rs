@@ -3,7 +3,9 @@
 use raft_simulator::playground::Command;
 
 use super::super::arguments::optional;
-use super::super::client::{close_session, propose, propose_in, read, session, workload};
+use super::super::client::{
+    parse_close_session, parse_open_session, parse_propose, parse_propose_in, parse_read, parse_workload,
+};
 use super::super::normalize::ArgumentForm;
 use super::{ClusterCommandSpec, verb};
 use crate::language::command_kind::CommandKind;
@@ -14,48 +16,48 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "propose TEXT",
         "send a write to the leader, or to another server",
         CommandKind::Propose,
-        propose,
+        parse_propose,
     )
-    .in_full("propose [N] TEXT")
-    .or(&["write"])
+    .with_syntax("propose [N] TEXT")
+    .with_aliases(&["write"])
     .like(ArgumentForm::Text, "propose x=7"),
     verb(
         "workload",
         "workload RATE",
         "keep sending this many requests per second",
         CommandKind::Propose,
-        workload,
+        parse_workload,
     )
-    .in_full("workload RATE|off")
+    .with_syntax("workload RATE|off")
     .like(ArgumentForm::Words, "workload 5"),
     verb(
         "open-session",
         "open-session",
         "open a session, which expires after 60s by default",
         CommandKind::Session,
-        session,
+        parse_open_session,
     )
-    .in_full("open-session [TIME]")
-    .or(&["session"]),
+    .with_syntax("open-session [TIME]")
+    .with_aliases(&["session"]),
     verb(
         "propose-in",
         "propose-in SESSION TEXT",
         "send a write in a session",
         CommandKind::Propose,
-        propose_in,
+        parse_propose_in,
     )
-    .in_full("propose-in SESSION [N] TEXT")
-    .or(&["in"])
+    .with_syntax("propose-in SESSION [N] TEXT")
+    .with_aliases(&["in"])
     .like(ArgumentForm::Text, "propose-in 4 x=1"),
     verb(
         "close-session",
         "close-session SESSION",
         "close a session",
         CommandKind::Session,
-        close_session,
+        parse_close_session,
     )
-    .in_full("close-session SESSION [N]")
-    .or(&["close"])
+    .with_syntax("close-session SESSION [N]")
+    .with_aliases(&["close"])
     .like(ArgumentForm::Words, "close-session 4"),
     verb(
         "retry",
@@ -63,19 +65,22 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "send the last write again",
         CommandKind::Retry,
         |text, context| {
-            let to = optional(text).map(|text| context.node(text)).transpose()?;
+            let to = match optional(text) {
+                Some(receiver) => Some(context.node(receiver)?),
+                None => None,
+            };
             Ok(Command::Retry { to })
         },
     )
-    .in_full("retry [N]")
+    .with_syntax("retry [N]")
     .like(ArgumentForm::Servers, "retry"),
     verb(
         "read",
         "read KEY",
         "read a key at the leader, or at another server",
         CommandKind::Read,
-        read,
+        parse_read,
     )
-    .in_full("read [N] KEY [by log|index|lease]")
+    .with_syntax("read [N] KEY [by log|index|lease]")
     .like(ArgumentForm::Text, "read x"),
 ];

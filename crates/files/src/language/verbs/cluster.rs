@@ -2,12 +2,20 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{count, required, whole_span};
-use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote, switch, voters};
-use super::super::node::snapshot;
+use super::super::arguments::{count, parse_election_timeout_range, required};
+use super::super::cluster::{
+    parse_break_rule, parse_compact, parse_keep_rule, parse_node_command_with_via, parse_promote,
+    parse_reconfigure, switch,
+};
+use super::super::node::{parse_node_command, parse_snapshot};
 use super::super::normalize::ArgumentForm;
-use super::{ClusterCommandSpec, several, verb};
+use super::{ClusterCommandSpec, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
+
+/// The longest heartbeat interval that a user can set: one hour.
+const HEARTBEAT_LIMIT_MS: u32 = 3_600_000;
+/// The largest number of entries per message that a user can set.
+const BATCH_LIMIT: u32 = 1_000_000;
 
 pub(super) static VERBS: &[ClusterCommandSpec] = &[
     verb(
@@ -16,11 +24,11 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "set the range of the election timeouts",
         CommandKind::Set,
         |text, _| {
-            let (min_ms, max_ms) = whole_span(text)?;
+            let (min_ms, max_ms) = parse_election_timeout_range(text)?;
             Ok(Command::ElectionTimeout { min_ms, max_ms })
         },
     )
-    .or(&["timeout"])
+    .with_aliases(&["timeout"])
     .like(ArgumentForm::Amount, "election-timeout 200..400"),
     verb(
         "heartbeat",
@@ -28,7 +36,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "set the milliseconds between two heartbeats",
         CommandKind::Set,
         |text, _| {
-            let every_ms = u64::from(count(text.trim_end_matches("ms"), 3_600_000)?);
+            let every_ms = u64::from(count(text.trim_end_matches("ms"), HEARTBEAT_LIMIT_MS)?);
             Ok(Command::Heartbeat { every_ms })
         },
     )
@@ -39,7 +47,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "limit the number of entries in a message",
         CommandKind::Set,
         |text, _| {
-            let entries = count(text, 1_000_000)?;
+            let entries = count(text, BATCH_LIMIT)?;
             Ok(Command::Batch { entries })
         },
     )
@@ -49,9 +57,9 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "transfer NODE",
         "hand the leadership to a server",
         CommandKind::Transfer,
-        |text, context| about_node(text, context, Command::Transfer),
+        |text, context| parse_node_command_with_via(text, context, Command::Transfer),
     )
-    .in_full("transfer N [via N]")
+    .with_syntax("transfer N [via N]")
     .like(ArgumentForm::Servers, "transfer 2"),
     verb(
         "lease",
@@ -60,7 +68,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Protect,
         |text, _| Ok(Command::Lease(switch(text)?)),
     )
-    .in_full("lease on|off")
+    .with_syntax("lease on|off")
     .like(ArgumentForm::Switch, "lease on"),
     verb(
         "uncommitted-limit",
@@ -72,25 +80,25 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
             Ok(Command::UncommittedLimit { bytes })
         },
     )
-    .or(&["limit"])
+    .with_aliases(&["limit"])
     .like(ArgumentForm::Words, "uncommitted-limit 4096"),
-    several(
+    multi_command_verb(
         "snapshot",
         "snapshot NODE",
         "take a snapshot at a server",
         CommandKind::Compact,
-        snapshot,
+        parse_snapshot,
     )
-    .in_full("snapshot NODES|all")
+    .with_syntax("snapshot NODES|all")
     .like(ArgumentForm::Servers, "snapshot 2"),
     verb(
         "compact",
         "compact ENTRIES",
         "take a snapshot after this many entries or bytes",
         CommandKind::Compact,
-        compact,
+        parse_compact,
     )
-    .in_full("compact COUNT|off [bytes] [keep COUNT]")
+    .with_syntax("compact COUNT|off [bytes] [keep COUNT]")
     .like(ArgumentForm::Words, "compact 8"),
     verb(
         "chunk",
@@ -102,7 +110,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
             Ok(Command::Chunk { bytes })
         },
     )
-    .or(&["piece"])
+    .with_aliases(&["piece"])
     .like(ArgumentForm::Words, "chunk 32"),
     verb(
         "join",
@@ -111,50 +119,50 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Join,
         |text, context| match text.trim() {
             "" => Ok(Command::Join),
-            seed => {
-                let seed = seed.strip_prefix("via ").unwrap_or(seed);
-                Ok(Command::JoinVia(context.node(seed.trim())?))
+            arguments => {
+                let contact = arguments.strip_prefix("via ").unwrap_or(arguments);
+                Ok(Command::JoinVia(context.node(contact.trim())?))
             }
         },
     )
-    .in_full("join [via N]")
+    .with_syntax("join [via N]")
     .like(ArgumentForm::Newcomer, "join"),
     verb(
         "promote",
         "promote NODE",
         "make a learner a voter",
         CommandKind::Reconfigure,
-        promote,
+        parse_promote,
     )
-    .in_full("promote N [force] [via N]")
+    .with_syntax("promote N [force] [via N]")
     .like(ArgumentForm::Servers, "promote 2"),
     verb(
         "demote",
         "demote NODE",
         "make a voter a learner",
         CommandKind::Reconfigure,
-        |text, context| about_node(text, context, Command::Demote),
+        |text, context| parse_node_command_with_via(text, context, Command::Demote),
     )
-    .in_full("demote N [via N]")
+    .with_syntax("demote N [via N]")
     .like(ArgumentForm::Servers, "demote 2"),
     verb(
         "remove",
         "remove NODE",
         "remove a server from the members",
         CommandKind::Reconfigure,
-        |text, context| about_node(text, context, Command::Remove),
+        |text, context| parse_node_command_with_via(text, context, Command::Remove),
     )
-    .in_full("remove N [via N]")
+    .with_syntax("remove N [via N]")
     .like(ArgumentForm::Servers, "remove 2"),
     verb(
         "reconfigure",
         "reconfigure NODES",
         "change several members at once",
         CommandKind::Reconfigure,
-        voters,
+        parse_reconfigure,
     )
-    .in_full("reconfigure VOTERS [+ LEARNERS] [force] [via N]")
-    .or(&["voters"])
+    .with_syntax("reconfigure VOTERS [+ LEARNERS] [force] [via N]")
+    .with_aliases(&["voters"])
     .like(ArgumentForm::Servers, "reconfigure 1,2,3"),
     verb(
         "autopromote",
@@ -163,7 +171,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Set,
         |text, _| Ok(Command::AutoPromote(switch(text)?)),
     )
-    .in_full("autopromote on|off")
+    .with_syntax("autopromote on|off")
     .like(ArgumentForm::Switch, "autopromote on"),
     verb(
         "reroute",
@@ -172,7 +180,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Set,
         |text, _| Ok(Command::Reroute(switch(text)?)),
     )
-    .in_full("reroute on|off")
+    .with_syntax("reroute on|off")
     .like(ArgumentForm::Switch, "reroute on"),
     verb(
         "gossip",
@@ -181,7 +189,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Set,
         |text, _| Ok(Command::Gossip(switch(text)?)),
     )
-    .in_full("gossip on|off")
+    .with_syntax("gossip on|off")
     .like(ArgumentForm::Switch, "gossip on"),
     verb(
         "lose-route",
@@ -189,29 +197,27 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "make a server forget the address of another one",
         CommandKind::Cut,
         |text, context| {
-            let (at, of) = required(text)?
+            let (server, peer) = required(text)?
                 .split_once(" of ")
                 .ok_or("Name both servers, as in 2 of 5: S2 forgets S5's address")?;
-            let (at, of) = (context.node(at.trim())?, context.node(of.trim())?);
-            Ok(Command::LoseRoute { at, of })
+            Ok(Command::LoseRoute {
+                at: context.node(server.trim())?,
+                of: context.node(peer.trim())?,
+            })
         },
     )
-    .in_full("lose-route N of N")
-    .or(&["forget"])
+    .with_syntax("lose-route N of N")
+    .with_aliases(&["forget"])
     .like(ArgumentForm::Words, "lose-route 2 of 5"),
     verb(
         "readdress",
         "readdress NODE",
         "give a server a new address",
         CommandKind::Set,
-        |text, context| {
-            required(text)
-                .and_then(|text| context.node(text))
-                .map(Command::Readdress)
-        },
+        |text, context| parse_node_command(text, context, Command::Readdress),
     )
-    .in_full("readdress N")
-    .or(&["move"])
+    .with_syntax("readdress N")
+    .with_aliases(&["move"])
     .like(ArgumentForm::Servers, "readdress 2"),
     verb(
         "prevote",
@@ -220,7 +226,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Protect,
         |text, _| Ok(Command::PreVote(switch(text)?)),
     )
-    .in_full("prevote on|off")
+    .with_syntax("prevote on|off")
     .like(ArgumentForm::Switch, "prevote on"),
     verb(
         "checkquorum",
@@ -229,14 +235,14 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Protect,
         |text, _| Ok(Command::CheckQuorum(switch(text)?)),
     )
-    .in_full("checkquorum on|off")
+    .with_syntax("checkquorum on|off")
     .like(ArgumentForm::Switch, "checkquorum on"),
     verb(
         "break",
         "break RULE",
         "make all servers ignore a rule of Raft",
         CommandKind::Break,
-        break_rule,
+        parse_break_rule,
     )
     .like(ArgumentForm::Rule, "break one-vote-per-term"),
     verb(
@@ -244,7 +250,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "keep RULE",
         "keep a broken rule again",
         CommandKind::Keep,
-        keep_rule,
+        parse_keep_rule,
     )
     .like(ArgumentForm::Rule, "keep one-vote-per-term"),
 ];

@@ -2,11 +2,11 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{required, share, span};
-use super::super::network::{cut, heal, isolate, link_setting, mend};
+use super::super::arguments::{parse_millis_range, parse_percent_as_ppm, required};
+use super::super::network::{parse_cut, parse_heal, parse_isolate, parse_link_setting, parse_restore};
 use super::super::normalize::ArgumentForm;
-use super::super::shape::shape;
-use super::{ClusterCommandSpec, several, verb};
+use super::super::shape::parse_shape;
+use super::{ClusterCommandSpec, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterCommandSpec] = &[
@@ -16,18 +16,18 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "split the network into groups of servers",
         CommandKind::Partition,
         |text, context| {
-            let groups = required(text).and_then(|text| context.groups(text))?;
+            let groups = context.parse_partition_groups(required(text)?)?;
             Ok(Command::Partition(groups))
         },
     )
-    .or(&["part"])
+    .with_aliases(&["part"])
     .like(ArgumentForm::Groups, "partition 1,2|3,4,5"),
     verb(
         "isolate",
         "isolate N",
         "cut one server off from all others",
         CommandKind::Partition,
-        isolate,
+        parse_isolate,
     )
     .like(ArgumentForm::Isolated, "isolate leader"),
     verb(
@@ -35,7 +35,7 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "cut LINK",
         "cut a link, or one direction of it",
         CommandKind::Cut,
-        cut,
+        parse_cut,
     )
     .like(ArgumentForm::Link, "cut 1-2"),
     verb(
@@ -43,96 +43,96 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         "restore LINK",
         "restore a link, or one direction of it",
         CommandKind::Heal,
-        mend,
+        parse_restore,
     )
-    .or(&["mend"])
+    .with_aliases(&["mend"])
     .like(ArgumentForm::Link, "restore 1-2"),
     verb(
         "shape",
         "shape FORM",
         "give the network a ready-made shape",
         CommandKind::Cut,
-        shape,
+        parse_shape,
     )
-    .in_full("shape ring|star|bridge|one-way|minority|flaky [N]")
+    .with_syntax("shape ring|star|bridge|one-way|minority|flaky [N]")
     .like(ArgumentForm::Words, "shape ring"),
-    several(
+    multi_command_verb(
         "heal",
         "heal",
         "restore all links, or end every fault with “all”",
         CommandKind::Heal,
-        heal,
+        parse_heal,
     )
-    .in_full("heal [all]")
+    .with_syntax("heal [all]")
     .like(ArgumentForm::Healed, "heal"),
-    several(
+    multi_command_verb(
         "loss",
         "loss SHARE",
         "lose a share of the messages",
         CommandKind::Link,
         |text, context| {
-            link_setting(text, context, |settings, text| {
-                settings.loss_ppm = share(text)?;
+            parse_link_setting(text, context, |settings, text| {
+                settings.loss_ppm = parse_percent_as_ppm(text)?;
                 Ok(())
             })
         },
     )
-    .in_full("loss [LINK] SHARE")
+    .with_syntax("loss [LINK] SHARE")
     .like(ArgumentForm::Amount, "loss 30%"),
-    several(
+    multi_command_verb(
         "duplication",
         "duplication SHARE",
         "duplicate a share of the messages",
         CommandKind::Link,
         |text, context| {
-            link_setting(text, context, |settings, text| {
-                settings.duplication_ppm = share(text)?;
+            parse_link_setting(text, context, |settings, text| {
+                settings.duplication_ppm = parse_percent_as_ppm(text)?;
                 Ok(())
             })
         },
     )
-    .in_full("duplication [LINK] SHARE")
+    .with_syntax("duplication [LINK] SHARE")
     .like(ArgumentForm::Amount, "duplication 5%"),
-    several(
+    multi_command_verb(
         "reordering",
         "reordering SHARE",
         "reorder a share of the messages",
         CommandKind::Link,
         |text, context| {
-            link_setting(text, context, |settings, text| {
-                settings.reordering_ppm = share(text)?;
+            parse_link_setting(text, context, |settings, text| {
+                settings.reordering_ppm = parse_percent_as_ppm(text)?;
                 Ok(())
             })
         },
     )
-    .in_full("reordering [LINK] SHARE")
+    .with_syntax("reordering [LINK] SHARE")
     .like(ArgumentForm::Amount, "reordering 10%"),
-    several(
+    multi_command_verb(
         "straggling",
         "straggling SHARE",
         "delay a share of the messages for seconds",
         CommandKind::Link,
         |text, context| {
-            link_setting(text, context, |settings, text| {
-                settings.straggling_ppm = share(text)?;
+            parse_link_setting(text, context, |settings, text| {
+                settings.straggling_ppm = parse_percent_as_ppm(text)?;
                 Ok(())
             })
         },
     )
-    .in_full("straggling [LINK] SHARE")
+    .with_syntax("straggling [LINK] SHARE")
     .like(ArgumentForm::Amount, "straggling 2%"),
-    several(
+    multi_command_verb(
         "latency",
         "latency SPAN",
         "set the delay of messages",
         CommandKind::Link,
         |text, context| {
-            link_setting(text, context, |settings, text| {
-                settings.latency = span(text)?;
+            parse_link_setting(text, context, |settings, text| {
+                settings.latency = parse_millis_range(text)?;
                 Ok(())
             })
         },
     )
-    .in_full("latency [LINK] SPAN")
+    .with_syntax("latency [LINK] SPAN")
     .like(ArgumentForm::Amount, "latency 20..30"),
 ];

@@ -2,87 +2,90 @@
 
 use raft_simulator::playground::Command;
 
-use super::super::arguments::{bare, required};
-use super::super::node::{disk, drift, elect, is_alive, is_frozen, is_up, on_nodes, restart};
+use super::super::arguments::bare;
+use super::super::node::{
+    is_alive, is_frozen, is_up, parse_disk, parse_drift, parse_elect, parse_node_command,
+    parse_node_list_command, parse_restart,
+};
 use super::super::normalize::ArgumentForm;
-use super::{ClusterCommandSpec, several, verb};
+use super::{ClusterCommandSpec, multi_command_verb, verb};
 use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterCommandSpec] = &[
-    several(
+    multi_command_verb(
         "crash",
         "crash N",
         "stop servers, but keep their files",
         CommandKind::Crash,
-        |text, context| on_nodes(text, context, is_alive, |node| Command::Crash(node.id)),
+        |text, context| parse_node_list_command(text, context, is_alive, |node| Command::Crash(node.id)),
     )
-    .in_full("crash NODES|all")
-    .or(&["stop", "kill"])
+    .with_syntax("crash NODES|all")
+    .with_aliases(&["stop", "kill"])
     .like(ArgumentForm::Servers, "crash 2"),
-    several(
+    multi_command_verb(
         "cut-power",
         "cut-power N",
         "stop servers, and lose their unsynced data",
         CommandKind::Crash,
-        |text, context| on_nodes(text, context, is_alive, |node| Command::CutPower(node.id)),
+        |text, context| parse_node_list_command(text, context, is_alive, |node| Command::CutPower(node.id)),
     )
-    .in_full("cut-power NODES|all")
-    .or(&["power-cut"])
+    .with_syntax("cut-power NODES|all")
+    .with_aliases(&["power-cut"])
     .like(ArgumentForm::Servers, "cut-power 2"),
     verb(
         "tear",
         "tear N",
         "cut the power in the middle of a disk write",
         CommandKind::Crash,
-        |text, context| Ok(Command::Tear(required(text).and_then(|text| context.node(text))?)),
+        |text, context| parse_node_command(text, context, Command::Tear),
     )
     .like(ArgumentForm::Servers, "tear 2"),
-    several(
+    multi_command_verb(
         "freeze",
         "freeze N",
         "suspend servers, which forget nothing",
         CommandKind::Freeze,
-        |text, context| on_nodes(text, context, is_up, |node| Command::Freeze(node.id)),
+        |text, context| parse_node_list_command(text, context, is_up, |node| Command::Freeze(node.id)),
     )
-    .in_full("freeze NODES|all")
+    .with_syntax("freeze NODES|all")
     .like(ArgumentForm::Servers, "freeze 2"),
-    several(
+    multi_command_verb(
         "restart",
         "restart N",
         "start stopped servers, or thaw frozen ones",
         CommandKind::Restart,
-        restart,
+        parse_restart,
     )
-    .in_full("restart NODES|all")
-    .or(&["start", "bring-back"])
+    .with_syntax("restart NODES|all")
+    .with_aliases(&["start", "bring-back"])
     .like(ArgumentForm::Servers, "restart 2"),
-    several(
+    multi_command_verb(
         "thaw",
         "thaw N",
         "let frozen servers continue",
         CommandKind::Thaw,
-        |text, context| on_nodes(text, context, is_frozen, |node| Command::Thaw(node.id)),
+        |text, context| parse_node_list_command(text, context, is_frozen, |node| Command::Thaw(node.id)),
     )
-    .in_full("thaw NODES|all")
+    .with_syntax("thaw NODES|all")
     .like(ArgumentForm::Servers, "thaw 2"),
-    several(
+    multi_command_verb(
         "fire-timer",
         "fire-timer N",
         "make the timers of servers expire now",
         CommandKind::Time,
-        |text, context| on_nodes(text, context, is_up, |node| Command::FireTimer(node.id)),
+        |text, context| parse_node_list_command(text, context, is_up, |node| Command::FireTimer(node.id)),
     )
-    .in_full("fire-timer NODES|all")
-    .or(&["fire"])
+    .with_syntax("fire-timer NODES|all")
+    .with_aliases(&["fire"])
     .like(ArgumentForm::Servers, "fire-timer 2"),
     verb(
         "elect",
         "elect N",
         "make a server start an election",
         CommandKind::Time,
-        elect,
+        parse_elect,
     )
-    .or(&["campaign"])
+    .with_aliases(&["campaign"])
     .like(ArgumentForm::Servers, "elect 2"),
     verb(
         "tie-timers",
@@ -91,8 +94,8 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Time,
         |text, context| Ok(Command::TieTimers(context.nodes(text)?)),
     )
-    .in_full("tie-timers [NODES]")
-    .or(&["tie"])
+    .with_syntax("tie-timers [NODES]")
+    .with_aliases(&["tie"])
     .like(ArgumentForm::Servers, "tie-timers 1,2"),
     verb(
         "spread-timers",
@@ -101,23 +104,23 @@ pub(super) static VERBS: &[ClusterCommandSpec] = &[
         CommandKind::Time,
         |text, _| bare(text, Command::SpreadTimers),
     )
-    .or(&["spread"]),
+    .with_aliases(&["spread"]),
     verb(
         "disk",
         "disk SPAN",
         "set how long a sync takes, or give a disk a fault",
         CommandKind::Disk,
-        disk,
+        parse_disk,
     )
-    .in_full("disk [N] SPAN|fails|full|repaired")
+    .with_syntax("disk [N] SPAN|fails|full|repaired")
     .like(ArgumentForm::Words, "disk 2 50..80"),
     verb(
         "drift",
         "drift N SHARE",
         "make a server's clock run fast or slow",
         CommandKind::Drift,
-        drift,
+        parse_drift,
     )
-    .in_full("drift N [-]SHARE")
+    .with_syntax("drift N [-]SHARE")
     .like(ArgumentForm::Amount, "drift 2 30%"),
 ];
