@@ -1,23 +1,24 @@
-//! Rewrites the ways in which people name servers, lists, links and amounts into our own.
+//! Rewrites free-form arguments into the canonical syntax, e.g. `nodes 2 and 3` into `2,3`.
 //!
-//! A verb comes here only after its parser has refused the text as it was typed. So no valid line can change
-//! its meaning.
+//! Arguments are only rewritten after the verb's parser has rejected them as they were typed. So a
+//! valid line never changes its meaning.
 
 mod network;
 mod words;
 
 use raft_consensus::types::NodeId;
 
-use self::words::{ArgumentWord, words_of};
+use self::words::{ArgumentWord, tokenize_arguments};
 use super::arguments::ParseContext;
+use super::command_kind::CommandKind;
 use super::verbs::ClusterCommandSpec;
 
-/// The shape of a verb's arguments.
+/// The kind of arguments that a verb takes. It decides how they are normalized.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ArgumentForm {
-    /// The user's own text, which is never rewritten.
+    /// Free text, which is never rewritten.
     Text,
-    /// One server or several.
+    /// One or more servers.
     Servers,
     /// The server to isolate.
     Isolated,
@@ -25,178 +26,225 @@ pub(super) enum ArgumentForm {
     Healed,
     /// The server that joins.
     Newcomer,
+    /// The groups of a partition.
     Groups,
+    /// A link between two servers.
     Link,
-    /// A time, a percentage or a count, which a link or a server can precede.
+    /// A time, a percentage or a count, optionally after a link or a server.
     Amount,
+    /// The name of a Raft rule.
     Rule,
+    /// `on` or `off`.
     Switch,
-    /// Words that need no more than small letters.
+    /// Words that only need the common rewrites, such as lowercasing.
     Words,
 }
 
-/// Returns the name and the arguments of our line for these arguments.
+/// Rewrites the arguments of `verb` into the canonical syntax. Returns the name of the verb to run
+/// and its arguments, because the verb can change: `heal 1 to 2` becomes `("restore", "1-2")`.
 pub(super) fn reworded(
     verb: &ClusterCommandSpec,
     text: &str,
     context: &ParseContext<'_>,
 ) -> Result<(&'static str, String), String> {
-    let words = || words_of(text, verb.kind, context);
-    // In these forms, a plain number can be something other than a server.
-    let among_numbers = || {
-        words().map(|words| {
-            words
-                .into_iter()
-                .map(ArgumentWord::unmistakable)
-                .collect::<Vec<_>>()
-        })
+    let tokenize = || tokenize_arguments(text, verb.kind, context);
+    // For forms in which a plain number need not be a server, `node 3` must become `S3`, not `3`.
+    let tokenize_with_prefixes = || -> Result<Vec<ArgumentWord>, String> {
+        Ok(tokenize()?
+            .into_iter()
+            .map(ArgumentWord::with_server_prefix)
+            .collect())
     };
 
     let arguments = match verb.form {
         ArgumentForm::Text => text.to_owned(),
-        ArgumentForm::Servers => servers(&words()?),
-        ArgumentForm::Isolated => return network::isolated(&words()?, context),
-        ArgumentForm::Healed => return network::healed(&words()?, context),
-        ArgumentForm::Newcomer => newcomer(&words()?, context)?,
-        ArgumentForm::Groups => network::groups(&words()?, context)?,
-        ArgumentForm::Link => network::link(&among_numbers()?),
-        ArgumentForm::Amount => amount(&among_numbers()?),
-        ArgumentForm::Rule => text
-            .to_lowercase()
-            .split([' ', '_'])
-            .collect::<Vec<_>>()
-            .join("-"),
-        ArgumentForm::Switch => match text.to_lowercase().as_str() {
-            "on" | "true" | "yes" | "enable" | "enabled" | "1" => "on".to_owned(),
-            "off" | "false" | "no" | "disable" | "disabled" | "0" => "off".to_owned(),
-            _ => text.to_owned(),
-        },
-        ArgumentForm::Words => joined(&among_numbers()?, " "),
+        ArgumentForm::Servers => normalize_servers(&tokenize()?),
+        ArgumentForm::Isolated => return network::normalize_isolate_command(&tokenize()?, context),
+        ArgumentForm::Healed => return network::normalize_heal_command(&tokenize()?, context),
+        ArgumentForm::Newcomer => normalize_join_arguments(&tokenize()?, context)?,
+        ArgumentForm::Groups => network::normalize_partition_groups(&tokenize()?, context)?,
+        ArgumentForm::Link => network::normalize_link(&tokenize_with_prefixes()?),
+        ArgumentForm::Amount => normalize_amount(&tokenize_with_prefixes()?),
+        ArgumentForm::Rule => text.to_lowercase().replace([' ', '_'], "-"),
+        ArgumentForm::Switch => normalize_switch(text).to_owned(),
+        ArgumentForm::Words => join_words(&tokenize_with_prefixes()?),
     };
     Ok((verb.name, arguments))
 }
 
-/// Returns a list of servers in our words.
+/// Rewrites a list of servers into the canonical syntax: `nodes 2 and 3` becomes `2,3`.
 pub(super) fn servers_in(text: &str, context: &ParseContext<'_>) -> Result<String, String> {
-    Ok(servers(&words_of(
-        text,
-        crate::language::command_kind::CommandKind::Crash,
-        context,
-    )?))
+    let words = tokenize_arguments(text, CommandKind::Crash, context)?;
+    Ok(normalize_servers(&words))
 }
 
-/// Returns a link in our words.
+/// Rewrites a link into the canonical syntax: `from 1 to 2` becomes `1>2`.
 pub(super) fn link_in(text: &str, context: &ParseContext<'_>) -> Result<String, String> {
-    Ok(network::link(&words_of(
-        text,
-        crate::language::command_kind::CommandKind::Cut,
-        context,
-    )?))
+    let words = tokenize_arguments(text, CommandKind::Cut, context)?;
+    Ok(network::normalize_link(&words))
 }
 
-fn joined(words: &[ArgumentWord], gap: &str) -> String {
+fn join_words(words: &[ArgumentWord]) -> String {
     let texts: Vec<&str> = words.iter().map(|word| word.text.as_str()).collect();
-    texts.join(gap)
+    texts.join(" ")
 }
 
-/// Rewrites `2 and 3`, `[2, 3]`, `2 to 4`, `at 2` and `3 from the cluster`.
-fn servers(words: &[ArgumentWord]) -> String {
-    let mut words = words;
+/// Rewrites synonyms of `on` and `off`, such as `yes` and `disabled`. Any other text is unchanged.
+fn normalize_switch(text: &str) -> &str {
+    match text.to_lowercase().as_str() {
+        "on" | "true" | "yes" | "enable" | "enabled" | "1" => "on",
+        "off" | "false" | "no" | "disable" | "disabled" | "0" => "off",
+        _ => text,
+    }
+}
+
+/// Rewrites `2 and 3` and `[2, 3]` as `2,3`, and `2 to 4` as `2-4`. Other words stay, separated by
+/// spaces.
+fn normalize_servers(words: &[ArgumentWord]) -> String {
+    let mut list = String::new();
+    // The separator to write if the next word is a server. It is `,` directly after a server.
+    let mut separator = "";
+
+    for word in strip_surrounding_prepositions(words) {
+        if word.is_one_of(", and & ( )") {
+            continue;
+        }
+        let follows_server = separator == ",";
+        if follows_server && word.is_one_of("to through - ..") {
+            separator = "-";
+            continue;
+        }
+
+        let is_first_word = separator.is_empty();
+        if !is_first_word {
+            list += if word.is_server { separator } else { " " };
+        }
+        if word.is_one_of("cluster") {
+            list += "all";
+        } else {
+            list += &word.text.replace("..", "-");
+        }
+        separator = if word.is_server { "," } else { " " };
+    }
+
+    // Keep the dash of an unfinished range, so that `2 to` isn't accepted as `2`.
+    if separator == "-" {
+        list += "-";
+    }
+    list
+}
+
+/// Removes the words around the servers in `at 2`, `3 from the cluster` and `3 as voter`.
+fn strip_surrounding_prepositions(mut words: &[ArgumentWord]) -> &[ArgumentWord] {
     if let [first, rest @ ..] = words
-        && first.is("to on at of for in")
+        && first.is_one_of("to on at of for in")
         && !rest.is_empty()
     {
         words = rest;
     }
-    if let [rest @ .., preposition, last] = words
-        && (preposition.is("from") && last.is("cluster")
-            || preposition.is("to as") && last.is("voter learner"))
-    {
-        words = rest;
-    }
 
-    let mut text = String::new();
-    let mut gap = "";
-    for word in words.iter().filter(|word| !word.is(", and & ( )")) {
-        if word.is("to through - ..") && gap == "," {
-            gap = "-";
-            continue;
+    if let [rest @ .., preposition, noun] = words {
+        let ends_with_cluster = preposition.is_one_of("from") && noun.is_one_of("cluster");
+        let ends_with_role = preposition.is_one_of("to as") && noun.is_one_of("voter learner");
+        if ends_with_cluster || ends_with_role {
+            words = rest;
         }
-
-        text += if word.is_server || gap.is_empty() {
-            gap
-        } else {
-            " "
-        };
-        text += &if word.is("cluster") {
-            "all".to_owned()
-        } else {
-            word.text.replace("..", "-")
-        };
-        gap = if word.is_server { "," } else { " " };
     }
-    // `2 to` is no list.
-    if gap == "-" { text + "-" } else { text }
+    words
 }
 
-/// A new server gets the next number, so `join as 6` can only confirm it.
-fn newcomer(words: &[ArgumentWord], context: &ParseContext<'_>) -> Result<String, String> {
-    let highest = context.cluster.nodes.iter().map(|node| node.id.number()).max();
-    let next = NodeId::new(highest.unwrap_or(0) + 1);
-    let is_next = |word: &ArgumentWord| {
-        super::number_of_node(&word.text) == Some(next) || word.text.eq_ignore_ascii_case(&context.name(next))
+/// Rewrites the arguments of `join`. A new server always gets the next ID, so `join 6` and
+/// `join as 6` can only confirm that ID, and become a plain `join`.
+fn normalize_join_arguments(words: &[ArgumentWord], context: &ParseContext<'_>) -> Result<String, String> {
+    let highest_id = context.cluster.nodes.iter().map(|node| node.id.number()).max();
+    let next_id = NodeId::new(highest_id.unwrap_or(0) + 1);
+    let is_next_server = |word: &ArgumentWord| {
+        super::number_of_node(&word.text) == Some(next_id)
+            || word.text.eq_ignore_ascii_case(&context.name(next_id))
     };
 
     match words {
-        [server] | [_, server] if is_next(server) && (words.len() == 1 || words[0].is("as")) => {
-            Ok(String::new())
-        }
-        [first, ..] if first.is("as") => Err(format!(
+        [server] if is_next_server(server) => Ok(String::new()),
+        [first, server] if first.is_one_of("as") && is_next_server(server) => Ok(String::new()),
+        [first, ..] if first.is_one_of("as") => Err(format!(
             "The next new server is {}, and `join` adds it. `restart` starts a stopped one",
-            context.name(next)
+            context.name(next_id)
         )),
-        _ => Ok(joined(words, " ")),
+        _ => Ok(join_words(words)),
     }
 }
 
-/// Rewrites `100 ms`, `1.5s`, `20-30`, `10 percent` and `off`, and a link or a server before them.
-fn amount(words: &[ArgumentWord]) -> String {
-    let mut texts: Vec<String> = Vec::new();
-    for word in words.iter().filter(|word| !word.is("by = of every")) {
-        let unit = match word.text.as_str() {
-            "%" | "percent" => "%",
-            "ms" | "millisecond" | "milliseconds" => "ms",
-            "s" | "sec" | "second" | "seconds" => "s",
-            _ => "",
-        };
-        match texts.last_mut() {
-            Some(number) if !unit.is_empty() => *number += unit,
-            _ if word.is("off none") => texts.push("0".to_owned()),
-            _ => texts.push(word.text.clone()),
-        }
-    }
-    if texts.first().is_some_and(|first| first == "to") {
-        texts.remove(0);
+/// Rewrites an amount and the optional link or server before it. For example, `1.5s` becomes
+/// `1500`, `20-30` becomes `20..30`, and `1 to 2 10 percent` becomes `1>2 10%`.
+fn normalize_amount(words: &[ArgumentWord]) -> String {
+    let mut tokens = attach_units(words);
+    if tokens.first().is_some_and(|first| first == "to") {
+        tokens.remove(0);
     }
 
-    // The amount is last. Two numbers with a dash before it are a link.
-    let (place, amount) = match &texts[..] {
-        [place @ .., min, dash, max] if place.len() != 1 && ["-", "to", ".."].contains(&dash.as_str()) => {
-            (place, format!("{min}..{max}"))
+    // The amount comes last. The tokens before it are its target: a link or a server. So in
+    // `1 - 2 30`, the two numbers with a dash are a link.
+    let is_range_separator = |token: &str| ["-", "to", ".."].contains(&token);
+    let (target, amount) = match &tokens[..] {
+        // A range in three tokens, such as `20 to 30`, unless exactly one token precedes it.
+        [target @ .., min, separator, max] if target.len() != 1 && is_range_separator(separator) => {
+            (target, format!("{min}..{max}"))
         }
-        [place @ .., last] if !last.starts_with('-') => (place, last.replacen('-', "..", 1)),
-        [place @ .., last] => (place, last.clone()),
+        // A leading dash is a minus sign. Any other dash makes a range.
+        [target @ .., amount] if amount.starts_with('-') => (target, amount.clone()),
+        [target @ .., amount] => (target, amount.replacen('-', "..", 1)),
         [] => return String::new(),
     };
-    let is_in_seconds = |time: &str| time.ends_with('s') && !time.ends_with("ms");
-    let in_millis = |time: &str| match time.trim_end_matches('s').parse::<f64>() {
-        Ok(seconds) if is_in_seconds(&amount) => (seconds * 1_000.0).round().to_string(),
-        _ => time.to_owned(),
-    };
-    let times: Vec<String> = amount.split("..").map(in_millis).collect();
 
-    let place: Vec<ArgumentWord> = place.iter().map(|text| ArgumentWord::of(text, words)).collect();
-    format!("{} {}", network::link(&place), times.join(".."))
-        .trim()
-        .to_owned()
+    let target_words: Vec<ArgumentWord> = target
+        .iter()
+        .map(|token| ArgumentWord::find_or_plain(token, words))
+        .collect();
+    let target = network::normalize_link(&target_words);
+    let amount = convert_seconds_to_millis(&amount);
+    format!("{target} {amount}").trim().to_owned()
+}
+
+/// Appends each unit to the token before it: `100 milliseconds` becomes `100ms`. Also drops filler
+/// words, and replaces `off` and `none` with `0`.
+fn attach_units(words: &[ArgumentWord]) -> Vec<String> {
+    let mut tokens: Vec<String> = Vec::new();
+    for word in words {
+        if word.is_one_of("by = of every") {
+            continue;
+        }
+
+        let unit = match word.text.as_str() {
+            "%" | "percent" => Some("%"),
+            "ms" | "millisecond" | "milliseconds" => Some("ms"),
+            "s" | "sec" | "second" | "seconds" => Some("s"),
+            _ => None,
+        };
+        if let Some(unit) = unit
+            && let Some(number) = tokens.last_mut()
+        {
+            number.push_str(unit);
+        } else if word.is_one_of("off none") {
+            tokens.push("0".to_owned());
+        } else {
+            tokens.push(word.text.clone());
+        }
+    }
+    tokens
+}
+
+/// Converts a time or a range in seconds: `1.5s` becomes `1500`, and `1..2s` becomes `1000..2000`.
+/// Any other amount is unchanged.
+fn convert_seconds_to_millis(amount: &str) -> String {
+    let is_in_seconds = amount.ends_with('s') && !amount.ends_with("ms");
+    if !is_in_seconds {
+        return amount.to_owned();
+    }
+
+    let convert_bound = |bound: &str| match bound.trim_end_matches('s').parse::<f64>() {
+        Ok(seconds) => (seconds * 1_000.0).round().to_string(),
+        Err(_) => bound.to_owned(),
+    };
+    let bounds: Vec<String> = amount.split("..").map(convert_bound).collect();
+    bounds.join("..")
 }

@@ -1,8 +1,9 @@
-//! Logs as people write them on a board: `1 1 2 / 1 / 1 3`, or a table from a slide.
+//! Parses logs as people write them on a board: `1 1 2 / 1 / 1 3`, or a table from a slide.
 //!
-//! This is the only reader of such logs. It finds the [`rows`] of a text, takes away a row of
-//! [`indices`] and those of [`indexed`] entries, and reads each other [`row`] as a server. It decides by the
-//! shape of the text. If a text has two readings, it says which one it took.
+//! This is the only parser for such logs. It splits a text into [`rows`], removes the row of
+//! [`indices`] and the indices of [`indexed`] entries, and parses each remaining [`row`] as a
+//! server. The notation is inferred from the shape of the text. If a text is ambiguous, the result
+//! says which reading was chosen.
 
 mod indexed;
 mod indices;
@@ -30,7 +31,7 @@ pub(crate) use self::row::{LogRowParseError, TypedLogEntry, TypedLogRow};
 pub const ENTRIES_MAX: u64 = 200;
 /// Highest term in typed logs. A run reaches a term with one timeout for each earlier one.
 pub const TERM_MAX: u64 = 200;
-/// The word that asks for plain Figure 2.
+/// The keyword that selects plain Raft, as in Figure 2 of the paper.
 pub(crate) const FIGURE_2: &str = "figure-2";
 const EXAMPLE: &str = "Example: 1 1 2 / 1 / 1 3. `-` is an empty log, `?` an unknown one, t4 a current term, c2 a commit index, \
                        and `down` or `leader` the server's state";
@@ -41,6 +42,7 @@ pub(crate) struct TypedLogs {
     /// The servers in the order of their IDs. Their logs begin at index 1, and each leader has a term.
     pub(crate) rows: Vec<TypedLogRow>,
     pub(crate) labels: LogTableLabels,
+    /// True if the text contains the keyword [`FIGURE_2`].
     pub(crate) is_figure_2: bool,
     pub(crate) ambiguities: Vec<LogNotationAmbiguity>,
 }
@@ -87,7 +89,7 @@ impl fmt::Display for LogNotationAmbiguity {
     }
 }
 
-/// Why a text describes no logs.
+/// Why a text can't be parsed as logs.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum TypedLogsError {
     #[error("These are {0} logs, but a cluster has up to {NODES_MAX} servers")]
@@ -122,8 +124,10 @@ pub(crate) enum TypedLogsError {
 }
 
 impl TypedLogsError {
-    fn in_row(text: &str, id: u64, problem: LogRowParseError) -> Self {
-        let server = label::name_in(text).unwrap_or_else(|| format!("S{id}"));
+    /// Creates the error for an invalid row. It names the server by the row's label, or else by
+    /// `row_number`.
+    fn in_row(row_text: &str, row_number: u64, problem: LogRowParseError) -> Self {
+        let server = label::parse_row_name(row_text).unwrap_or_else(|| format!("S{row_number}"));
         Self::Row { server, problem }
     }
 }
@@ -131,61 +135,58 @@ impl TypedLogsError {
 impl FromStr for TypedLogs {
     type Err = TypedLogsError;
 
+    /// Parses logs such as `1 1 2 / 1 / 1 3` or `index: 4 5 / S1: 3 / S2: 3 3 leader`.
     fn from_str(text: &str) -> Result<Self, TypedLogsError> {
-        let (text, is_figure_2) = rows::without_word(text, FIGURE_2);
-        let first_column = numbered::check(&text)?;
-        let mut texts = rows::of(&text);
-        let header = indices::take(&mut texts, rows::is_pasted(&text))?;
-        if texts.len() as u64 > NODES_MAX {
-            return Err(TypedLogsError::TooManyLogs(texts.len()));
-        }
-        let header = indexed::take(&mut texts, header)?;
+        let (text, is_figure_2) = rows::remove_keyword(text, FIGURE_2);
+        let first_column_ambiguity = numbered::check_first_column(&text)?;
 
-        let limits = row::LogRowLimits {
-            term: TERM_MAX,
-            entries: ENTRIES_MAX - header.unwritten,
-        };
-        let read = |(text, id): (&String, u64)| {
-            TypedLogRow::read(text, limits).map_err(|problem| TypedLogsError::in_row(text, id, problem))
-        };
-        let mut rows = texts.iter().zip(1..).map(read).collect::<Result<Vec<_>, _>>()?;
-        check_commands(&rows)?;
-        if header.unwritten == 0 && lacks_spaces(&rows) {
+        // Split the text into one row for each server, and remove all indices.
+        let mut row_texts = rows::split_into_rows(&text);
+        let header = indices::remove_index_row(&mut row_texts, rows::is_pasted(&text))?;
+        if row_texts.len() as u64 > NODES_MAX {
+            return Err(TypedLogsError::TooManyLogs(row_texts.len()));
+        }
+        let header = indexed::remove_entry_indices(&mut row_texts, header)?;
+
+        // Parse the rows, and reject likely typos.
+        let mut rows = parse_rows(&row_texts, header.unwritten_count)?;
+        check_bare_commands(&rows)?;
+        if header.unwritten_count == 0 && lacks_spaces_between_terms(&rows) {
             return Err(TypedLogsError::NoSpaces);
         }
 
-        let is_named_leader =
-            |row: &TypedLogRow| row.name.as_ref().is_some_and(|name| label::is_leader(name));
-        let has_no_leader = !rows.iter().any(|row| row.leads);
-        let only_a_name = (has_no_leader && rows.iter().any(is_named_leader))
-            .then_some(LogNotationAmbiguity::LeaderIsOnlyAName);
+        let ambiguities = [
+            header.ambiguity,
+            first_column_ambiguity,
+            find_leader_name_ambiguity(&rows),
+        ];
 
-        name_unnamed_rows(&mut rows)?;
-        let names = settle_names(&mut rows)?;
+        // Fill in what the user has left out.
+        resolve_position_clashes(&mut rows)?;
+        check_unique_names(&rows)?;
+        sort_numbered_rows(&mut rows);
         for row in &mut rows {
-            row.entries.splice(..0, unwritten_entries(header.unwritten));
+            row.entries.splice(..0, unwritten_entries(header.unwritten_count));
         }
-        settle_leaders(&mut rows);
-        share_commands(&mut rows);
+        fill_in_leader_terms(&mut rows);
+        fill_in_missing_commands(&mut rows);
 
+        let labels = LogTableLabels {
+            names: rows.iter().map(|row| row.name.clone()).collect(),
+            unwritten: header.unwritten_count,
+        };
         Ok(Self {
             rows,
-            labels: LogTableLabels {
-                names,
-                unwritten: header.unwritten,
-            },
+            labels,
             is_figure_2,
-            ambiguities: [header.ambiguity, first_column, only_a_name]
-                .into_iter()
-                .flatten()
-                .collect(),
+            ambiguities: ambiguities.into_iter().flatten().collect(),
         })
     }
 }
 
-/// True if a text is refused because its rows seem to begin with the numbers of their servers.
+/// True if a text is rejected because its rows seem to begin with server numbers.
 pub fn has_numbered_rows(text: &str) -> bool {
-    numbered::check(text).is_err()
+    numbered::check_first_column(text).is_err()
 }
 
 /// True if each row of a text is a valid log, but two of them have the same name.
@@ -196,28 +197,48 @@ pub fn has_clashing_names(text: &str) -> bool {
     )
 }
 
-/// Reads the terms of a single log, which can follow its indices: `10 11 12 / 3 3 4`. Returns `None` if the
-/// text says anything else.
+/// Parses a single log, which can follow its indices: `1 1 2` or `10 11 12 / 3 3 4`.
+///
+/// Returns the terms from index 1, or `None` if the text contains anything else.
 pub(crate) fn terms_of_log(text: &str) -> Option<Vec<u64>> {
-    let (unwritten, text) = match text.split_once('/') {
-        Some((header, log)) => (indices::unwritten_before(header)?, log),
+    let (unwritten_count, log) = match text.split_once('/') {
+        Some((index_row, log)) => (indices::count_entries_before(index_row)?, log),
         None => (0, text),
     };
-    let mut texts = [text.to_owned()];
+
+    // The entries can also have their indices next to them: `[1:t1] [2:t3]`.
+    let mut row_texts = [log.to_owned()];
     let header = indices::LogTableIndexHeader {
-        unwritten,
+        unwritten_count,
         ambiguity: None,
     };
-    let unwritten = indexed::take(&mut texts, header).ok()?.unwritten;
+    let header = indexed::remove_entry_indices(&mut row_texts, header).ok()?;
 
-    let row = TypedLogRow::read(&texts[0], row::LogRowLimits::NONE)
-        .ok()
-        .filter(TypedLogRow::is_only_a_log)?;
-    let entries = unwritten_entries(unwritten).chain(row.entries);
+    let row = TypedLogRow::parse(&row_texts[0], row::LogRowLimits::NONE).ok()?;
+    if !row.has_only_entries() {
+        return None;
+    }
+    let entries = unwritten_entries(header.unwritten_count).chain(row.entries);
     Some(entries.map(|entry| entry.term).collect())
 }
 
-/// Returns the entries before the first column. With the lowest term, they fit before any log.
+/// Parses each text as a row. The unwritten entries count towards the maximum length of a log.
+fn parse_rows(row_texts: &[String], unwritten_count: u64) -> Result<Vec<TypedLogRow>, TypedLogsError> {
+    let limits = row::LogRowLimits {
+        max_term: TERM_MAX,
+        max_entries: ENTRIES_MAX - unwritten_count,
+    };
+
+    let mut rows = Vec::new();
+    for (text, row_number) in row_texts.iter().zip(1..) {
+        let row = TypedLogRow::parse(text, limits)
+            .map_err(|problem| TypedLogsError::in_row(text, row_number, problem))?;
+        rows.push(row);
+    }
+    Ok(rows)
+}
+
+/// Creates the entries before the first column. They have term 1, so they fit before any log.
 fn unwritten_entries(count: u64) -> impl Iterator<Item = TypedLogEntry> {
     (0..count).map(|_| TypedLogEntry {
         term: 1,
@@ -225,17 +246,23 @@ fn unwritten_entries(count: u64) -> impl Iterator<Item = TypedLogEntry> {
     })
 }
 
-/// Refuses a word after a term, unless all entries have one. It is more likely a typo than a command.
-fn check_commands(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
+/// Returns the name in the row's label, or else e.g. `S2` for the second row.
+fn row_name_or_default(row: &TypedLogRow, row_number: u64) -> String {
+    row.name.clone().unwrap_or_else(|| format!("S{row_number}"))
+}
+
+/// Rejects a word after a term, as in `1 2 lader`, unless every entry has a command. Such a word is
+/// more likely a typo than a command.
+fn check_bare_commands(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
     let mut entries = rows.iter().flat_map(|row| &row.entries);
     if entries.all(|entry| entry.command.is_some()) {
         return Ok(());
     }
 
-    for (row, id) in rows.iter().zip(1..) {
+    for (row, row_number) in rows.iter().zip(1..) {
         if let Some(word) = &row.bare_command {
             return Err(TypedLogsError::Row {
-                server: row.name.clone().unwrap_or_else(|| format!("S{id}")),
+                server: row_name_or_default(row, row_number),
                 problem: LogRowParseError::LoneCommand(word.clone()),
             });
         }
@@ -243,95 +270,130 @@ fn check_commands(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
     Ok(())
 }
 
-/// True for `112 / 11 / 1`.
-fn lacks_spaces(rows: &[TypedLogRow]) -> bool {
-    let is_one_number = |row: &TypedLogRow| row.entries.len() <= 1 && row.term.is_none();
-    rows.iter().all(is_one_number) && rows.iter().any(|row| row.last().0 > 9)
+/// True for `112 / 11 / 1`, where the user probably meant `1 1 2 / 1 1 / 1`.
+fn lacks_spaces_between_terms(rows: &[TypedLogRow]) -> bool {
+    let has_at_most_one_number = |row: &TypedLogRow| row.entries.len() <= 1 && row.term.is_none();
+    let has_several_digits = |row: &TypedLogRow| row.last_term() > 9;
+    rows.iter().all(has_at_most_one_number) && rows.iter().any(has_several_digits)
 }
 
-/// Handles a row without a name whose position is the number in another row's label.
+/// Returns a warning if a row is named `Leader`, but no row is marked as a leader.
+fn find_leader_name_ambiguity(rows: &[TypedLogRow]) -> Option<LogNotationAmbiguity> {
+    let has_leader = rows.iter().any(|row| row.leads);
+    let has_row_named_leader = rows
+        .iter()
+        .any(|row| row.name.as_deref().is_some_and(label::is_leader));
+    (has_row_named_leader && !has_leader).then_some(LogNotationAmbiguity::LeaderIsOnlyAName)
+}
+
+/// Handles an unnamed row whose default name is already taken by the label of another row.
 ///
-/// In `Leader Log: 1 2 / Follower 1: 1`, both rows would be S1. The first one is then called `Leader`.
-fn name_unnamed_rows(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsError> {
+/// In `Leader Log: 1 2 / Follower 1: 1`, both rows would be S1, so the first is named `Leader`. If
+/// the unnamed row is not the only leader, the clash is an error.
+fn resolve_position_clashes(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsError> {
     let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
-    let taken: BTreeSet<String> = rows
+    let taken_names: BTreeSet<String> = rows
         .iter()
         .filter_map(|row| row.name.as_deref())
         .map(str::to_lowercase)
         .collect();
 
-    for (row, position) in rows.iter_mut().zip(1..) {
-        if row.name.is_some() || !taken.contains(&format!("s{position}")) {
+    for (row, row_number) in rows.iter_mut().zip(1..) {
+        let has_clash = row.name.is_none() && taken_names.contains(&format!("s{row_number}"));
+        if !has_clash {
             continue;
         }
-        if !row.leads || !has_one_leader || taken.contains("leader") {
-            return Err(TypedLogsError::TakenPosition(position));
+
+        let can_be_named_leader = row.leads && has_one_leader && !taken_names.contains("leader");
+        if !can_be_named_leader {
+            return Err(TypedLogsError::TakenPosition(row_number));
         }
         row.name = Some("Leader".to_owned());
     }
     Ok(())
 }
 
-/// Sorts servers that are numbered from 1, and returns the names that differ from the usual ones.
-fn settle_names(rows: &mut Vec<TypedLogRow>) -> Result<ServerNames, TypedLogsError> {
-    let name_of = |(row, id): (&TypedLogRow, u64)| row.name.clone().unwrap_or_else(|| format!("S{id}"));
-    let all: Vec<String> = rows.iter().zip(1..).map(name_of).collect();
-    let mut seen = BTreeSet::new();
-    for name in &all {
-        if !seen.insert(name.to_lowercase()) {
-            return Err(match number_in(name) {
-                Some(number) if *name == format!("S{number}") => TypedLogsError::SameNumber(number),
-                Some(_) | None => TypedLogsError::SameName(name.clone()),
-            });
+/// Fails if two rows have the same name, ignoring case.
+fn check_unique_names(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
+    let mut lowercase_names = BTreeSet::new();
+    for (row, row_number) in rows.iter().zip(1..) {
+        let name = row_name_or_default(row, row_number);
+        let is_new = lowercase_names.insert(name.to_lowercase());
+        if is_new {
+            continue;
         }
-    }
 
-    let numbers: Vec<Option<u64>> = all.iter().map(|name| number_in(name)).collect();
-    let is_numbered = (1..=rows.len() as u64).all(|id| numbers.contains(&Some(id)));
-    if is_numbered {
-        let mut numbered: Vec<_> = numbers.into_iter().zip(rows.drain(..)).collect();
-        numbered.sort_by_key(|(number, _)| *number);
-        rows.extend(numbered.into_iter().map(|(_, row)| row));
-
-        let is_usual =
-            |name: &mut String| name.starts_with(|first: char| "Ss".contains(first) || first.is_numeric());
-        for row in rows.iter_mut() {
-            row.name.take_if(is_usual);
-        }
+        // The user may have typed `Node 2` and not `S2`, so this case has a separate explanation.
+        return Err(match number_in(&name) {
+            Some(number) if name == format!("S{number}") => TypedLogsError::SameNumber(number),
+            Some(_) | None => TypedLogsError::SameName(name),
+        });
     }
-    Ok(rows.iter().map(|row| row.name.clone()).collect())
+    Ok(())
 }
 
-/// Gives each leader a term.
-fn settle_leaders(rows: &mut [TypedLogRow]) {
-    let newest = rows.iter().map(TypedLogRow::last).max().unwrap_or_default();
+/// If the names of the rows contain the numbers 1 to N, sorts the rows by these numbers. Names such
+/// as `S2` and `2` then only repeat the server's ID, and are removed.
+fn sort_numbered_rows(rows: &mut Vec<TypedLogRow>) {
+    let numbers: Vec<Option<u64>> = rows
+        .iter()
+        .zip(1..)
+        .map(|(row, row_number)| number_in(&row_name_or_default(row, row_number)))
+        .collect();
+    let is_numbered_from_one = (1..=rows.len() as u64).all(|id| numbers.contains(&Some(id)));
+    if !is_numbered_from_one {
+        return;
+    }
+
+    let mut numbered_rows: Vec<_> = numbers.into_iter().zip(rows.drain(..)).collect();
+    numbered_rows.sort_by_key(|(number, _)| *number);
+
+    let is_usual_name =
+        |name: &str| name.starts_with(|first: char| "Ss".contains(first) || first.is_numeric());
+    for (_, mut row) in numbered_rows {
+        if row.name.as_deref().is_some_and(is_usual_name) {
+            row.name = None;
+        }
+        rows.push(row);
+    }
+}
+
+/// Infers the current term of each leader for which the user gave none.
+fn fill_in_leader_terms(rows: &mut [TypedLogRow]) {
+    let newest_entry = rows.iter().map(TypedLogRow::last).max().unwrap_or_default();
+    let (newest_term, _) = newest_entry;
     let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
 
     for leader in rows.iter_mut().filter(|row| row.leads && row.term.is_none()) {
-        // A leader that lacks the newest entry has just won a later term.
-        let is_new = has_one_leader && leader.last() != newest;
-        leader.term = Some(if is_new {
-            newest.0 + 1
+        // A sole leader that lacks the newest entry must have just won a later term.
+        let is_newly_elected = has_one_leader && leader.last() != newest_entry;
+        leader.term = Some(if is_newly_elected {
+            newest_term + 1
         } else {
-            leader.last().0.max(1)
+            leader.last_term().max(1)
         });
     }
 }
 
-/// Gives an entry without a command the one that another log has at the same index and term (§5.3).
-fn share_commands(rows: &mut [TypedLogRow]) {
-    let mut known = BTreeMap::new();
-    for (place, entry) in rows.iter().flat_map(|row| row.entries.iter().enumerate()) {
-        if let Some(command) = &entry.command {
-            known
-                .entry((place, entry.term))
-                .or_insert_with(|| command.clone());
+/// Copies commands between logs, because entries with the same index and term store the same
+/// command (§5.3). An entry that already has a command keeps it.
+fn fill_in_missing_commands(rows: &mut [TypedLogRow]) {
+    let mut commands = BTreeMap::new();
+    for row in rows.iter() {
+        for (position, entry) in row.entries.iter().enumerate() {
+            if let Some(command) = &entry.command {
+                commands
+                    .entry((position, entry.term))
+                    .or_insert_with(|| command.clone());
+            }
         }
     }
 
-    for (place, entry) in rows.iter_mut().flat_map(|row| row.entries.iter_mut().enumerate()) {
-        if entry.command.is_none() {
-            entry.command = known.get(&(place, entry.term)).cloned();
+    for row in rows {
+        for (position, entry) in row.entries.iter_mut().enumerate() {
+            if entry.command.is_none() {
+                entry.command = commands.get(&(position, entry.term)).cloned();
+            }
         }
     }
 }

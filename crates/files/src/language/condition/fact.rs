@@ -1,4 +1,6 @@
-//! The facts of the first release. Programs match on them, so a new one is a
+//! The public facts that a condition can claim, with their parser and formatter.
+//!
+//! Other programs match exhaustively on [`Fact`], so a new kind of claim must be a
 //! [`ClusterPredicate`](super::predicate::ClusterPredicate).
 
 use std::collections::BTreeSet;
@@ -13,12 +15,12 @@ use raft_simulator::playground::Condition as NodeCondition;
 use crate::language::command_kind::CommandKind;
 use crate::language::{number_of_node, server_number};
 
-/// A fact, or its opposite.
+/// A fact, or its negation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     /// The fact.
     pub fact: Fact,
-    /// True if the claim is that the fact is wrong.
+    /// True if the claim is that the fact is false.
     pub is_negated: bool,
 }
 
@@ -67,7 +69,7 @@ pub enum Fact {
     Snapshot(NodeId),
     /// The configuration has exactly these voters and is not joint.
     Voters(BTreeSet<NodeId>),
-    /// The user did this.
+    /// The user has issued a command of this kind.
     You(CommandKind),
     /// At least this number of running nodes are candidates in one term.
     Candidates(usize),
@@ -96,15 +98,15 @@ pub enum EntryPlace {
 
 impl Fact {
     /// Returns the fact without `earlier` and `for the first time`.
-    pub(super) fn plain(&self) -> &Self {
+    pub(super) fn without_tense(&self) -> &Self {
         match self {
             Self::FirstTime(fact) | Self::Earlier(fact) => fact,
             fact => fact,
         }
     }
 
-    /// Returns the servers that it names.
-    pub(super) fn servers(&self) -> Vec<NodeId> {
+    /// Returns the servers that the fact names.
+    pub(super) fn mentioned_servers(&self) -> Vec<NodeId> {
         match self {
             Self::Leads(id, _)
             | Self::Entry(_, EntryPlace::At(id))
@@ -114,7 +116,7 @@ impl Fact {
             | Self::ReachedAt(_, id)
             | Self::Snapshot(id) => vec![*id],
             Self::Voters(voters) => voters.iter().copied().collect(),
-            Self::FirstTime(fact) | Self::Earlier(fact) => fact.servers(),
+            Self::FirstTime(fact) | Self::Earlier(fact) => fact.mentioned_servers(),
             Self::Violation(_)
             | Self::Sound
             | Self::ALeader
@@ -132,95 +134,87 @@ impl Fact {
     }
 }
 
-/// Parses a fact about the present.
-pub(super) fn fact(text: &str) -> Option<Fact> {
+/// Parses a fact without `not` and without a tense, e.g. `S3 leads term 4` or `x is 4 at S3`.
+pub(super) fn parse_fact(text: &str) -> Option<Fact> {
     if let Some(rest) = text.strip_prefix("entry ") {
-        return entry(rest);
-    }
-    // Only a command has this sign, so people leave out the word `entry`.
-    if let Some(entry) = entry(text).filter(|_| text.contains('=') && !is_value(text)) {
-        return Some(entry);
+        return parse_entry_fact(rest);
     }
 
-    Some(match words_of(text)[..] {
+    // A `=` already indicates a command, so users omit the word `entry`: `x=1 committed`.
+    let has_command = text.contains('=') && !is_value_fact(text);
+    if has_command && let Some(fact) = parse_entry_fact(text) {
+        return Some(fact);
+    }
+
+    let parse_term = |number: &str| number.parse().ok().map(Term::new);
+    Some(match split_words(text)[..] {
         ["violation", name] => {
-            let is_called = |property: &&Property| is_same_name(property.name(), name);
-            Fact::Violation(*Property::ALL.iter().find(is_called)?)
+            let property = Property::ALL
+                .iter()
+                .find(|property| is_same_name(property.name(), name))?;
+            Fact::Violation(*property)
         }
         ["no", "violation"] => Fact::Sound,
         ["a", "leader"] | ["leader"] | ["leader", "elected"] | ["a", "leader", "is", "elected"] => {
             Fact::ALeader
         }
         [count, "leaders"] | [count @ "1", "leader"] => Fact::Leaders(count.parse().ok()?),
-        ["no", "leader"] => no_leader(Duration::ZERO, None),
-        ["no", "leader", "while", up, "of", all, "are", "up"] => {
-            no_leader(Duration::ZERO, Some((up.parse().ok()?, all.parse().ok()?)))
-        }
-        ["no", "leader", "for", count, unit] => no_leader(duration(count, unit)?, None),
-        [
-            "no",
-            "leader",
-            "for",
-            count,
-            unit,
-            "while",
-            up,
-            "of",
-            nodes,
-            "are",
-            "up",
-        ] => no_leader(
-            duration(count, unit)?,
-            Some((up.parse().ok()?, nodes.parse().ok()?)),
-        ),
-        [id, "leads"] => Fact::Leads(node(id)?, None),
-        [id, "leads", "term", term] => Fact::Leads(node(id)?, Some(Term::new(term.parse().ok()?))),
-        ["term", term] => Fact::Reached(Term::new(term.parse().ok()?)),
-        ["term", term, "at", id] => Fact::ReachedAt(Term::new(term.parse().ok()?), node(id)?),
-        ["a", "leader", "before", "term", term] => Fact::LeaderBefore(Term::new(term.parse().ok()?)),
+        ["no", "leader", ref qualifiers @ ..] => parse_no_leader_fact(qualifiers)?,
+        [id, "leads"] => Fact::Leads(parse_node_id(id)?, None),
+        [id, "leads", "term", term] => Fact::Leads(parse_node_id(id)?, Some(parse_term(term)?)),
+        ["term", term] => Fact::Reached(parse_term(term)?),
+        ["term", term, "at", id] => Fact::ReachedAt(parse_term(term)?, parse_node_id(id)?),
+        ["a", "leader", "before", "term", term] => Fact::LeaderBefore(parse_term(term)?),
         [count, "candidates"] => Fact::Candidates(count.parse().ok()?),
-        ["time", count, unit] => Fact::Time(duration(count, unit)?),
+        ["time", count, unit] => Fact::Time(parse_duration(count, unit)?),
         ["all", "are", "up"] => Fact::AllUp,
         ["the", "leader", "is", condition] | ["leader", "is", condition] => {
-            Fact::LeaderIs(node_condition(condition)?)
+            Fact::LeaderIs(parse_node_condition(condition)?)
         }
-        [id, "is", condition] => Fact::Is(node(id)?, node_condition(condition)?),
-        ["commit", index, "at", id] => Fact::Commit(LogIndex::new(index.parse().ok()?), node(id)?),
+        [id, "is", condition] => Fact::Is(parse_node_id(id)?, parse_node_condition(condition)?),
+        ["commit", index, "at", id] => Fact::Commit(LogIndex::new(index.parse().ok()?), parse_node_id(id)?),
         [key, "is", value, "at", id] => Fact::Value {
             key: key.to_owned(),
             value: value.to_owned(),
-            node: node(id)?,
+            node: parse_node_id(id)?,
         },
-        ["snapshot", "at", id] => Fact::Snapshot(node(id)?),
+        ["snapshot", "at", id] => Fact::Snapshot(parse_node_id(id)?),
         ["voters", ids] => {
             let ids = ids.split(',').map(number_of_node);
             Fact::Voters(ids.collect::<Option<_>>()?)
         }
-        ["you", word] => Fact::You(word.parse().ok()?),
-        [] | [..] => return None,
+        ["you", command_kind] => Fact::You(command_kind.parse().ok()?),
+        _ => return None,
     })
 }
 
-/// Splits a text into words. A time after `for` or `time` is two words, also without a space: `2s`.
-pub(super) fn words_of(text: &str) -> Vec<&str> {
+/// Splits a text at whitespace, and separates a time after `for` or `time` from its unit. `for 2s`
+/// becomes `["for", "2", "s"]`.
+pub(super) fn split_words(text: &str) -> Vec<&str> {
     let mut words: Vec<&str> = Vec::new();
     for word in text.split_whitespace() {
         let is_time = matches!(words.last(), Some(&("for" | "time")));
-        match word.find(char::is_alphabetic) {
-            Some(unit @ 1..) if is_time => words.extend([&word[..unit], &word[unit..]]),
-            Some(_) | None => words.push(word),
+        if is_time
+            && let Some(unit_start) = word.find(char::is_alphabetic)
+            && unit_start > 0
+        {
+            let (count, unit) = word.split_at(unit_start);
+            words.extend([count, unit]);
+        } else {
+            words.push(word);
         }
     }
     words
 }
 
-fn node_condition(word: &str) -> Option<NodeCondition> {
+/// Parses `up`, `down` or `frozen`.
+fn parse_node_condition(word: &str) -> Option<NodeCondition> {
     [NodeCondition::Up, NodeCondition::Down, NodeCondition::Frozen]
         .into_iter()
-        .find(|condition| word_of(*condition) == word)
+        .find(|condition| node_condition_name(*condition) == word)
 }
 
-fn word_of(condition: NodeCondition) -> &'static str {
+fn node_condition_name(condition: NodeCondition) -> &'static str {
     match condition {
         NodeCondition::Up => "up",
         NodeCondition::Down => "down",
@@ -228,40 +222,53 @@ fn word_of(condition: NodeCondition) -> &'static str {
     }
 }
 
-fn no_leader(lasting: Duration, up: Option<(usize, usize)>) -> Fact {
-    Fact::NoLeader { lasting, up }
+/// Parses the words after `no leader`, e.g. `for 2 s while 3 of 5 are up`. Both the `for` clause
+/// and the `while` clause are optional.
+fn parse_no_leader_fact(words: &[&str]) -> Option<Fact> {
+    let (lasting, while_clause) = match words {
+        ["for", count, unit, rest @ ..] => (parse_duration(count, unit)?, rest),
+        _ => (Duration::ZERO, words),
+    };
+    let up = match while_clause {
+        [] => None,
+        ["while", running, "of", total, "are", "up"] => Some((running.parse().ok()?, total.parse().ok()?)),
+        _ => return None,
+    };
+    Some(Fact::NoLeader { lasting, up })
 }
 
-/// Parses the text after `entry`. The command can consist of several words.
-fn entry(text: &str) -> Option<Fact> {
+/// Parses the text after `entry`, e.g. `x=1 committed` or `append x a at S2`.
+fn parse_entry_fact(text: &str) -> Option<Fact> {
     let (command, place) = if let Some(command) = text.strip_suffix(" committed") {
         (command, EntryPlace::Committed)
     } else if let Some(command) = text.strip_suffix(" nowhere") {
         (command, EntryPlace::Nowhere)
     } else {
         let (command, id) = text.rsplit_once(" at ")?;
-        (command, EntryPlace::At(node(id)?))
+        (command, EntryPlace::At(parse_node_id(id)?))
     };
 
-    // People say `x=1 is committed`.
+    // In `x=1 is committed`, the `is` is not part of the command.
     let command = command.trim();
     let command = command.strip_suffix(" is").unwrap_or(command);
     Some(Fact::Entry(command.trim_end().to_owned(), place))
 }
 
-/// True for a text such as `x is a=b at S2`, in which the value has a `=`.
-fn is_value(text: &str) -> bool {
-    matches!(words_of(text)[..], [_, "is", _, "at", _])
+/// True if the text has the form `KEY is VALUE at SERVER`, e.g. `x is a=b at S2`.
+fn is_value_fact(text: &str) -> bool {
+    matches!(split_words(text)[..], [_, "is", _, "at", _])
 }
 
-/// Parses a server. In commands, the number 0 means the leader, so a condition refuses it.
-pub(super) fn node(text: &str) -> Option<NodeId> {
+/// Parses a server, e.g. `S2`, `2` or `node2`. Rejects the number 0, which commands use to mean the
+/// leader.
+pub(super) fn parse_node_id(text: &str) -> Option<NodeId> {
     server_number(text).filter(|id| *id != NodeId::LEADER)
 }
 
-/// Parses a duration of up to a day.
-pub(super) fn duration(count: &str, unit: &str) -> Option<Duration> {
+/// Parses a duration of up to one day, e.g. `2` with the unit `s`, or `500` with `ms`.
+pub(super) fn parse_duration(count: &str, unit: &str) -> Option<Duration> {
     const DAY_MS: u64 = 86_400_000;
+
     let count: u64 = count.parse().ok()?;
     let millis = match unit {
         "ms" => count,
@@ -271,6 +278,29 @@ pub(super) fn duration(count: &str, unit: &str) -> Option<Duration> {
     (millis <= DAY_MS).then_some(Duration::from_millis(millis))
 }
 
+/// Writes e.g. `no leader for 1500 ms while 3 of 5 are up`.
+fn write_no_leader_fact(
+    formatter: &mut fmt::Formatter<'_>,
+    lasting: Duration,
+    running_of_total: Option<(usize, usize)>,
+) -> fmt::Result {
+    formatter.write_str("no leader")?;
+
+    if !lasting.is_zero() {
+        let millis = lasting.as_millis();
+        let (count, unit) = match millis % 1_000 {
+            0 => (millis / 1_000, "s"),
+            _ => (millis, "ms"),
+        };
+        write!(formatter, " for {count} {unit}")?;
+    }
+    if let Some((running, total)) = running_of_total {
+        write!(formatter, " while {running} of {total} are up")?;
+    }
+    Ok(())
+}
+
+/// Writes the fact in the syntax of conditions, e.g. `S3 leads term 4`.
 impl fmt::Display for Fact {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -278,21 +308,7 @@ impl fmt::Display for Fact {
             Self::Sound => formatter.write_str("no violation"),
             Self::ALeader => formatter.write_str("a leader"),
             Self::Leaders(count) => write!(formatter, "{count} leaders"),
-            Self::NoLeader { lasting, up } => {
-                formatter.write_str("no leader")?;
-                if !lasting.is_zero() {
-                    let millis = lasting.as_millis();
-                    let (count, unit) = match millis % 1_000 {
-                        0 => (millis / 1_000, "s"),
-                        _ => (millis, "ms"),
-                    };
-                    write!(formatter, " for {count} {unit}")?;
-                }
-                match up {
-                    Some((up, nodes)) => write!(formatter, " while {up} of {nodes} are up"),
-                    None => Ok(()),
-                }
-            }
+            Self::NoLeader { lasting, up } => write_no_leader_fact(formatter, *lasting, *up),
             Self::Leads(node, None) => write!(formatter, "{node} leads"),
             Self::Leads(node, Some(term)) => write!(formatter, "{node} leads term {term}"),
             Self::Reached(term) => write!(formatter, "term {term}"),
@@ -303,14 +319,16 @@ impl fmt::Display for Fact {
             Self::Value { key, value, node } => write!(formatter, "{key} is {value} at {node}"),
             Self::Time(time) => write!(formatter, "time {} ms", time.as_millis()),
             Self::AllUp => formatter.write_str("all are up"),
-            Self::Is(node, condition) => write!(formatter, "{node} is {}", word_of(*condition)),
-            Self::LeaderIs(condition) => write!(formatter, "the leader is {}", word_of(*condition)),
+            Self::Is(node, condition) => write!(formatter, "{node} is {}", node_condition_name(*condition)),
+            Self::LeaderIs(condition) => {
+                write!(formatter, "the leader is {}", node_condition_name(*condition))
+            }
             Self::Snapshot(node) => write!(formatter, "snapshot at {node}"),
             Self::Voters(voters) => {
                 let numbers: Vec<String> = voters.iter().map(|id| id.number().to_string()).collect();
                 write!(formatter, "voters {}", numbers.join(","))
             }
-            Self::You(deed) => write!(formatter, "you {deed}"),
+            Self::You(command_kind) => write!(formatter, "you {command_kind}"),
             Self::Candidates(count) => write!(formatter, "{count} candidates"),
             Self::ReachedAt(term, node) => write!(formatter, "term {term} at {node}"),
             Self::LeaderBefore(term) => write!(formatter, "a leader before term {term}"),

@@ -1,74 +1,93 @@
-//! Finds the words of a condition that name servers. Its keys and values can look like names, too.
+//! Finds and renames the servers in the text of a condition. Keys and values can look like server
+//! names, so the neighbouring words decide.
 
 use raft_simulator::__private::ServerNames;
 
 use super::Condition;
 use crate::language::{number_of_node, server_number};
 
-/// The words that can follow a server at the beginning of a fact.
-const PREDICATES: &str = "accepts becomes candidate catches caught denies elected follower has is leader \
-                          leads matches refuses rejects sends steps times votes wins";
+/// The words that can follow a server at the start of a claim.
+const WORDS_AFTER_SERVER: &str = "accepts becomes candidate catches caught denies elected follower has is leader \
+                                  leads matches refuses rejects sends steps times votes wins";
 
-/// Returns the text of a condition with these names for its servers.
+/// Formats a condition with custom server names. Returns e.g. `Bob leads` for `S2 leads`.
 pub fn condition_with_names(condition: &Condition, names: &ServerNames) -> String {
-    let own_name = |word: &str| {
-        let id = number_of_node(word).filter(|_| !names.is_empty())?;
+    rename_servers(&condition.to_string(), |word| {
+        if names.is_empty() {
+            return None;
+        }
+        let id = number_of_node(word)?;
         Some(names.of(id).to_string())
-    };
-    renamed(&condition.to_string(), own_name)
+    })
 }
 
-/// Writes each server such as `node 2` as one word.
-pub(super) fn in_one_word(text: &str) -> String {
+/// Joins each two-word server name into one word: `node 2 leads` becomes `node2 leads`.
+pub(super) fn join_two_word_server_names(text: &str) -> String {
+    // `server_number` accepts `node#2`. A single letter such as `n` doesn't count as a noun.
+    let is_server_name =
+        |noun: &str, number: &str| noun.len() > 1 && server_number(&format!("{noun}#{number}")).is_some();
+
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         match words.last_mut() {
-            Some(noun) if noun.len() > 1 && server_number(&format!("{noun}#{word}")).is_some() => {
-                *noun += word;
-            }
+            Some(previous) if is_server_name(previous, word) => previous.push_str(word),
             _ => words.push(word.to_owned()),
         }
     }
     words.join(" ")
 }
 
-/// Returns a condition in which `rename` has replaced each server for which it returns a word.
-pub(super) fn renamed(text: &str, mut rename: impl FnMut(&str) -> Option<String>) -> String {
+/// Replaces each server in the text of a condition with the name that `rename` returns for it. If
+/// `rename` returns `None`, the name stays.
+pub(super) fn rename_servers(text: &str, mut rename: impl FnMut(&str) -> Option<String>) -> String {
     let words: Vec<&str> = text.split_whitespace().collect();
-    let word_at = |place: usize| {
-        if !is_server(&words[..place], words[place], &words[place + 1..]) {
-            return words[place].to_owned();
+
+    let mut renamed_words = Vec::new();
+    for (position, &word) in words.iter().enumerate() {
+        if !is_server_in_context(&words[..position], word, &words[position + 1..]) {
+            renamed_words.push(word.to_owned());
+            continue;
         }
 
-        // A comma separates voters, and the facts from their timing.
-        let parts = words[place].split(',');
-        let parts = parts.map(|part| rename(part).unwrap_or_else(|| part.to_owned()));
-        parts.collect::<Vec<_>>().join(",")
-    };
-    (0..words.len()).map(word_at).collect::<Vec<_>>().join(" ")
+        // The word can contain commas: between voters, and before the timing.
+        let names: Vec<String> = word
+            .split(',')
+            .map(|name| rename(name).unwrap_or_else(|| name.to_owned()))
+            .collect();
+        renamed_words.push(names.join(","));
+    }
+    renamed_words.join(" ")
 }
 
-fn is_server(before: &[&str], word: &str, after: &[&str]) -> bool {
-    let ends_fact = word.ends_with(',') || matches!(after, [] | ["and" | "or" | "earlier" | "for", ..]);
-    match before {
-        [] | [.., "and" | "or" | "not"] => is_subject(word, after),
-        [.., "at" | "matches" | "voters"] | [.., "votes", "for"] | [.., "sends", "to"] => ends_fact,
-        [.., "when"] => matches!(after, ["deposes", ..]),
+/// True if the surrounding words of a condition show that `word` names a server.
+fn is_server_in_context(words_before: &[&str], word: &str, words_after: &[&str]) -> bool {
+    let ends_claim =
+        word.ends_with(',') || matches!(words_after, [] | ["and" | "or" | "earlier" | "for", ..]);
+    match words_before {
+        // The subject of a claim: `Bob leads`.
+        [] | [.., "and" | "or" | "not"] => is_subject_a_server(word, words_after),
+        // The object of a claim: `snapshot at Bob`.
+        [.., "at" | "matches" | "voters"] | [.., "votes", "for"] | [.., "sends", "to"] => ends_claim,
+        // The timing: `when Bob deposes the leader`.
+        [.., "when"] => matches!(words_after, ["deposes", ..]),
         _ => false,
     }
 }
 
-/// True if the first word of a fact names a server.
-fn is_subject(word: &str, after: &[&str]) -> bool {
+/// True if `subject`, the first word of a claim, names a server.
+fn is_subject_a_server(subject: &str, words_after: &[&str]) -> bool {
     // `x is 1 at S2` begins with a key.
-    let is_key = matches!(after, ["is", _, "at", ..]);
+    let is_key = matches!(words_after, ["is", _, "at", ..]);
     // `a leader` is any leader, even if a server is called `a`.
-    let is_article =
-        matches!(after, ["leader" | "candidate", ..]) && ["a", "the", "no", "new", "1"].contains(&word);
-
-    match after {
-        _ if is_key || is_article => false,
-        [next, ..] => word != "entry" && PREDICATES.split(' ').any(|it| it == next.trim_end_matches(',')),
-        [] => false,
+    let is_article = matches!(words_after, ["leader" | "candidate", ..])
+        && ["a", "the", "no", "new", "1"].contains(&subject);
+    if is_key || is_article || subject == "entry" {
+        return false;
     }
+
+    let Some(next_word) = words_after.first() else {
+        return false;
+    };
+    let next_word = next_word.trim_end_matches(',');
+    WORDS_AFTER_SERVER.split(' ').any(|keyword| keyword == next_word)
 }

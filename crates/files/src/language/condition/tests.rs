@@ -30,8 +30,8 @@ fn conditions_survive_formatting_and_parsing() {
         let condition: Condition = text.parse().expect(text);
         assert_eq!(condition.to_string(), text);
     }
-    for deed in CommandKind::ALL {
-        assert!(format!("you {deed}").parse::<Condition>().is_ok());
+    for kind in CommandKind::ALL {
+        assert!(format!("you {kind}").parse::<Condition>().is_ok());
     }
     for text in [
         "",
@@ -52,8 +52,8 @@ fn conditions_survive_formatting_and_parsing() {
 }
 
 #[test]
-fn other_words_are_written_in_ours() {
-    for (typed, ours) in [
+fn synonyms_are_formatted_in_canonical_form() {
+    for (typed, canonical) in [
         ("leader", "a leader"),
         ("1 leader", "1 leaders"),
         ("x=1 is committed", "entry x=1 committed"),
@@ -78,13 +78,13 @@ fn other_words_are_written_in_ours() {
         ),
     ] {
         let condition: Condition = typed.parse().expect(typed);
-        assert_eq!(condition.to_string(), ours);
-        assert_eq!(ours.parse(), Ok(condition));
+        assert_eq!(condition.to_string(), canonical);
+        assert_eq!(canonical.parse(), Ok(condition));
     }
 }
 
 #[test]
-fn a_number_after_a_typed_until_is_an_index() {
+fn entry_number_in_typed_condition_is_parsed_as_index() {
     let condition = Condition::typed("entry 3 at S2 or not entry 3 is committed", |_| None).unwrap();
     assert_eq!(condition.to_string(), "index 3 at S2 or not index 3 committed");
 }
@@ -110,8 +110,8 @@ fn a_missing_server_is_found_in_every_kind_of_claim() {
 }
 
 #[test]
-fn an_error_names_the_wrong_word() {
-    let bob = |word: &str| (word == "Bob").then_some(NodeId::new(2));
+fn parse_error_quotes_the_invalid_claim_and_gives_advice() {
+    let find_bob = |word: &str| (word == "Bob").then_some(NodeId::new(2));
     for (text, advice) in [
         (
             "Bob leads and S1 laeds",
@@ -124,7 +124,7 @@ fn an_error_names_the_wrong_word() {
         ("(a leader or term 2) and S1 is up", "can't have brackets"),
         ("it works", "Examples:"),
     ] {
-        let error = Condition::typed(text, bob).unwrap_err().to_string();
+        let error = Condition::typed(text, find_bob).unwrap_err().to_string();
         assert!(error.contains(advice), "{error}");
     }
 }

@@ -1,4 +1,4 @@
-//! Watches whether a condition is met over time.
+//! Evaluates a condition repeatedly as a cluster runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -7,70 +7,84 @@ use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView, TimedCommand};
 
-use super::parse::index_in;
+use super::parse::to_index_predicate;
 use super::predicate::{ClusterPredicate, StateAtWaitStart};
-use super::{Claim, ClaimTense, Condition, ConditionClaim, ConditionTiming, EntryPlace, Fact};
+use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim};
 use crate::language::command_kind::CommandKind;
 
-/// A condition, with the state that facts about durations need.
+/// A condition, with the history that claims about durations and about the past need.
 #[derive(Clone, Debug)]
 pub struct Watch {
     condition: Condition,
-    /// One for each claim.
+    /// One history for each claim, in the order of evaluation.
     histories: Vec<ConditionClaimHistory>,
-    /// The cluster at the first check.
-    before: Option<StateAtWaitStart>,
+    /// The state of the cluster at the first check.
+    wait_start: Option<StateAtWaitStart>,
     /// Leader of the highest term so far.
     leader: Option<(Term, NodeId)>,
     timing_state: ConditionTimingState,
 }
 
-/// The past of a claim.
+/// The results of the earlier checks of one claim.
 #[derive(Clone, Copy, Debug, Default)]
 struct ConditionClaimHistory {
-    /// Since when it holds without interruption.
-    since: Option<VirtualTime>,
-    was_true: bool,
-    /// True if it is a claim such as `entry 3 committed`, and a log has had the command `3`.
-    names_command: bool,
+    /// The time since which the claim has held without interruption.
+    holds_since: Option<VirtualTime>,
+    was_ever_true: bool,
+    /// True if the claim is like `entry 3 committed`, and a log has contained the command `3`.
+    is_number_a_command: bool,
 }
 
 impl ConditionClaimHistory {
-    /// Notes whether a claim holds now. Returns whether it is true in its tense, if it must hold for the time
-    /// `lasting`.
-    fn note(&mut self, holds: bool, now: VirtualTime, lasting: Duration, tense: ClaimTense) -> bool {
-        self.since = holds.then(|| self.since.unwrap_or(now));
-        let is_true = self.since.is_some_and(|since| now.since(since) >= lasting);
-        let was_true = self.was_true;
-        self.was_true |= is_true;
+    /// Records whether the claim holds now, and returns whether it is true in its `tense`.
+    ///
+    /// The claim only counts as true once it has held for `min_duration` without interruption.
+    fn record_and_evaluate(
+        &mut self,
+        holds_now: bool,
+        now: VirtualTime,
+        min_duration: Duration,
+        tense: ClaimTense,
+    ) -> bool {
+        if !holds_now {
+            self.holds_since = None;
+        } else if self.holds_since.is_none() {
+            self.holds_since = Some(now);
+        }
+
+        let is_true = self
+            .holds_since
+            .is_some_and(|start| now.since(start) >= min_duration);
+        let was_true_before = self.was_ever_true;
+        self.was_ever_true |= is_true;
 
         match tense {
             ClaimTense::Now => is_true,
-            ClaimTense::FirstTime => is_true && !was_true,
-            ClaimTense::Earlier => is_true || was_true,
+            ClaimTense::FirstTime => is_true && !was_true_before,
+            ClaimTense::Earlier => is_true || was_true_before,
         }
     }
 }
 
-/// What the [`ConditionTiming`] of a condition needs to remember.
+/// The state that is needed to evaluate a [`ConditionTiming`].
 #[derive(Clone, Debug, Default)]
 struct ConditionTimingState {
-    /// Since when all facts together are true.
+    /// The time since which the claims have been met without interruption.
     met_since: Option<VirtualTime>,
-    /// The candidates of each term after that of the latest leader.
-    candidates: BTreeMap<Term, BTreeSet<NodeId>>,
-    /// True if that leader still led at the last call.
-    has_led: bool,
+    /// The candidates of each term after the latest leader's term.
+    candidates_by_term: BTreeMap<Term, BTreeSet<NodeId>>,
+    /// True if the latest leader was still leading at the previous check.
+    was_still_leading: bool,
 }
 
 impl Watch {
     /// Creates a watch without previous observations.
     pub fn new(condition: Condition) -> Self {
-        let claims = condition.facts().count() + condition.predicates().count();
+        let claim_count = condition.facts().count() + condition.predicates().count();
         Self {
             condition,
-            histories: vec![ConditionClaimHistory::default(); claims],
-            before: None,
+            histories: vec![ConditionClaimHistory::default(); claim_count],
+            wait_start: None,
             leader: None,
             timing_state: ConditionTimingState::default(),
         }
@@ -81,101 +95,132 @@ impl Watch {
         &self.condition
     }
 
-    /// Sets the leader, which can already be stopped when the watch begins.
+    /// Sets the latest leader so far. The watch can't find a leader that stopped before it began.
     #[must_use]
     pub(crate) fn led_by(self, leader: Option<(Term, NodeId)>) -> Self {
         Self { leader, ..self }
     }
 
-    /// Returns whether the condition is met now. `commands` are those since the watch began. A fact
-    /// with a duration must be true at each call.
+    /// Records the cluster's current state, and returns whether the condition is met now.
+    ///
+    /// `commands` are the commands since the watch began. A fact with a duration must be true at
+    /// each call during that duration.
     pub fn is_met(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
         self.leader = latest_leader(cluster).max(self.leader);
-        let context = ConditionEvalContext {
-            cluster,
-            commands,
-            before: self.before.get_or_insert_with(|| StateAtWaitStart::of(cluster)),
-            leader: self.leader.map(|(_, id)| id),
-        };
+        let are_claims_met = self.evaluate_claims(cluster, commands);
 
-        // Every claim is checked each time, because some depend on how long they have been true.
-        let mut histories = self.histories.iter_mut();
-        let mut is_met = false;
-        for (facts, signs) in self.condition.alternatives.iter().zip(&self.condition.signs) {
-            let mut are_true = true;
-            for (claim, history) in facts.iter().zip(&mut histories) {
-                are_true &= context.has_fact(claim, history);
-            }
-            for (claim, history) in signs.iter().zip(&mut histories) {
-                are_true &= context.has_sign(claim, history);
-            }
-            is_met |= are_true;
+        if !are_claims_met {
+            self.timing_state.met_since = None;
+        } else if self.timing_state.met_since.is_none() {
+            self.timing_state.met_since = Some(cluster.now);
         }
 
-        self.timing_state.met_since = is_met.then(|| self.timing_state.met_since.unwrap_or(cluster.now));
         match self.condition.timing {
-            None => is_met,
-            Some(ConditionTiming::Lasting(time)) => self
-                .timing_state
-                .met_since
-                .is_some_and(|begun| cluster.now.since(begun) >= time),
+            None => are_claims_met,
+            Some(ConditionTiming::Lasting(duration)) => {
+                let met_since = self.timing_state.met_since;
+                met_since.is_some_and(|start| cluster.now.since(start) >= duration)
+            }
             Some(ConditionTiming::DeposedBy(id)) => {
-                let deposer = self.note_deposer(cluster);
-                is_met && deposer == Some(id)
+                // The candidates must be tracked even while the claims are false.
+                let deposer = self.track_candidates_and_find_deposer(cluster);
+                are_claims_met && deposer == Some(id)
             }
         }
     }
 
-    /// If the leader has just stepped down, returns the only server that has campaigned in its new term.
-    fn note_deposer(&mut self, cluster: &ClusterView) -> Option<NodeId> {
+    /// Updates the history of each claim. Returns true if all claims of some alternative are true.
+    fn evaluate_claims(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
+        let wait_start = self
+            .wait_start
+            .get_or_insert_with(|| StateAtWaitStart::from_cluster(cluster));
+        let context = ConditionEvalContext {
+            cluster,
+            commands,
+            wait_start,
+            leader: self.leader.map(|(_, id)| id),
+        };
+
+        // Don't short-circuit: some claims depend on how long they have been true, so each history
+        // must be updated at each check.
+        let alternatives = self
+            .condition
+            .alternatives
+            .iter()
+            .zip(&self.condition.predicate_claims);
+        let mut histories = self.histories.iter_mut();
+        let mut is_any_alternative_met = false;
+        for (fact_claims, predicate_claims) in alternatives {
+            let mut are_all_true = true;
+            for (claim, history) in fact_claims.iter().zip(&mut histories) {
+                are_all_true &= context.evaluate_fact_claim(claim, history);
+            }
+            for (claim, history) in predicate_claims.iter().zip(&mut histories) {
+                are_all_true &= context.evaluate_predicate_claim(claim, history);
+            }
+            is_any_alternative_met |= are_all_true;
+        }
+        is_any_alternative_met
+    }
+
+    /// Records the current candidates. If the leader has just stepped down for a term in which
+    /// exactly one server campaigned, returns that server.
+    fn track_candidates_and_find_deposer(&mut self, cluster: &ClusterView) -> Option<NodeId> {
+        let state = &mut self.timing_state;
         for node in &cluster.nodes {
             if matches!(node.role, RoleView::Candidate { .. }) {
-                self.timing_state
-                    .candidates
+                state
+                    .candidates_by_term
                     .entry(node.term)
                     .or_default()
                     .insert(node.id);
             }
         }
 
-        let (led, id) = self.leader?;
-        self.timing_state.candidates = self.timing_state.candidates.split_off(&led.next());
-        let has_led = std::mem::replace(
-            &mut self.timing_state.has_led,
-            latest_leader(cluster) == self.leader,
-        );
+        // Only the candidates of later terms can depose the leader, so drop the others.
+        let (leader_term, leader_id) = self.leader?;
+        state.candidates_by_term = state.candidates_by_term.split_off(&leader_term.next());
 
-        let candidates = self.timing_state.candidates.get(&cluster.node(id)?.term)?;
-        candidates
-            .first()
-            .copied()
-            .filter(|_| has_led && candidates.len() == 1)
+        let was_still_leading = state.was_still_leading;
+        state.was_still_leading = latest_leader(cluster) == self.leader;
+        if !was_still_leading {
+            return None;
+        }
+
+        // While the leader is still in its old term, this lookup finds nothing.
+        let new_term = cluster.node(leader_id)?.term;
+        let candidates = state.candidates_by_term.get(&new_term)?;
+        if candidates.len() != 1 {
+            return None;
+        }
+        candidates.first().copied()
     }
 }
 
-/// All that a claim can be about.
+/// Everything that a claim can refer to.
 struct ConditionEvalContext<'a> {
     cluster: &'a ClusterView,
     commands: &'a [TimedCommand],
-    before: &'a StateAtWaitStart,
+    wait_start: &'a StateAtWaitStart,
     /// Leader of the highest term so far.
     leader: Option<NodeId>,
 }
 
 impl ConditionEvalContext<'_> {
-    fn has_fact(&self, claim: &Claim, history: &mut ConditionClaimHistory) -> bool {
-        let fact = claim.fact.plain();
-        let by_index = self.index_meant(fact, history);
-        let is_true = |fact: &Fact| holds(fact, self.cluster, self.commands);
-        let holds = match (fact, by_index) {
-            (_, Some(predicate)) => predicate.shows(self.cluster, self.before),
-            (Fact::LeaderIs(condition), None) => {
-                self.leader.is_some_and(|id| is_true(&Fact::Is(id, *condition)))
-            }
-            (fact, None) => is_true(fact),
+    /// Updates the claim's history, and returns whether the claim is true.
+    fn evaluate_fact_claim(&self, claim: &Claim, history: &mut ConditionClaimHistory) -> bool {
+        let fact = claim.fact.without_tense();
+        let index_predicate = self.resolve_entry_number(fact, history);
+        let holds_now = if let Some(predicate) = index_predicate {
+            predicate.is_true_in(self.cluster, self.wait_start)
+        } else if let Fact::LeaderIs(condition) = fact {
+            self.leader
+                .is_some_and(|id| is_fact_true(&Fact::Is(id, *condition), self.cluster, self.commands))
+        } else {
+            is_fact_true(fact, self.cluster, self.commands)
         };
 
-        let lasting = match fact {
+        let min_duration = match fact {
             Fact::NoLeader { lasting, .. } => *lasting,
             _ => Duration::ZERO,
         };
@@ -184,116 +229,141 @@ impl ConditionEvalContext<'_> {
             Fact::Earlier(_) => ClaimTense::Earlier,
             _ => ClaimTense::Now,
         };
-        history.note(holds, self.cluster.now, lasting, tense) != claim.is_negated
+        let is_true = history.record_and_evaluate(holds_now, self.cluster.now, min_duration, tense);
+        if claim.is_negated { !is_true } else { is_true }
     }
 
-    /// Returns the meaning of a fact such as `entry 3 committed`, if its number is an index.
+    /// Decides whether the number in a fact such as `entry 3 committed` is an index. If it is,
+    /// returns the predicate to evaluate instead of the fact.
     ///
-    /// Released files mean the command `3` by it, or the index. Only that very command decides, and it
-    /// decides for good: other writes can replace its entry, or move it into a snapshot.
-    fn index_meant(&self, fact: &Fact, history: &mut ConditionClaimHistory) -> Option<ClusterPredicate> {
-        let (Fact::Entry(command, _), Some(predicate)) = (fact, index_in(fact)) else {
+    /// Released files can mean the command `3` or the index 3. The number is an index until a log
+    /// contains that command. From then on it stays a command, because other writes can replace the
+    /// entry, or move it into a snapshot.
+    fn resolve_entry_number(
+        &self,
+        fact: &Fact,
+        history: &mut ConditionClaimHistory,
+    ) -> Option<ClusterPredicate> {
+        let Fact::Entry(command, _) = fact else {
             return None;
         };
-
-        if !history.names_command {
-            history.names_command = self.cluster.nodes.iter().any(|node| has_entry(node, command));
+        let index_predicate = to_index_predicate(fact)?;
+        if history.is_number_a_command {
+            return None;
         }
-        (!history.names_command).then_some(predicate)
+
+        if self.cluster.nodes.iter().any(|node| has_entry(node, command)) {
+            history.is_number_a_command = true;
+            return None;
+        }
+        Some(index_predicate)
     }
 
-    fn has_sign(&self, claim: &ConditionClaim, history: &mut ConditionClaimHistory) -> bool {
-        let holds = claim.predicate.shows(self.cluster, self.before);
-        history.note(holds, self.cluster.now, Duration::ZERO, claim.tense) != claim.is_negated
+    /// Updates the claim's history, and returns whether the claim is true.
+    fn evaluate_predicate_claim(&self, claim: &PredicateClaim, history: &mut ConditionClaimHistory) -> bool {
+        let holds_now = claim.predicate.is_true_in(self.cluster, self.wait_start);
+        let is_true = history.record_and_evaluate(holds_now, self.cluster.now, Duration::ZERO, claim.tense);
+        if claim.is_negated { !is_true } else { is_true }
     }
 }
 
-/// Returns the leader of the highest term.
+/// Returns the term and the ID of the leader with the highest term.
 pub(crate) fn latest_leader(cluster: &ClusterView) -> Option<(Term, NodeId)> {
     let leaders = cluster.leaders();
     leaders.first().map(|leader| (leader.term, leader.id))
 }
 
-fn holds(fact: &Fact, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
-    let leaders = || cluster.leaders();
+/// True if a fact holds in the cluster's current state. The caller checks durations and tenses.
+fn is_fact_true(fact: &Fact, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
     match fact {
         Fact::Violation(property) => cluster.broken.contains(&property.name()),
         Fact::Sound => cluster.broken.is_empty(),
-        Fact::ALeader => !leaders().is_empty(),
-        Fact::Leaders(count) => leaders().len() == *count,
-        Fact::NoLeader { up, .. } => leaders().is_empty() && up.is_none_or(|up| are_up(cluster, up)),
-        Fact::Leads(id, term) => leaders()
+        Fact::ALeader => !cluster.leaders().is_empty(),
+        Fact::Leaders(count) => cluster.leaders().len() == *count,
+        Fact::NoLeader { up, .. } => {
+            cluster.leaders().is_empty()
+                && up.is_none_or(|(min_up, cluster_size)| has_enough_nodes_up(cluster, min_up, cluster_size))
+        }
+        Fact::Leads(id, term) => cluster
+            .leaders()
             .iter()
             .any(|leader| leader.id == *id && term.is_none_or(|term| leader.term == term)),
         Fact::Reached(term) => cluster.nodes.iter().any(|node| node.term >= *term),
         Fact::Entry(command, EntryPlace::Committed) => {
-            let is_committed = |node: &NodeView| indices(node, command).any(|index| index <= node.commit);
-            cluster.nodes.iter().any(is_committed)
+            let has_committed =
+                |node: &NodeView| find_command_indices(node, command).any(|index| index <= node.commit);
+            cluster.nodes.iter().any(has_committed)
         }
         Fact::Entry(command, EntryPlace::At(id)) => {
-            of(cluster, *id).is_some_and(|node| has_entry(node, command))
+            cluster.node(*id).is_some_and(|node| has_entry(node, command))
         }
         Fact::Entry(command, EntryPlace::Nowhere) => {
             !cluster.nodes.iter().any(|node| has_entry(node, command))
         }
-        Fact::Commit(index, id) => of(cluster, *id).is_some_and(|node| node.is_up() && node.commit >= *index),
-        Fact::Value { key, value, node } => of(cluster, *node).is_some_and(|node| {
+        Fact::Commit(index, id) => cluster
+            .node(*id)
+            .is_some_and(|node| node.is_up() && node.commit >= *index),
+        Fact::Value { key, value, node: id } => cluster.node(*id).is_some_and(|node| {
             let mut contents = node.contents.iter();
-            contents.any(|(known, held)| (known, held) == (key, value))
+            contents.any(|(stored_key, stored_value)| stored_key == key && stored_value == value)
         }),
         Fact::Time(time) => cluster.now.since(VirtualTime::default()) >= *time,
         Fact::AllUp => cluster.nodes.iter().all(NodeView::is_up),
-        Fact::Is(id, condition) => of(cluster, *id).is_some_and(|node| node.condition == *condition),
-        // These need the past, so a `ConditionEvalContext` handles them.
+        Fact::Is(id, condition) => cluster.node(*id).is_some_and(|node| node.condition == *condition),
+        // These facts need the history, so `ConditionEvalContext` handles them.
         Fact::LeaderIs(_) | Fact::FirstTime(_) | Fact::Earlier(_) => false,
-        Fact::ReachedAt(term, id) => of(cluster, *id).is_some_and(|node| node.term >= *term),
-        Fact::LeaderBefore(term) => leaders().iter().any(|leader| leader.term < *term),
-        Fact::Candidates(count) => {
-            let is_candidate =
-                |node: &&NodeView| node.is_up() && matches!(node.role, RoleView::Candidate { .. });
-            let terms: Vec<Term> = cluster
-                .nodes
-                .iter()
-                .filter(is_candidate)
-                .map(|node| node.term)
-                .collect();
-            terms
-                .iter()
-                .any(|term| terms.iter().filter(|other| *other == term).count() >= *count)
-        }
-        Fact::Snapshot(id) => of(cluster, *id).is_some_and(|node| node.snapshot.is_some()),
+        Fact::ReachedAt(term, id) => cluster.node(*id).is_some_and(|node| node.term >= *term),
+        Fact::LeaderBefore(term) => cluster.leaders().iter().any(|leader| leader.term < *term),
+        Fact::Candidates(count) => has_candidates_in_one_term(cluster, *count),
+        Fact::Snapshot(id) => cluster.node(*id).is_some_and(|node| node.snapshot.is_some()),
         Fact::Voters(voters) => cluster
             .configuration()
-            .is_some_and(|known| known.voters == *voters && known.outgoing.is_none()),
-        Fact::You(deed) => commands
+            .is_some_and(|configuration| configuration.voters == *voters && configuration.outgoing.is_none()),
+        Fact::You(kind) => commands
             .iter()
-            .any(|timed| CommandKind::of(&timed.command) == *deed),
+            .any(|timed_command| CommandKind::of(&timed_command.command) == *kind),
     }
 }
 
-fn are_up(cluster: &ClusterView, (up, of): (usize, usize)) -> bool {
-    let is_up = |node: &&NodeView| node.is_up();
-    cluster.nodes.len() == of && cluster.nodes.iter().filter(is_up).count() >= up
+/// True if the cluster has exactly `cluster_size` nodes, of which at least `min_up` are up.
+fn has_enough_nodes_up(cluster: &ClusterView, min_up: usize, cluster_size: usize) -> bool {
+    let up_count = cluster.nodes.iter().filter(|node| node.is_up()).count();
+    cluster.nodes.len() == cluster_size && up_count >= min_up
 }
 
-fn of(cluster: &ClusterView, id: NodeId) -> Option<&NodeView> {
-    cluster.node(id)
+/// True if at least `min_count` nodes are up and candidates in the same term. Always false if there
+/// is no such candidate.
+fn has_candidates_in_one_term(cluster: &ClusterView, min_count: usize) -> bool {
+    let mut candidate_counts: BTreeMap<Term, usize> = BTreeMap::new();
+    for node in &cluster.nodes {
+        if node.is_up() && matches!(node.role, RoleView::Candidate { .. }) {
+            *candidate_counts.entry(node.term).or_default() += 1;
+        }
+    }
+    candidate_counts.values().any(|count| *count >= min_count)
 }
 
 /// True if a node's log contains a command.
 pub(crate) fn has_entry(node: &NodeView, command: &str) -> bool {
-    indices(node, command).next().is_some()
+    find_command_indices(node, command).next().is_some()
 }
 
 /// Returns the indices of a command in a node's log. `set x 1` and `x=1` are the same command.
-fn indices<'a>(node: &'a NodeView, command: &'a str) -> impl Iterator<Item = LogIndex> + 'a {
-    let entries = node.log.iter();
-    let meaning = KeyValueCommand::parse(command.as_bytes()).ok();
-    let is_it = move |carried: &[u8]| match &meaning {
-        Some(meaning) => KeyValueCommand::parse(carried).is_ok_and(|carried| carried == *meaning),
-        None => carried == command.as_bytes(),
+fn find_command_indices<'a>(node: &'a NodeView, command: &'a str) -> impl Iterator<Item = LogIndex> + 'a {
+    // Key-value commands are compared after parsing, and all others byte by byte.
+    let parsed_command = KeyValueCommand::parse(command.as_bytes()).ok();
+    let is_same_command = move |bytes: &[u8]| match &parsed_command {
+        Some(expected) => KeyValueCommand::parse(bytes).is_ok_and(|actual| actual == *expected),
+        None => bytes == command.as_bytes(),
     };
-    entries
-        .filter(move |(_, entry)| entry.payload.command().is_some_and(|carried| is_it(carried)))
+
+    node.log
+        .iter()
+        .filter(move |(_, entry)| {
+            entry
+                .payload
+                .command()
+                .is_some_and(|bytes| is_same_command(bytes))
+        })
         .map(|(index, _)| index)
 }

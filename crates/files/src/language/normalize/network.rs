@@ -1,146 +1,202 @@
-//! Rewrites links and the groups of a partition.
+//! Normalizes the arguments of network commands: links, partitions, `isolate` and `heal`.
 
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 
 use super::words::ArgumentWord;
-use super::{joined, servers};
+use super::{join_words, normalize_servers};
 use crate::language::arguments::ParseContext;
 
-/// Rewrites `1 to 2` and `1 -> 2` as one direction, and `1 from 2`, `1 and 2` and `1, 2` as both.
-pub(super) fn link(words: &[ArgumentWord]) -> String {
-    let words: Vec<ArgumentWord> = words.iter().filter(|word| !word.is("( )")).cloned().collect();
+/// Rewrites `1 to 2` and `1 -> 2` as the one-way link `1>2`. Rewrites `1 from 2`, `1 and 2` and
+/// `1, 2` as the two-way link `1-2`.
+pub(super) fn normalize_link(words: &[ArgumentWord]) -> String {
+    let words = remove_words(words, "( )");
     let words = match &words[..] {
-        [first, rest @ ..] if first.is("from on") && !rest.is_empty() => rest,
-        all => all,
+        [first, rest @ ..] if first.is_one_of("from on") && !rest.is_empty() => rest,
+        words => words,
     };
 
     match words {
-        [from, way, to] if way.is("to >") => format!("{}>{}", from.text, to.text),
-        [from, way, to] if way.is("from and with & , - |") => format!("{}-{}", from.text, to.text),
-        _ => joined(words, " "),
+        [from, connector, to] if connector.is_one_of("to >") => format!("{}>{}", from.text, to.text),
+        [from, connector, to] if connector.is_one_of("from and with & , - |") => {
+            format!("{}-{}", from.text, to.text)
+        }
+        _ => join_words(words),
     }
 }
 
-/// Rewrites `1 2 / 3 4 5`, `{1,2} {3,4,5}`, `1,2 from the rest` and `halves`.
-pub(super) fn groups(words: &[ArgumentWord], context: &ParseContext<'_>) -> Result<String, String> {
-    let ids: Vec<NodeId> = context.cluster.nodes.iter().map(|node| node.id).collect();
-    let words: Vec<ArgumentWord> = words
+/// Returns `words` without the ones in the space-separated list `unwanted`.
+fn remove_words(words: &[ArgumentWord], unwanted: &str) -> Vec<ArgumentWord> {
+    words
         .iter()
-        .filter(|word| !word.is("network cluster into in"))
+        .filter(|word| !word.is_one_of(unwanted))
         .cloned()
-        .collect();
-    if matches!(&words[..], [only] if only.is("halves half majority minority")) {
-        let (few, most) = ids.split_at(ids.len() / 2);
-        return Ok(spelled(&[few.to_vec(), most.to_vec()], context));
-    }
+        .collect()
+}
 
-    // In `1,2 and 3,4,5`, nothing else separates the groups.
-    let separates = |word: &ArgumentWord| word.is("| / ; ) from vs vs. versus against");
-    let and = words.iter().position(|word| word.is("and"));
-    let and = and.filter(|_| !words.iter().any(separates));
-    let is_between_lists = and.is_some_and(|place| words.len() - place > 2);
-    if and.is_some() && words.len() == 3 {
-        return Err(ambiguous_pair(&words[0], &words[2]));
-    }
-
-    let parts = words.split(|word| separates(word) || is_between_lists && word.is("and"));
-    let mut lists: Vec<String> = parts.map(servers).filter(|list| !list.is_empty()).collect();
-    let has_rest = lists
-        .pop_if(|last| ["rest", "others"].contains(&last.as_str()))
-        .is_some();
-
-    let is_in_words = lists.len() > 1 && words.iter().any(|word| word.is("from and vs vs. versus against"));
-    let mut named = BTreeSet::new();
-    for list in &lists {
-        named.extend(context.nodes(list)?);
-    }
-    let others: Vec<NodeId> = ids.into_iter().filter(|id| !named.contains(id)).collect();
-    if has_rest {
-        lists.push(spelled(&[others], context));
-    } else if let Some(missing) = others.first().filter(|_| is_in_words) {
-        // `partition 1 from 2` does not say that each other server is alone.
-        return Err(format!(
-            "{} is in no group. Name all servers, or cut one link, as in `cut 1-2`",
-            context.name(*missing)
+/// Rewrites the groups of a partition. With five servers, `1 2 / 3 4 5`, `{1,2} {3,4,5}`,
+/// `1,2 from the rest` and `halves` all become `1,2|3,4,5`.
+pub(super) fn normalize_partition_groups(
+    words: &[ArgumentWord],
+    context: &ParseContext<'_>,
+) -> Result<String, String> {
+    let all_servers: Vec<NodeId> = context.cluster.nodes.iter().map(|node| node.id).collect();
+    let words = remove_words(words, "network cluster into in");
+    if let [word] = &words[..]
+        && word.is_one_of("halves half majority minority")
+    {
+        let (first_half, second_half) = all_servers.split_at(all_servers.len() / 2);
+        return Ok(format_groups(
+            &[first_half.to_vec(), second_half.to_vec()],
+            context,
         ));
     }
-    Ok(lists.join("|"))
+
+    // A final `rest` or `others` stands for all servers that are in no other group.
+    let mut groups = split_into_groups(&words)?;
+    let ends_with_rest = groups
+        .last()
+        .is_some_and(|group| group == "rest" || group == "others");
+    if ends_with_rest {
+        groups.pop();
+    }
+
+    let mut listed_servers = BTreeSet::new();
+    for group in &groups {
+        listed_servers.extend(context.nodes(group)?);
+    }
+    let unlisted_servers: Vec<NodeId> = all_servers
+        .into_iter()
+        .filter(|id| !listed_servers.contains(id))
+        .collect();
+    if ends_with_rest {
+        groups.push(format_groups(&[unlisted_servers], context));
+        return Ok(groups.join("|"));
+    }
+
+    // `partition 1 from 2` doesn't say what happens to the other servers, so it is rejected.
+    let is_sentence = groups.len() > 1
+        && words
+            .iter()
+            .any(|word| word.is_one_of("from and vs vs. versus against"));
+    if is_sentence && let Some(unlisted) = unlisted_servers.first() {
+        return Err(format!(
+            "{} is in no group. Name all servers, or cut one link, as in `cut 1-2`",
+            context.name(*unlisted)
+        ));
+    }
+    Ok(groups.join("|"))
 }
 
-fn ambiguous_pair(first: &ArgumentWord, second: &ArgumentWord) -> String {
-    let (first, second) = (&first.text, &second.text);
+/// Splits the arguments of `partition` into lists of servers: `1 2 / 3 4` becomes `1,2` and `3,4`.
+/// Fails for `1 and 2`, which is ambiguous.
+fn split_into_groups(words: &[ArgumentWord]) -> Result<Vec<String>, String> {
+    let is_separator = |word: &ArgumentWord| word.is_one_of("| / ; ) from vs vs. versus against");
+
+    // If nothing else separates the groups, `and` may: it does in `1,2 and 3,4,5`, but in
+    // `1, 2 and 3` it only adds the last server to a list.
+    let mut splits_at_and = false;
+    if !words.iter().any(is_separator)
+        && let Some(and_position) = words.iter().position(|word| word.is_one_of("and"))
+    {
+        if let [first, _, second] = words {
+            return Err(format_ambiguous_pair_error(first, second));
+        }
+        let words_after_and = &words[and_position + 1..];
+        splits_at_and = words_after_and.len() > 1;
+    }
+
+    let groups = words.split(|word| is_separator(word) || (splits_at_and && word.is_one_of("and")));
+    Ok(groups
+        .map(normalize_servers)
+        .filter(|group| !group.is_empty())
+        .collect())
+}
+
+/// Returns e.g. "`partition 1,2` separates both from the rest, and `cut 1-2` from each other".
+fn format_ambiguous_pair_error(first: &ArgumentWord, second: &ArgumentWord) -> String {
+    let first = &first.text;
+    let second = &second.text;
     format!(
         "`partition {first},{second}` separates both from the rest, and `cut {first}-{second}` from each other"
     )
 }
 
-fn spelled(groups: &[Vec<NodeId>], context: &ParseContext<'_>) -> String {
-    let list = |group: &Vec<NodeId>| {
+/// Formats groups as the argument of `partition`, e.g. `1,2|3,4,5`.
+fn format_groups(groups: &[Vec<NodeId>], context: &ParseContext<'_>) -> String {
+    let format_group = |group: &Vec<NodeId>| {
         let servers: Vec<String> = group.iter().map(|id| context.argument(*id)).collect();
         servers.join(",")
     };
-    groups.iter().map(list).collect::<Vec<_>>().join("|")
+    groups.iter().map(format_group).collect::<Vec<_>>().join("|")
 }
 
-/// Rewrites the server of `isolate`. With `too`, an earlier partition stays, as it does in MIT's tester.
-pub(super) fn isolated(
+/// Rewrites the arguments of `isolate`. Returns the verb to run and its arguments.
+///
+/// With `too`, the current partition stays, as it does in MIT's tester. During the partition
+/// `1,2|3,4,5`, `isolate 3 too` becomes `partition 3|1,2|4,5`.
+pub(super) fn normalize_isolate_command(
     words: &[ArgumentWord],
     context: &ParseContext<'_>,
 ) -> Result<(&'static str, String), String> {
     let (words, keeps_partition) = match words {
-        [rest @ .., last] if last.is("too") => (rest, true),
-        all => (all, false),
+        [rest @ .., last] if last.is_one_of("too") => (rest, true),
+        _ => (words, false),
     };
-    let named: Vec<&ArgumentWord> = words.iter().filter(|word| word.is_server).collect();
-    if let [first, second] = named[..] {
-        return Err(ambiguous_pair(first, second));
+    let server_words: Vec<&ArgumentWord> = words.iter().filter(|word| word.is_server).collect();
+    if let [first, second] = server_words[..] {
+        return Err(format_ambiguous_pair_error(first, second));
     }
 
-    let server = servers(words);
+    let server = normalize_servers(words);
     if !keeps_partition || context.cluster.partition.is_empty() {
         return Ok(("isolate", server));
     }
 
-    let id = context.node_or_selected(&server)?;
-    let without_it = |group: &BTreeSet<NodeId>| group.iter().copied().filter(|other| *other != id).collect();
-    let mut groups: Vec<Vec<NodeId>> = vec![vec![id]];
-    groups.extend(context.cluster.partition.iter().map(without_it));
-    groups.retain(|group| !group.is_empty());
-    Ok(("partition", spelled(&groups, context)))
+    // Move the server out of its current group into a new one.
+    let isolated_id = context.node_or_selected(&server)?;
+    let mut groups = vec![vec![isolated_id]];
+    for group in &context.cluster.partition {
+        let remaining: Vec<NodeId> = group.iter().copied().filter(|id| *id != isolated_id).collect();
+        if !remaining.is_empty() {
+            groups.push(remaining);
+        }
+    }
+    Ok(("partition", format_groups(&groups, context)))
 }
 
-/// Rewrites what `heal` is about: the network, a server or a link.
-pub(super) fn healed(
+/// Rewrites the arguments of `heal`, which can name the network, a server or a link. Returns the
+/// verb to run and its arguments. For a link, `heal 1 to 2` becomes `restore 1-2`.
+pub(super) fn normalize_heal_command(
     words: &[ArgumentWord],
     context: &ParseContext<'_>,
 ) -> Result<(&'static str, String), String> {
-    let words: Vec<ArgumentWord> = words
-        .iter()
-        .filter(|word| !word.is("network partition cluster"))
-        .cloned()
-        .collect();
+    // Reduce `3 to the network` to `3`.
+    let words = remove_words(words, "network partition cluster");
     let words = match &words[..] {
-        [rest @ .., last] if last.is("to with") => rest,
-        all => all,
+        [rest @ .., last] if last.is_one_of("to with") => rest,
+        words => words,
     };
 
-    // To connect 1 to 2 is to connect both ways.
+    // Here, `1 to 2` means both directions.
     let link = match words {
-        [from, way, to] if way.is("to") => format!("{}-{}", from.text, to.text),
-        _ => link(words),
+        [from, connector, to] if connector.is_one_of("to") => format!("{}-{}", from.text, to.text),
+        _ => normalize_link(words),
     };
-    let Some(ends) = context.link(&link).ok().filter(|_| !context.names_node(&link)) else {
-        return Ok(("heal", servers(words)));
+    // The name of a server can contain a dash, and so look like a link.
+    let endpoints = match context.link(&link) {
+        Ok(endpoints) if !context.names_node(&link) => endpoints,
+        Ok(_) | Err(_) => return Ok(("heal", normalize_servers(words))),
     };
 
-    let mut groups = context.cluster.partition.iter();
-    if groups.any(|group| group.contains(&ends.from) != group.contains(&ends.to)) {
+    let separates_endpoints =
+        |group: &BTreeSet<NodeId>| group.contains(&endpoints.from) != group.contains(&endpoints.to);
+    if context.cluster.partition.iter().any(separates_endpoints) {
         return Err(format!(
             "A partition separates {} and {}. `heal` ends it",
-            context.name(ends.from),
-            context.name(ends.to)
+            context.name(endpoints.from),
+            context.name(endpoints.to)
         ));
     }
     Ok(("restore", link))

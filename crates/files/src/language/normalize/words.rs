@@ -1,4 +1,4 @@
-//! Splits arguments into words, finds the servers among them, and drops the words that say nothing.
+//! Tokenizes arguments: splits them into words, recognizes servers, and drops filler words.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{NodeView, Place, RoleView};
@@ -6,20 +6,20 @@ use raft_simulator::playground::{NodeView, Place, RoleView};
 use crate::language::arguments::{LEADER, ParseContext, number_of_node, server_number};
 use crate::language::command_kind::CommandKind;
 
-/// Signs that are words of their own, the longest first.
-const SIGNS: [&str; 19] = [
+/// Punctuation that forms a separate word. Longer symbols come first, so the longest one matches.
+const SYMBOLS: [&str; 19] = [
     "<->", "<>", "->", "=>", "--", "↔", "→", ">", ",", "|", "/", ";", "&", "{", "}", "[", "]", "(", ")",
 ];
-/// Words that can stand before a server.
-const NOUNS: &str =
+/// Words that can precede a server, as in `node 2`.
+const SERVER_NOUNS: &str =
     "node nodes server servers member members peer peers replica replicas follower learner number";
-/// Words that never change a meaning.
+/// Words that never change the meaning of a command.
 const FILLERS: &str = "the link links between current message messages leadership now please";
 
-/// A word of the arguments.
+/// A word in the arguments of a command.
 #[derive(Clone, Debug)]
 pub(super) struct ArgumentWord {
-    /// A server as our parser reads it, or any other word in small letters.
+    /// A server in the canonical syntax, or any other word in lowercase.
     pub(super) text: String,
     pub(super) is_server: bool,
     /// True for the number of `node 3` or `n3`, which must not become a time or a count.
@@ -27,7 +27,8 @@ pub(super) struct ArgumentWord {
 }
 
 impl ArgumentWord {
-    fn other(text: &str) -> Self {
+    /// Creates a word that is not a server.
+    fn new_plain(text: &str) -> Self {
         Self {
             text: text.to_owned(),
             is_server: false,
@@ -35,7 +36,7 @@ impl ArgumentWord {
         }
     }
 
-    fn server(text: String) -> Self {
+    fn new_server(text: String) -> Self {
         Self {
             text,
             is_server: true,
@@ -43,205 +44,298 @@ impl ArgumentWord {
         }
     }
 
-    /// Returns a word that can't be taken for a number, if the user has called it a server.
-    pub(super) fn unmistakable(mut self) -> Self {
+    /// Turns `3` into `S3` if the user wrote e.g. `node 3`, so that it can't be read as an amount.
+    pub(super) fn with_server_prefix(mut self) -> Self {
         if self.had_noun {
             self.text.insert(0, 'S');
         }
         self
     }
 
-    /// Returns the word with this text among `words`, or else one that is no server.
-    pub(super) fn of(text: &str, words: &[Self]) -> Self {
-        let found = words.iter().find(|word| word.text == text);
-        found.cloned().unwrap_or_else(|| Self::other(text))
-    }
-
-    /// True if it is in a list of words with spaces between them. A server's own name never is.
-    pub(super) fn is(&self, list: &str) -> bool {
-        !self.is_server && list.split(' ').any(|own| own == self.text)
-    }
-}
-
-/// Returns the words of a text. All brackets become round ones, and all arrows `>` or `-`.
-pub(super) fn words_of(
-    text: &str,
-    kind: CommandKind,
-    context: &ParseContext<'_>,
-) -> Result<Vec<ArgumentWord>, String> {
-    let pieces = text
-        .split_whitespace()
-        .flat_map(|chunk| pieces_of(chunk, context));
-    let mut all = Vec::new();
-    for piece in pieces {
-        all.push(word_for(piece, context)?);
-    }
-    all.retain(|word| !word.is(FILLERS));
-
-    // A stopped server has no role.
-    let may_name_followers = !matches!(kind, CommandKind::Restart | CommandKind::Thaw);
-    let mut words: Vec<ArgumentWord> = Vec::new();
-    let mut rest = &all[..];
-    while let [word, later @ ..] = rest {
-        rest = later;
-        match later.first() {
-            Some(next) if word.is(NOUNS) && next.is_server => {
-                words.push(numbered(next, context)?);
-                rest = &later[1..];
-            }
-            Some(next) if word.is(NOUNS) && (next.is("(") || next.text.contains('-')) => {}
-            _ if word.is("follower followers") && may_name_followers => {
-                add_followers(&mut words, word, context)?;
-            }
-            // In `2 nodes`, the number is a count.
-            _ if word.is(NOUNS)
-                && words
-                    .last()
-                    .is_some_and(|last| last.is("all") || last.text == LEADER) => {}
-            _ => words.push(word.clone()),
+    /// Returns the first of `words` with this text, or else a new word that is not a server.
+    pub(super) fn find_or_plain(text: &str, words: &[Self]) -> Self {
+        match words.iter().find(|word| word.text == text) {
+            Some(word) => word.clone(),
+            None => Self::new_plain(text),
         }
     }
-    Ok(words)
+
+    /// True if the word is among the space-separated `keywords`. A server never matches, even if
+    /// its custom name is a keyword.
+    pub(super) fn is_one_of(&self, keywords: &str) -> bool {
+        !self.is_server && keywords.split(' ').any(|keyword| keyword == self.text)
+    }
 }
 
-/// Splits a text without spaces at its signs.
-fn pieces_of<'t>(mut chunk: &'t str, context: &ParseContext<'_>) -> Vec<&'t str> {
-    let mut pieces = Vec::new();
-    while !chunk.is_empty() {
-        let sign_at = |place: usize| SIGNS.into_iter().find(|sign| chunk[place..].starts_with(sign));
-        let next_sign = chunk
-            .char_indices()
-            .map(|(place, _)| place)
-            .find(|place| sign_at(*place).is_some());
-        // The brackets of a name such as `(a)` belong to it.
-        let name = chunk.find(')').map(|end| &chunk[..=end]);
-        let name = name.filter(|name| name.starts_with('(') && context.node_called(name).is_some());
-
-        let length = name.or_else(|| sign_at(0)).map(str::len).or(next_sign);
-        let (piece, rest) = chunk.split_at(length.unwrap_or(chunk.len()));
-        pieces.push(piece);
-        chunk = rest;
+/// Splits arguments into words, without filler words and server nouns. For example,
+/// `the node 1 -> node 2` becomes `1`, `>` and `2`.
+pub(super) fn tokenize_arguments(
+    text: &str,
+    command_kind: CommandKind,
+    context: &ParseContext<'_>,
+) -> Result<Vec<ArgumentWord>, String> {
+    let mut words = Vec::new();
+    for chunk in text.split_whitespace() {
+        for token in split_at_symbols(chunk, context) {
+            words.push(classify_token(token, context)?);
+        }
     }
-    pieces
+    words.retain(|word| !word.is_one_of(FILLERS));
+
+    // These commands act on stopped servers, which have no role.
+    let may_name_followers = !matches!(command_kind, CommandKind::Restart | CommandKind::Thaw);
+    resolve_server_nouns(&words, may_name_followers, context)
 }
 
-fn word_for(piece: &str, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
-    let piece = piece.trim_matches(['"', '\'']);
-    if context.names_node(piece) {
-        return Ok(ArgumentWord::server(piece.to_owned()));
-    }
-    if let Some(id) = server_number(piece) {
-        // `#17` can also be a message.
-        let word = with_number(id.number(), context)?;
-        let had_noun = word.had_noun && !piece.starts_with('#');
-        return Ok(ArgumentWord { had_noun, ..word });
-    }
+/// Replaces phrases such as `node 2` and `two followers` with the servers that they mean.
+fn resolve_server_nouns(
+    words: &[ArgumentWord],
+    may_name_followers: bool,
+    context: &ParseContext<'_>,
+) -> Result<Vec<ArgumentWord>, String> {
+    let mut resolved: Vec<ArgumentWord> = Vec::new();
+    let mut remaining = words.iter().peekable();
+    while let Some(word) = remaining.next() {
+        let is_noun = word.is_one_of(SERVER_NOUNS);
+        if is_noun && let Some(&next) = remaining.peek() {
+            // `node 2` becomes one word.
+            if next.is_server {
+                resolved.push(resolve_server_after_noun(next, context)?);
+                remaining.next();
+                continue;
+            }
+            // The noun is redundant in `nodes (1, 2)` and `nodes 1-3`.
+            if next.is_one_of("(") || next.text.contains('-') {
+                continue;
+            }
+        }
 
-    // `n1-n2` is a link or a range.
-    let ends = piece.split_once('-');
-    if let Some((Some(from), Some(to))) = ends.map(|(from, to)| (server_number(from), server_number(to)))
-        && !piece.starts_with(|first: char| first.is_ascii_digit() || "Ss".contains(first))
+        if may_name_followers && word.is_one_of("follower followers") {
+            push_followers(&mut resolved, word, context)?;
+            continue;
+        }
+
+        // The noun is also redundant in `all nodes` and `leader node`. It stays in `2 nodes`, where
+        // the number is a count.
+        let is_redundant_noun = is_noun
+            && resolved
+                .last()
+                .is_some_and(|previous| previous.is_one_of("all") || previous.text == LEADER);
+        if !is_redundant_noun {
+            resolved.push(word.clone());
+        }
+    }
+    Ok(resolved)
+}
+
+/// Splits a text without spaces before and after each symbol: `1->2` becomes `1`, `->` and `2`.
+fn split_at_symbols<'t>(mut text: &'t str, context: &ParseContext<'_>) -> Vec<&'t str> {
+    let mut tokens = Vec::new();
+    while !text.is_empty() {
+        let (token, rest) = text.split_at(first_token_len(text, context));
+        tokens.push(token);
+        text = rest;
+    }
+    tokens
+}
+
+/// Returns the length in bytes of the name, symbol or word at the start of a non-empty text.
+fn first_token_len(text: &str, context: &ParseContext<'_>) -> usize {
+    // The brackets of a custom name such as `(a)` are part of the name.
+    if text.starts_with('(')
+        && let Some(closing) = text.find(')')
+        && context.node_called(&text[..=closing]).is_some()
     {
-        let (from, to) = (
-            with_number(from.number(), context)?,
-            with_number(to.number(), context)?,
-        );
-        return Ok(ArgumentWord::other(&format!("{}-{}", from.text, to.text)));
+        return closing + 1;
     }
 
-    Ok(match piece.to_lowercase().as_str() {
-        LEADER | "primary" | "master" => ArgumentWord::server(LEADER.to_owned()),
-        "everyone" | "everybody" | "everything" | "*" => ArgumentWord::other("all"),
-        "{" | "[" => ArgumentWord::other("("),
-        "}" | "]" => ArgumentWord::other(")"),
-        "->" | "=>" | "→" => ArgumentWord::other(">"),
-        "<->" | "<>" | "↔" | "--" => ArgumentWord::other("-"),
-        // It can contain own names.
-        _ if piece.contains('-') && !context.names.shown().is_empty() => ArgumentWord::other(piece),
-        other => ArgumentWord::other(other),
+    let symbol_at = |offset: usize| {
+        SYMBOLS
+            .into_iter()
+            .find(|symbol| text[offset..].starts_with(symbol))
+    };
+    if let Some(symbol) = symbol_at(0) {
+        return symbol.len();
+    }
+
+    // A word extends to the next symbol.
+    let mut offsets = text.char_indices().map(|(offset, _)| offset);
+    offsets
+        .find(|offset| symbol_at(*offset).is_some())
+        .unwrap_or(text.len())
+}
+
+/// Decides whether a token is a server, and replaces synonyms. All brackets become round ones, and
+/// all arrows `>` or `-`.
+fn classify_token(token: &str, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
+    let token = token.trim_matches(['"', '\'']);
+    if context.names_node(token) {
+        return Ok(ArgumentWord::new_server(token.to_owned()));
+    }
+
+    // `n2`, `node2` or `#2`.
+    if let Some(id) = server_number(token) {
+        let mut word = resolve_server_number(id.number(), context)?;
+        // `#17` can also be a message, so it must not become `S17`.
+        if token.starts_with('#') {
+            word.had_noun = false;
+        }
+        return Ok(word);
+    }
+
+    // `n1-n2` is a link or a range. `1-2` and `S1-S2` need no rewriting.
+    let has_canonical_start = token.starts_with(|first: char| first.is_ascii_digit() || "Ss".contains(first));
+    if !has_canonical_start
+        && let Some((from, to)) = token.split_once('-')
+        && let Some(from) = server_number(from)
+        && let Some(to) = server_number(to)
+    {
+        let from = resolve_server_number(from.number(), context)?;
+        let to = resolve_server_number(to.number(), context)?;
+        return Ok(ArgumentWord::new_plain(&format!("{}-{}", from.text, to.text)));
+    }
+
+    Ok(match token.to_lowercase().as_str() {
+        LEADER | "primary" | "master" => ArgumentWord::new_server(LEADER.to_owned()),
+        "everyone" | "everybody" | "everything" | "*" => ArgumentWord::new_plain("all"),
+        "{" | "[" => ArgumentWord::new_plain("("),
+        "}" | "]" => ArgumentWord::new_plain(")"),
+        "->" | "=>" | "→" => ArgumentWord::new_plain(">"),
+        "<->" | "<>" | "↔" | "--" => ArgumentWord::new_plain("-"),
+        // A link such as `Ann-Bob` can contain custom names, so its case is preserved.
+        _ if token.contains('-') && !context.names.shown().is_empty() => ArgumentWord::new_plain(token),
+        lowercase => ArgumentWord::new_plain(lowercase),
     })
 }
 
-/// Returns the server after a noun, as in `node 2`.
-fn numbered(word: &ArgumentWord, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
+/// Resolves the word after a noun, e.g. the `2` of `node 2`. A name is returned unchanged.
+fn resolve_server_after_noun(
+    word: &ArgumentWord,
+    context: &ParseContext<'_>,
+) -> Result<ArgumentWord, String> {
     match word.text.parse() {
-        Ok(number) => with_number(number, context),
+        Ok(number) => resolve_server_number(number, context),
         Err(_) => Ok(word.clone()),
     }
 }
 
-/// Returns the server that a user sees with this number. Among `S0` to `S4`, `node 2` is the third one.
-fn with_number(number: u64, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
+/// Returns the server that the user sees with this number. If the servers are called `S0` to `S4`,
+/// `node 2` is the third one.
+fn resolve_server_number(number: u64, context: &ParseContext<'_>) -> Result<ArgumentWord, String> {
+    let number_in_name = |name: &str| {
+        let digits = name.trim_start_matches(|character: char| !character.is_ascii_digit());
+        number_of_node(digits)
+    };
+
+    // Unless custom names contain numbers, the number is the server's ID.
     let names = context.names.shown();
-    let number_in = |name: &str| number_of_node(name.trim_start_matches(|it: char| !it.is_ascii_digit()));
-    let has_numbers = names.custom_names().any(|(_, name)| number_in(name).is_some());
-    if !has_numbers {
+    let has_numbered_names = names
+        .custom_names()
+        .any(|(_, name)| number_in_name(name).is_some());
+    if !has_numbered_names {
         return Ok(ArgumentWord {
             had_noun: true,
-            ..ArgumentWord::server(number.to_string())
+            ..ArgumentWord::new_server(number.to_string())
         });
     }
 
     let ids = context.cluster.nodes.iter().map(|node| node.id);
-    let shown_so: Vec<NodeId> = ids
-        .filter(|id| number_in(&context.name(*id)) == Some(NodeId::new(number)))
+    let matching_ids: Vec<NodeId> = ids
+        .filter(|id| number_in_name(&context.name(*id)) == Some(NodeId::new(number)))
         .collect();
-    match shown_so[..] {
-        [only] => Ok(ArgumentWord::server(context.argument(only))),
+    match matching_ids[..] {
+        [id] => Ok(ArgumentWord::new_server(context.argument(id))),
         _ => Err(format!("Name server {number} as {}", context.examples())),
     }
 }
 
-/// Replaces `a follower`, `two followers` and `all followers`. The followers with the lowest numbers are
-/// meant.
-fn add_followers(
+/// The number of followers that a phrase such as `two followers` asks for.
+#[derive(Clone, Copy)]
+enum FollowerQuantity {
+    Exactly(usize),
+    All,
+}
+
+/// Parses the word before `follower` or `followers`, e.g. `a`, `two`, `3` or `all`.
+fn parse_follower_quantity(word: &str, is_plural: bool) -> Option<FollowerQuantity> {
+    match word {
+        // `a` is an article here, even if a server has this name.
+        "a" | "any" | "one" | "some" | "another" | "random" if !is_plural => {
+            Some(FollowerQuantity::Exactly(1))
+        }
+        "two" | "both" => Some(FollowerQuantity::Exactly(2)),
+        "three" => Some(FollowerQuantity::Exactly(3)),
+        "all" | "every" | "each" => Some(FollowerQuantity::All),
+        _ if is_plural => word.parse().ok().map(FollowerQuantity::Exactly),
+        _ => None,
+    }
+}
+
+/// Appends the servers that `a follower`, `two followers` or `all followers` means, lowest IDs first.
+///
+/// `words` are the words before `noun`. If they end with a quantity, the servers replace it.
+fn push_followers(
     words: &mut Vec<ArgumentWord>,
     noun: &ArgumentWord,
     context: &ParseContext<'_>,
 ) -> Result<(), String> {
-    let follows = |node: &&NodeView| {
-        let is_voter = context.cluster.place(node.id) == Place::Voter;
-        node.is_up() && is_voter && matches!(node.role, RoleView::Follower { .. })
+    let is_plural = noun.is_one_of("followers");
+    let stated_quantity = words
+        .last()
+        .and_then(|word| parse_follower_quantity(&word.text, is_plural));
+    let quantity = match stated_quantity {
+        Some(quantity) => quantity,
+        None if is_plural => FollowerQuantity::All,
+        None => FollowerQuantity::Exactly(1),
     };
-    let is_named = |id| {
-        words
-            .iter()
-            .any(|word| word.is_server && context.node(&word.text) == Ok(id))
-    };
-    let is_count = |word: &ArgumentWord| noun.is("followers") && word.text.parse::<usize>().is_ok();
 
-    // `a` is an article here, even if a server has this name.
-    let quantity = words.last().and_then(|word| match word.text.as_str() {
-        "a" | "any" | "one" | "some" | "another" | "random" if noun.is("follower") => Some(Some(1)),
-        "two" | "both" => Some(Some(2)),
-        "three" => Some(Some(3)),
-        "all" | "every" | "each" => Some(None),
-        count if is_count(word) => Some(count.parse().ok()),
-        _ => None,
-    });
-    let wanted = quantity.unwrap_or_else(|| noun.is("follower").then_some(1));
-
-    let followers = context.cluster.nodes.iter().filter(follows).map(|node| node.id);
-    let mut followers: Vec<NodeId> = followers.collect();
-    if quantity.is_none() || words.last().is_some_and(|word| !word.is_server) {
-        followers.retain(|id| !is_named(*id));
+    // Skip the followers that are already listed. But the `2` of `2 followers` looks like a server,
+    // and must not exclude S2.
+    let mut followers = find_running_followers(context);
+    let quantity_looks_like_server =
+        stated_quantity.is_some() && words.last().is_some_and(|word| word.is_server);
+    if !quantity_looks_like_server {
+        let is_listed = |id| {
+            words
+                .iter()
+                .any(|word| word.is_server && context.node(&word.text) == Ok(id))
+        };
+        followers.retain(|id| !is_listed(*id));
     }
-    if followers.len() < wanted.unwrap_or(1).max(1) {
+
+    let count = match quantity {
+        FollowerQuantity::Exactly(count) => count,
+        FollowerQuantity::All => followers.len(),
+    };
+    if followers.is_empty() || followers.len() < count {
         return Err(format!(
             "Too few followers are running. Name a server: {}",
             context.examples()
         ));
     }
 
-    if quantity.is_some() {
+    // Remove the quantity, including the article of `a random follower`.
+    if stated_quantity.is_some() {
         words.pop();
-        words.pop_if(|word| word.is("a"));
+        words.pop_if(|word| word.is_one_of("a"));
     }
-    followers.truncate(wanted.unwrap_or(usize::MAX));
-    words.extend(
-        followers
-            .into_iter()
-            .map(|id| ArgumentWord::server(context.argument(id))),
-    );
+    for id in &followers[..count] {
+        words.push(ArgumentWord::new_server(context.argument(*id)));
+    }
     Ok(())
+}
+
+/// Returns the followers that are up and are voters.
+fn find_running_followers(context: &ParseContext<'_>) -> Vec<NodeId> {
+    let is_running_follower = |node: &&NodeView| {
+        let is_voter = context.cluster.place(node.id) == Place::Voter;
+        node.is_up() && is_voter && matches!(node.role, RoleView::Follower { .. })
+    };
+    context
+        .cluster
+        .nodes
+        .iter()
+        .filter(is_running_follower)
+        .map(|node| node.id)
+        .collect()
 }

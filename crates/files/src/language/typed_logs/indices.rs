@@ -1,4 +1,5 @@
-//! Finds the row of indices. It counts up by one, but so does the log `1 2 3`.
+//! Detects the row of indices in a table. Its numbers count up by one, but so does the log `1 2 3`,
+//! so its title and the other rows decide.
 
 use super::label::{self, LogRowLabel};
 use super::names::number_in;
@@ -6,25 +7,25 @@ use super::pieces::is_number;
 use super::row::{LogRowLimits, TypedLogRow};
 use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError};
 
-/// The number of entries from which a log rarely counts up by chance.
-const TELLING: usize = 3;
+/// A log with at least this many entries rarely counts up by chance.
+const SUSPICIOUS_LENGTH: usize = 3;
 
-/// The meaning of the row of indices.
+/// What the indices of a table say about its logs.
 #[derive(Default)]
 pub(super) struct LogTableIndexHeader {
     /// The number of entries before the first column.
-    pub(super) unwritten: u64,
+    pub(super) unwritten_count: u64,
     pub(super) ambiguity: Option<LogNotationAmbiguity>,
 }
 
-/// A row whose numbers count up by one.
-struct CandidateIndexRow {
-    first: u64,
-    count: usize,
+/// A row whose numbers count up by one. It can be the indices or a log.
+struct CountingRow {
+    first_number: u64,
+    length: usize,
     title: IndexRowTitle,
 }
 
-/// The words around such numbers.
+/// The words around the numbers of a [`CountingRow`].
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IndexRowTitle {
     None,
@@ -36,6 +37,7 @@ enum IndexRowTitle {
     Letter,
 }
 
+/// What a [`CountingRow`] is taken for. The user is warned about the two uncertain readings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IndexRowInterpretation {
     Indices,
@@ -44,163 +46,267 @@ enum IndexRowInterpretation {
     Log,
 }
 
-/// Removes the row of indices, which stands above or below the logs.
-pub(super) fn take(rows: &mut Vec<String>, is_pasted: bool) -> Result<LogTableIndexHeader, TypedLogsError> {
+/// Removes the row of indices, e.g. `index: 4 5 6`, if there is one above or below the logs.
+pub(super) fn remove_index_row(
+    rows: &mut Vec<String>,
+    is_pasted: bool,
+) -> Result<LogTableIndexHeader, TypedLogsError> {
     let mut header = LogTableIndexHeader::default();
     if rows.len() < 2 {
         return Ok(header);
     }
 
-    for place in [0, rows.len() - 1] {
-        let Some(counting) = CandidateIndexRow::of(&rows[place]) else {
+    for position in [0, rows.len() - 1] {
+        let Some(counting_row) = CountingRow::parse(&rows[position]) else {
             continue;
         };
-        if place > 0 && counting.title != IndexRowTitle::OfIndices {
+        // Below the logs, the indices need an explicit title.
+        let is_below_logs = position > 0;
+        if is_below_logs && counting_row.title != IndexRowTitle::OfIndices {
             continue;
         }
 
-        // A row that can't be read gets its error later.
-        let others = rows.iter().enumerate().filter(|(other, _)| *other != place);
-        let others: Vec<TypedLogRow> = others
-            .filter_map(|(_, text)| TypedLogRow::read(text, LogRowLimits::NONE).ok())
-            .collect();
-        match counting.reading(&others, is_pasted)? {
-            IndexRowInterpretation::Log => {}
-            IndexRowInterpretation::ProbablyLog => header.ambiguity = Some(LogNotationAmbiguity::ReadAsLog),
-            interpretation => {
-                rows.remove(place);
-                return Ok(LogTableIndexHeader {
-                    unwritten: counting
-                        .unwritten()
-                        .ok_or(TypedLogsError::FirstIndex(counting.first))?,
-                    ambiguity: (interpretation == IndexRowInterpretation::ProbablyIndices)
-                        .then_some(LogNotationAmbiguity::ReadAsIndices),
-                });
+        let other_rows = parse_rows_except(rows, position);
+        let ambiguity = match counting_row.interpret(&other_rows, is_pasted)? {
+            IndexRowInterpretation::Log => continue,
+            IndexRowInterpretation::ProbablyLog => {
+                header.ambiguity = Some(LogNotationAmbiguity::ReadAsLog);
+                continue;
             }
-        }
+            IndexRowInterpretation::ProbablyIndices => Some(LogNotationAmbiguity::ReadAsIndices),
+            IndexRowInterpretation::Indices => None,
+        };
+
+        rows.remove(position);
+        let Some(unwritten_count) = counting_row.count_unwritten_entries() else {
+            return Err(TypedLogsError::FirstIndex(counting_row.first_number));
+        };
+        return Ok(LogTableIndexHeader {
+            unwritten_count,
+            ambiguity,
+        });
     }
     Ok(header)
 }
 
-/// Returns the number of entries before a row that is known to have indices.
-pub(super) fn unwritten_before(row: &str) -> Option<u64> {
-    CandidateIndexRow::of(row)?.unwritten()
+/// Parses all rows but one as logs. Invalid rows are skipped, because they are reported later.
+fn parse_rows_except(rows: &[String], excluded_position: usize) -> Vec<TypedLogRow> {
+    rows.iter()
+        .enumerate()
+        .filter(|(position, _)| *position != excluded_position)
+        .filter_map(|(_, text)| TypedLogRow::parse(text, LogRowLimits::NONE).ok())
+        .collect()
 }
 
-impl CandidateIndexRow {
-    fn of(row: &str) -> Option<Self> {
-        let (label, rest) = row.split_once([':', '=']).unwrap_or(("", row));
-        let (rest, remark) = rest.split_at(
-            rest.find(['<', '←', '#', '('])
-                .filter(|at| has_digit(&rest[..*at]))
-                .unwrap_or(rest.len()),
-        );
-        let words = |text: &str| -> Vec<String> {
-            let words = text.split(|sign: char| !sign.is_alphanumeric() && sign != '#');
-            words
-                .filter(|word| !word.is_empty())
-                .map(str::to_lowercase)
-                .collect()
-        };
+/// Returns the number of entries before a row of indices, e.g. 9 for `10 11 12`.
+pub(super) fn count_entries_before(index_row: &str) -> Option<u64> {
+    CountingRow::parse(index_row)?.count_unwritten_entries()
+}
 
-        let (mut before, mut numbers) = (words(label), words(rest));
-        before.extend(numbers.drain(..numbers.iter().position(|word| is_number(word))?));
-        let first = u64::from(numbers[0].parse::<u32>().ok()?);
+impl CountingRow {
+    /// Parses a row such as `1 2 3`, `index: 4 5 6` or `4 5 6 <- entry number`. Returns `None` if
+    /// the numbers don't count up, or if the words around them describe a server.
+    fn parse(row: &str) -> Option<Self> {
+        let (label, rest) = row.split_once([':', '=']).unwrap_or(("", row));
+        let (body, remark) = split_off_remark(rest);
+
+        // The title needs no colon, so it includes all words before the first number.
+        let mut title_words = split_lowercase_words(label);
+        let mut numbers = split_lowercase_words(body);
+        let first_number_position = numbers.iter().position(|word| is_number(word))?;
+        title_words.extend(numbers.drain(..first_number_position));
+
+        let first_number = u64::from(numbers[0].parse::<u32>().ok()?);
         let counts_up = numbers
             .iter()
-            .zip(first..)
-            .all(|(word, index)| word.parse() == Ok(index));
-
-        // Only a server has a number in its name, a role or a current term.
-        let after = words(remark);
-        let is_of_server = |word: &String| has_digit(word) || label::is_attribute(word);
-        if !counts_up || before.iter().chain(&after).any(is_of_server) {
+            .zip(first_number..)
+            .all(|(word, expected)| word.parse() == Ok(expected));
+        if !counts_up {
             return None;
         }
 
-        let is_named = LogRowLabel::of(label).is_some_and(|label| label.name.is_some());
-        let title = match &*before.concat() {
-            "index" | "indices" | "indexes" | "idx" | "logindex" => IndexRowTitle::OfIndices,
-            title if title.contains('#') || (!after.is_empty() && !is_named) => IndexRowTitle::OfIndices,
-            _ if !after.is_empty() => return None,
-            "" => IndexRowTitle::None,
-            _ if before.last().is_some_and(|word| word.chars().count() == 1) => IndexRowTitle::Letter,
-            _ => IndexRowTitle::Word,
-        };
+        // Only a server has a number in its name, a role or a current term.
+        let remark_words = split_lowercase_words(remark);
+        let describes_server = |word: &String| has_digit(word) || label::is_attribute(word);
+        if title_words.iter().chain(&remark_words).any(describes_server) {
+            return None;
+        }
+
+        let has_name = LogRowLabel::parse(label).is_some_and(|label| label.name.is_some());
+        let has_remark = !remark_words.is_empty();
         Some(Self {
-            first,
-            count: numbers.len(),
-            title,
+            first_number,
+            length: numbers.len(),
+            title: classify_title(&title_words, has_name, has_remark)?,
         })
     }
 
-    fn unwritten(&self) -> Option<u64> {
-        (1..=ENTRIES_MAX).contains(&self.first).then(|| self.first - 1)
+    /// Returns the number of entries before the first index, or `None` if it is out of range.
+    fn count_unwritten_entries(&self) -> Option<u64> {
+        if !(1..=ENTRIES_MAX).contains(&self.first_number) {
+            return None;
+        }
+        Some(self.first_number - 1)
     }
 
-    /// Decides by the other rows.
-    fn reading(
+    /// Decides whether this row is the indices or a log, by comparing it with the other rows.
+    fn interpret(
         &self,
-        others: &[TypedLogRow],
+        other_rows: &[TypedLogRow],
         is_pasted: bool,
     ) -> Result<IndexRowInterpretation, TypedLogsError> {
-        let names = || others.iter().filter_map(|row| row.name.as_deref());
-        let are_all_named = others.iter().all(|row| row.name.is_some() || row.leads);
-        let are_numbered = names().all(|name| number_in(name).is_some());
-        let is_word = |name: &str| {
-            !has_digit(name) && name.trim_matches(['(', ')']).chars().count() > 1 && !label::is_leader(name)
-        };
-        let lacks_first_server = are_numbered && names().all(|name| number_in(name) > Some(1));
-
-        // Indices span the longest log. As a log, the row would probably begin like another one.
-        let spans_logs = others.iter().all(|row| row.entries.len() <= self.count);
-        let begins_like = |row: &TypedLogRow, least: usize| {
-            let terms = row.entries.iter().map(|entry| entry.term).take(2);
-            row.entries.len() >= least && terms.zip(self.first..).all(|(term, own)| term == own)
-        };
-        let log_unless_alone = |least: usize| {
-            let is_alone = !others.iter().any(|row| begins_like(row, least));
-            if spans_logs && self.count >= TELLING && is_alone {
-                IndexRowInterpretation::ProbablyLog
-            } else {
-                IndexRowInterpretation::Log
-            }
-        };
-
         Ok(match self.title {
             IndexRowTitle::OfIndices => IndexRowInterpretation::Indices,
-            IndexRowTitle::Word
-                if !names().any(is_word) && ((spans_logs && self.count > 1) || self.first > 1) =>
-            {
-                IndexRowInterpretation::ProbablyIndices
-            }
-            IndexRowTitle::Word => log_unless_alone(2),
-            IndexRowTitle::Letter if are_numbered => log_unless_alone(2),
-            IndexRowTitle::Letter => IndexRowInterpretation::Log,
-
-            IndexRowTitle::None if are_all_named && lacks_first_server => IndexRowInterpretation::Log,
-            IndexRowTitle::None if are_all_named && is_pasted && (spans_logs || self.first == 1) => {
-                IndexRowInterpretation::Indices
-            }
-            IndexRowTitle::None if are_all_named && are_numbered && (spans_logs || self.first > 1) => {
-                IndexRowInterpretation::Indices
-            }
-            // Figure 7 has a log without a name above (a) to (f).
-            IndexRowTitle::None if are_all_named && spans_logs => {
-                if others.iter().any(|row| begins_like(row, 2)) {
-                    IndexRowInterpretation::ProbablyLog
-                } else {
+            IndexRowTitle::Word => {
+                // `slot:` stands out among `S1:` and `S2:`, but not among `Ada:` and `Bob:`.
+                let is_only_word_title = !row_names(other_rows).any(is_word_name);
+                let looks_like_indices =
+                    (self.spans_all_logs(other_rows) && self.length > 1) || self.first_number > 1;
+                if is_only_word_title && looks_like_indices {
                     IndexRowInterpretation::ProbablyIndices
+                } else {
+                    self.interpret_as_log(other_rows, 2)
                 }
             }
-            IndexRowTitle::None if is_pasted && self.first == 1 && self.count > TELLING => {
-                return Err(TypedLogsError::TwoReadings);
+            // Likewise, `i:` stands out among `S1:` and `S2:`, but not among `A:` and `B:`.
+            IndexRowTitle::Letter if are_all_names_numbered(other_rows) => {
+                self.interpret_as_log(other_rows, 2)
             }
-            IndexRowTitle::None => log_unless_alone(1),
+            IndexRowTitle::Letter => IndexRowInterpretation::Log,
+            IndexRowTitle::None => self.interpret_untitled(other_rows, is_pasted)?,
+        })
+    }
+
+    /// Decides whether a row without a title is the indices or a log. Fails if both are plausible.
+    fn interpret_untitled(
+        &self,
+        other_rows: &[TypedLogRow],
+        is_pasted: bool,
+    ) -> Result<IndexRowInterpretation, TypedLogsError> {
+        let are_others_named = other_rows.iter().all(|row| row.name.is_some() || row.leads);
+        if are_others_named
+            && let Some(interpretation) = self.interpret_above_named_rows(other_rows, is_pasted)
+        {
+            return Ok(interpretation);
+        }
+
+        if is_pasted && self.first_number == 1 && self.length > SUSPICIOUS_LENGTH {
+            return Err(TypedLogsError::TwoReadings);
+        }
+        Ok(self.interpret_as_log(other_rows, 1))
+    }
+
+    /// Interprets the only row without a name. Returns `None` if the names give no evidence.
+    fn interpret_above_named_rows(
+        &self,
+        named_rows: &[TypedLogRow],
+        is_pasted: bool,
+    ) -> Option<IndexRowInterpretation> {
+        // If the names begin at `S2`, this row is the log of S1.
+        let is_first_server_missing = row_names(named_rows).all(|name| number_in(name) > Some(1));
+        if is_first_server_missing {
+            return Some(IndexRowInterpretation::Log);
+        }
+
+        let spans_all_logs = self.spans_all_logs(named_rows);
+        let is_pasted_header = is_pasted && (spans_all_logs || self.first_number == 1);
+        let is_above_numbered_servers =
+            are_all_names_numbered(named_rows) && (spans_all_logs || self.first_number > 1);
+        if is_pasted_header || is_above_numbered_servers {
+            return Some(IndexRowInterpretation::Indices);
+        }
+        if !spans_all_logs {
+            return None;
+        }
+
+        // Figure 7 has a log without a name above the logs (a) to (f).
+        if self.starts_like_any_log(named_rows, 2) {
+            Some(IndexRowInterpretation::ProbablyLog)
+        } else {
+            Some(IndexRowInterpretation::ProbablyIndices)
+        }
+    }
+
+    /// Takes this row for a log, and decides whether the user needs a warning. A log would probably
+    /// start like another one that has at least `min_log_length` entries.
+    fn interpret_as_log(&self, other_rows: &[TypedLogRow], min_log_length: usize) -> IndexRowInterpretation {
+        let looks_like_indices = self.spans_all_logs(other_rows) && self.length >= SUSPICIOUS_LENGTH;
+        if looks_like_indices && !self.starts_like_any_log(other_rows, min_log_length) {
+            IndexRowInterpretation::ProbablyLog
+        } else {
+            IndexRowInterpretation::Log
+        }
+    }
+
+    /// True if this row is at least as long as each log, as a row of indices would be.
+    fn spans_all_logs(&self, logs: &[TypedLogRow]) -> bool {
+        logs.iter().all(|log| log.entries.len() <= self.length)
+    }
+
+    /// True if a log with at least `min_log_length` entries starts with this row's numbers. Only
+    /// the first two terms are compared.
+    fn starts_like_any_log(&self, logs: &[TypedLogRow], min_log_length: usize) -> bool {
+        logs.iter().any(|log| {
+            let first_terms = log.entries.iter().map(|entry| entry.term).take(2);
+            log.entries.len() >= min_log_length
+                && first_terms
+                    .zip(self.first_number..)
+                    .all(|(term, number)| term == number)
         })
     }
 }
 
+/// Splits `4 5 6 <- entry number` before the remark. A remark must follow a number, so the `#` in
+/// `# 1 2 3` doesn't start one.
+fn split_off_remark(text: &str) -> (&str, &str) {
+    match text.find(['<', '←', '#', '(']) {
+        Some(offset) if has_digit(&text[..offset]) => text.split_at(offset),
+        Some(_) | None => (text, ""),
+    }
+}
+
+/// Returns the words of a text in lowercase, without any punctuation except `#`.
+fn split_lowercase_words(text: &str) -> Vec<String> {
+    text.split(|character: char| !character.is_alphanumeric() && character != '#')
+        .filter(|word| !word.is_empty())
+        .map(str::to_lowercase)
+        .collect()
+}
+
+/// Classifies the words before the numbers of a row. Returns `None` if the row must be a log,
+/// because it has both a name and a remark.
+fn classify_title(title_words: &[String], has_name: bool, has_remark: bool) -> Option<IndexRowTitle> {
+    let title = title_words.concat();
+    let is_index_word = ["index", "indices", "indexes", "idx", "logindex"].contains(&title.as_str());
+    if is_index_word || title.contains('#') || (has_remark && !has_name) {
+        return Some(IndexRowTitle::OfIndices);
+    }
+    if has_remark {
+        return None;
+    }
+
+    Some(match title_words.last() {
+        None => IndexRowTitle::None,
+        Some(word) if word.chars().count() == 1 => IndexRowTitle::Letter,
+        Some(_) => IndexRowTitle::Word,
+    })
+}
+
+fn row_names(rows: &[TypedLogRow]) -> impl Iterator<Item = &str> {
+    rows.iter().filter_map(|row| row.name.as_deref())
+}
+
+/// True if each name is like `S2` or `node2`. Rows without a name are ignored.
+fn are_all_names_numbered(rows: &[TypedLogRow]) -> bool {
+    row_names(rows).all(|name| number_in(name).is_some())
+}
+
+/// True for a name such as `Ada`, but not for `S1`, `(a)` or `Leader`.
+fn is_word_name(name: &str) -> bool {
+    let has_several_letters = name.trim_matches(['(', ')']).chars().count() > 1;
+    has_several_letters && !has_digit(name) && !label::is_leader(name)
+}
+
 fn has_digit(text: &str) -> bool {
-    text.contains(|sign: char| sign.is_ascii_digit())
+    text.contains(|character: char| character.is_ascii_digit())
 }

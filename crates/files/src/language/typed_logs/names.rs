@@ -1,4 +1,4 @@
-//! The names of rows, and the names that their servers get in a run.
+//! Converts the names of rows into the names that their servers have in a run.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
@@ -9,36 +9,47 @@ use super::pieces::is_number;
 use crate::language::{LEADER, number_of_node};
 
 impl LogTableLabels {
-    /// True if a name also means a server without own names, as `S1`, `1` and `leader` do.
+    /// True if a custom name, such as `S1`, `1` or `leader`, is also a usual way to name a server.
     pub(crate) fn hide_usual_names(&self) -> bool {
-        let mut own = self.names.custom_names();
-        own.any(|(_, name)| name == LEADER || number_of_node(name).is_some())
+        let mut custom_names = self.names.custom_names();
+        custom_names.any(|(_, name)| name == LEADER || number_of_node(name).is_some())
     }
 
-    /// Returns the names for the sentences and the pictures of a run.
+    /// Returns the server names to display in the texts and pictures of a run.
     pub fn shown_names(&self) -> ServerNames {
         shown_names(&self.names)
     }
 }
 
-/// Returns typed names as a run shows them.
-///
-/// A number would read as an index or a term, so `7` becomes `S7`. `a` would read as a word, so it becomes
-/// `(a)`, as in Figure 7 of the paper. A row named `Leader` may not lead for long, so it gets its usual name.
-pub(crate) fn shown_names(typed: &ServerNames) -> ServerNames {
-    let shown = |(id, name): (NodeId, &str)| match name {
-        _ if is_number(name) => format!("S{name}"),
-        _ if matches!(name.as_bytes(), [b'a'..=b'z']) => format!("({name})"),
-        _ if is_attribute(name) && name.len() > 2 => id.to_string(),
-        _ => name.to_owned(),
-    };
+/// Converts the names that a user typed into names that are unambiguous in the texts of a run.
+pub(crate) fn shown_names(typed_names: &ServerNames) -> ServerNames {
+    let display_names: Vec<String> = typed_names
+        .all()
+        .map(|(id, name)| to_display_name(id, name))
+        .collect();
 
-    // If two names have become equal, all stay as they were typed.
-    let names: Vec<String> = typed.all().map(shown).collect();
-    ServerNames::try_from(names).unwrap_or_else(|_| typed.clone())
+    // If two names have become equal, all names stay as they were typed.
+    ServerNames::try_from(display_names).unwrap_or_else(|_| typed_names.clone())
 }
 
-/// Returns the 2 of `S2`, `node2` and `2`.
+/// Returns e.g. `S7` for the typed name `7`, and `(a)` for `a`.
+fn to_display_name(id: NodeId, typed_name: &str) -> String {
+    if is_number(typed_name) {
+        // A number would read as an index or a term.
+        format!("S{typed_name}")
+    } else if matches!(typed_name.as_bytes(), [b'a'..=b'z']) {
+        // A letter would read as a word. Figure 7 of the paper also puts its letters in brackets.
+        format!("({typed_name})")
+    } else if is_attribute(typed_name) && typed_name.len() > 2 {
+        // A server named `Leader` may not lead for long, so it gets its usual name. Short names
+        // such as `C1` stay.
+        id.to_string()
+    } else {
+        typed_name.to_owned()
+    }
+}
+
+/// Parses the number in a server name: 2 for `S2`, `node2` and `2`.
 pub(crate) fn number_in(name: &str) -> Option<u64> {
     name.trim_start_matches(char::is_alphabetic).parse().ok()
 }

@@ -1,6 +1,6 @@
-//! Notices pasted rows that begin with the numbers of their servers. Those look like terms.
+//! Detects pasted rows that begin with server numbers, which would be misread as terms.
 //!
-//! The logs of a cluster nearly always begin with the same term, and the numbers of its servers never do.
+//! The logs of a cluster nearly always begin with the same term, but server numbers all differ.
 
 use std::collections::BTreeSet;
 
@@ -9,97 +9,133 @@ use raft_simulator::playground::NODES_MAX;
 use super::label::{self, ServerAttributeToken, is_attribute};
 use super::{LogNotationAmbiguity, TypedLogsError, rows};
 
-/// The numbers in a line that has no name.
-struct UnnamedLogRowNumbers {
-    /// At least one.
-    all: Vec<u64>,
-    /// True for a row of indices, and for one that begins with `leader`. Neither needs a server's number.
+/// The numbers in a row that has no name.
+struct UnnamedRow {
+    /// Never empty.
+    numbers: Vec<u64>,
+    /// True for a row of indices, and for a row that begins with `leader`. Neither needs a server
+    /// number.
     may_be_header: bool,
-    /// True if bars or tabs separate its words, as in a table.
+    /// True if bars or tabs separate the words, as in a table.
     has_cells: bool,
 }
 
-/// Refuses a first column that probably has the servers, and doubts one that may have them.
-pub(super) fn check(text: &str) -> Result<Option<LogNotationAmbiguity>, TypedLogsError> {
-    // Within several lines, `;` can be the separator of a spreadsheet.
-    let separators: &[char] = if rows::is_pasted(text) { &[] } else { &['/', ';'] };
-    let lines = rows::lines(text).flat_map(|line| line.split(separators));
-    let lines: Vec<UnnamedLogRowNumbers> = lines.filter_map(UnnamedLogRowNumbers::of).collect();
+/// Checks whether the first column holds server numbers instead of terms.
+///
+/// Returns an error if it probably does, and an ambiguity to warn about if it might.
+pub(super) fn check_first_column(text: &str) -> Result<Option<LogNotationAmbiguity>, TypedLogsError> {
+    let is_pasted = rows::is_pasted(text);
+    let unnamed_rows = parse_unnamed_rows(text, is_pasted);
+    let rows = skip_header(&unnamed_rows);
 
-    let rows = match &lines[..] {
-        [first, rest @ ..] if first.may_be_header && rest.len() > 1 && !counts_servers(&lines) => rest,
-        all => all,
-    };
-    let has_logs = rows.iter().any(|row| row.all.len() > 1);
-    if !has_logs || !(2..=NODES_MAX).contains(&(rows.len() as u64)) || first_column(rows).len() < rows.len() {
+    // Server numbers are all different, and at least one has a log after it.
+    let has_logs = rows.iter().any(|row| row.numbers.len() > 1);
+    let is_cluster_size = (2..=NODES_MAX).contains(&(rows.len() as u64));
+    let are_first_numbers_distinct = distinct_first_numbers(rows).len() == rows.len();
+    if !has_logs || !is_cluster_size || !are_first_numbers_distinct {
         return Ok(None);
     }
 
-    // Two logs that can't occur together are a common exercise, so they need more evidence.
+    let is_numbered = are_numbered_from_one(rows);
     let is_table = rows.iter().all(|row| row.has_cells);
-    let has_falling_term = rows.iter().any(|row| !row.all.is_sorted());
-    let are_servers = match (counts_servers(rows), rows.len()) {
-        (true, 2) => is_table || has_falling_term,
-        (true, _) => is_table || has_falling_term || breaks_log_matching(rows),
-        (false, 2) => is_table && has_falling_term,
-        (false, _) => has_falling_term,
-    };
+    let has_falling_term = rows.iter().any(|row| !row.numbers.is_sorted());
 
-    // One line is our own notation, in which people also ask about logs that can't occur.
-    if !rows::is_pasted(text) && !is_table {
-        let is_doubtful = counts_servers(rows) && rows.len() > 2 && has_falling_term;
+    // A single line is our native notation, in which users also ask about impossible logs. So it is
+    // never rejected.
+    if !is_pasted && !is_table {
+        let is_doubtful = is_numbered && rows.len() > 2 && has_falling_term;
         return Ok(is_doubtful.then_some(LogNotationAmbiguity::ReadAsTerms));
     }
-    if are_servers {
+
+    // Two logs that can't occur together are a common exercise, so two rows need more evidence.
+    let are_server_numbers = match rows.len() {
+        2 if is_numbered => is_table || has_falling_term,
+        2 => is_table && has_falling_term,
+        _ if is_numbered => is_table || has_falling_term || breaks_log_matching(rows),
+        _ => has_falling_term,
+    };
+    if are_server_numbers {
         return Err(TypedLogsError::NumberedRows);
     }
-    Ok(counts_servers(rows).then_some(LogNotationAmbiguity::ReadAsTerms))
+    Ok(is_numbered.then_some(LogNotationAmbiguity::ReadAsTerms))
 }
 
-fn first_column(rows: &[UnnamedLogRowNumbers]) -> BTreeSet<u64> {
-    rows.iter().map(|row| row.all[0]).collect()
+/// Returns the rows of a text that begin with a number and have no name.
+fn parse_unnamed_rows(text: &str, is_pasted: bool) -> Vec<UnnamedRow> {
+    // In pasted lines, `;` can separate the cells of a spreadsheet, so it doesn't end a row.
+    let row_separators: &[char] = if is_pasted { &[] } else { &['/', ';'] };
+    let row_texts = rows::content_lines(text).flat_map(|line| line.split(row_separators));
+    row_texts.filter_map(UnnamedRow::parse).collect()
+}
+
+/// Drops the first row if it may be a header, unless it fits into the numbering of the other rows.
+fn skip_header(rows: &[UnnamedRow]) -> &[UnnamedRow] {
+    match rows {
+        [first, rest @ ..] if first.may_be_header && rest.len() > 1 && !are_numbered_from_one(rows) => rest,
+        _ => rows,
+    }
+}
+
+fn distinct_first_numbers(rows: &[UnnamedRow]) -> BTreeSet<u64> {
+    rows.iter().map(|row| row.numbers[0]).collect()
 }
 
 /// True if the rows begin with 1, 2, 3 and so on, in any order.
-fn counts_servers(rows: &[UnnamedLogRowNumbers]) -> bool {
-    first_column(rows).into_iter().eq(1..=rows.len() as u64)
+fn are_numbered_from_one(rows: &[UnnamedRow]) -> bool {
+    distinct_first_numbers(rows).into_iter().eq(1..=rows.len() as u64)
 }
 
-/// Logs that begin differently never have the same term at the same index (§5.3).
-fn breaks_log_matching(rows: &[UnnamedLogRowNumbers]) -> bool {
-    let entries = || rows.iter().flat_map(|row| row.all.iter().enumerate());
-    entries().collect::<BTreeSet<_>>().len() < entries().count()
+/// True if two rows have the same term at the same index. The rows must all begin with different
+/// numbers, so as logs they would violate Log Matching (§5.3).
+fn breaks_log_matching(rows: &[UnnamedRow]) -> bool {
+    let entries: Vec<(usize, &u64)> = rows
+        .iter()
+        .flat_map(|row| row.numbers.iter().enumerate())
+        .collect();
+    let distinct_entries: BTreeSet<_> = entries.iter().collect();
+    distinct_entries.len() < entries.len()
 }
 
-impl UnnamedLogRowNumbers {
-    fn of(line: &str) -> Option<Self> {
-        if label::name_in(line).is_some() {
+impl UnnamedRow {
+    /// Parses a row such as `| 2 | 1 | 1 |`. Returns `None` if it has a name, or if its first word
+    /// after any attributes is not a number.
+    fn parse(line: &str) -> Option<Self> {
+        if label::parse_row_name(line).is_some() {
             return None;
         }
 
-        let is_gap = |sign: char| sign.is_whitespace() || "|,;()[]{}.*".contains(sign);
-        let words: Vec<&str> = line.split(is_gap).filter(|word| !word.is_empty()).collect();
-        let first = words.iter().position(|word| !is_attribute(word))?;
+        let is_separator = |character: char| character.is_whitespace() || "|,;()[]{}.*".contains(character);
+        let words: Vec<&str> = line.split(is_separator).filter(|word| !word.is_empty()).collect();
+        let first_position = words.iter().position(|word| !is_attribute(word))?;
+        let mut numbers: Vec<u64> = vec![words[first_position].parse().ok()?];
 
-        // An entry can have a command, as in `1:add`. A word such as `commit` ends the log.
-        let log = words[first + 1..]
-            .iter()
-            .take_while(|word| !is_attribute(word) || is_role(word));
-        let mut all: Vec<u64> = vec![words[first].parse().ok()?];
-        all.extend(log.filter_map(|word| word.split(':').next()?.parse::<u64>().ok()));
+        for &word in &words[first_position + 1..] {
+            // A word such as `commit` ends the log.
+            if is_attribute(word) && !is_role(word) {
+                break;
+            }
+            // An entry can have a command, as in `1:add`.
+            let term = word.split_once(':').map_or(word, |(term, _command)| term);
+            if let Ok(term) = term.parse() {
+                numbers.push(term);
+            }
+        }
 
-        let counts_up = all.windows(2).all(|pair| pair[0].checked_add(1) == Some(pair[1]));
+        let counts_up = numbers
+            .windows(2)
+            .all(|pair| pair[0].checked_add(1) == Some(pair[1]));
         Some(Self {
-            all,
+            numbers,
             may_be_header: counts_up || label::is_leader(words[0]),
             has_cells: line.contains(['|', '\t']),
         })
     }
 }
 
+/// True for `leader`, `follower`, `down` and `crashed`.
 fn is_role(word: &str) -> bool {
     matches!(
-        ServerAttributeToken::of(word),
+        ServerAttributeToken::parse(word),
         Some(ServerAttributeToken::Leader | ServerAttributeToken::Follower | ServerAttributeToken::Down)
     )
 }

@@ -2,52 +2,73 @@ use proptest::prelude::*;
 
 use super::*;
 
-/// Writes what was read, with all entries and names.
-fn read(text: &str) -> String {
+/// Parses logs, and formats them with all names, entries and ambiguities. Returns e.g.
+/// `S1: 1 2<add> / S2: 1 (ReadAsLog)`, or the error message.
+fn parse_and_format(text: &str) -> String {
     let logs: TypedLogs = match text.parse() {
         Ok(logs) => logs,
         Err(error) => return error.to_string(),
     };
-    let row = |(row, id): (&TypedLogRow, u64)| {
-        let entries = row.entries.iter().map(|entry| match &entry.command {
+
+    let mut rows = Vec::new();
+    for (row, id) in logs.rows.iter().zip(1_u64..) {
+        let label = logs.labels.names.replace_usual_names(&format!("S{id}:"));
+        rows.push(format_row(label, row));
+    }
+
+    let mut parts = vec![rows.join(" / ")];
+    for ambiguity in &logs.ambiguities {
+        parts.push(format!(" ({ambiguity:?})"));
+    }
+    parts.concat()
+}
+
+/// Returns e.g. `S1: 1 2<add> t3 c1 leader`.
+fn format_row(label: String, row: &TypedLogRow) -> String {
+    let mut words = vec![label];
+    for entry in &row.entries {
+        words.push(match &entry.command {
             Some(command) => format!("{}<{command}>", entry.term),
             None => entry.term.to_string(),
         });
-        let words = [logs.labels.names.replace_usual_names(&format!("S{id}:"))]
-            .into_iter()
-            .chain(entries)
-            .chain(row.term.map(|term| format!("t{term}")))
-            .chain(row.commit.map(|commit| format!("c{commit}")))
-            .chain(row.leads.then(|| "leader".to_owned()));
-        words.collect::<Vec<_>>().join(" ")
-    };
+    }
 
-    let rows: Vec<String> = logs.rows.iter().zip(1..).map(row).collect();
-    let doubts = logs.ambiguities.iter().map(|doubt| format!(" ({doubt:?})"));
-    [rows.join(" / ")].into_iter().chain(doubts).collect()
+    if let Some(term) = row.term {
+        words.push(format!("t{term}"));
+    }
+    if let Some(commit) = row.commit {
+        words.push(format!("c{commit}"));
+    }
+    if row.leads {
+        words.push("leader".to_owned());
+    }
+    words.join(" ")
 }
 
 #[test]
 fn indices_are_found_by_the_shape_of_the_rows() {
-    let whole = "S1: 1 1 2 / S2: 1";
-    let late = "S1: 1 1 1 3 / S2: 1 1 1 3 3 4";
+    let from_index_1 = "S1: 1 1 2 / S2: 1";
+    let from_index_4 = "S1: 1 1 1 3 / S2: 1 1 1 3 3 4";
     for (text, expected) in [
-        ("index: 1 2 3 / 1 1 2 / 1", whole),
-        ("1 1 2 / 1 / index: 1 2 3", whole),
-        ("1 2 3 / S1: 1 1 2 / S2: 1", whole),
-        ("# 1 2 3\n1 1 2\n1", whole),
+        ("index: 1 2 3 / 1 1 2 / 1", from_index_1),
+        ("1 1 2 / 1 / index: 1 2 3", from_index_1),
+        ("1 2 3 / S1: 1 1 2 / S2: 1", from_index_1),
+        ("# 1 2 3\n1 1 2\n1", from_index_1),
         (
             "| | 1 | 2 | 3 |\n|---|---|---|---|\n| S1 | 1 | 1 | 2 |\n| S2 | 1 | | |",
-            whole,
+            from_index_1,
         ),
-        ("```\n- S1: 1 1 2\n- S2: 1\n```", whole),
-        ("    4 5 6  <- log entry #\nS1:  3\nS2:  3  3  4", late),
-        ("4 5 6 / S1: 3 / S2: 3 3 4", late),
-        ("index 4 / 3 / 3 3 4", late),
-        ("slot: 1 2 3 / 1 1 2 / 1", &format!("{whole} (ReadAsIndices)")),
+        ("```\n- S1: 1 1 2\n- S2: 1\n```", from_index_1),
+        ("    4 5 6  <- log entry #\nS1:  3\nS2:  3  3  4", from_index_4),
+        ("4 5 6 / S1: 3 / S2: 3 3 4", from_index_4),
+        ("index 4 / 3 / 3 3 4", from_index_4),
+        (
+            "slot: 1 2 3 / 1 1 2 / 1",
+            &format!("{from_index_1} (ReadAsIndices)"),
+        ),
         (
             "Position 4 5 6\nS1 3\nS2 3 3 4",
-            &format!("{late} (ReadAsIndices)"),
+            &format!("{from_index_4} (ReadAsIndices)"),
         ),
         ("1 2 3 / 1 2 / 1", "S1: 1 2 3 / S2: 1 2 / S3: 1"),
         ("1 2 3 / (a) 1 2", "S1: 1 2 3 / (a): 1 2 (ReadAsLog)"),
@@ -59,7 +80,7 @@ fn indices_are_found_by_the_shape_of_the_rows() {
         ("slot: 1 2 3 / Ada: 1 1 2", "slot: 1 2 3 / Ada: 1 1 2 (ReadAsLog)"),
         ("4 5 6 / 3 / 3 3 4", "S1: 4 5 6 / S2: 3 / S3: 3 3 4 (ReadAsLog)"),
     ] {
-        assert_eq!(read(text), expected, "{text}");
+        assert_eq!(parse_and_format(text), expected, "{text}");
     }
 }
 
@@ -77,17 +98,23 @@ fn entries_can_have_commands() {
         "1(x=3) 2(add) / 1(x=3)",
         "S1: 1:x=3 2:add S2: 1:x=3",
     ] {
-        assert_eq!(read(text), expected, "{text}");
+        assert_eq!(parse_and_format(text), expected, "{text}");
     }
-    assert_eq!(read("1 1:put(k,v) / 1"), "S1: 1 1<put(k,v)> / S2: 1");
-    assert_eq!(read("1:C1 1:T2 c1 / 1:\"7\""), "S1: 1<C1> 1<T2> c1 / S2: 1<7>");
-    assert_eq!(read("A: 1:100 1:101 / B: 1"), "A: 1<100> 1<101> / B: 1<100>");
-    assert_eq!(read("(1, set x 3) / -"), "S1: 1<set x 3> / S2:");
+    assert_eq!(parse_and_format("1 1:put(k,v) / 1"), "S1: 1 1<put(k,v)> / S2: 1");
+    assert_eq!(
+        parse_and_format("1:C1 1:T2 c1 / 1:\"7\""),
+        "S1: 1<C1> 1<T2> c1 / S2: 1<7>"
+    );
+    assert_eq!(
+        parse_and_format("A: 1:100 1:101 / B: 1"),
+        "A: 1<100> 1<101> / B: 1<100>"
+    );
+    assert_eq!(parse_and_format("(1, set x 3) / -"), "S1: 1<set x 3> / S2:");
 }
 
 #[test]
 fn entries_can_have_indices() {
-    for entry in [
+    for template in [
         "[I:tT]",
         "I:tT",
         "I:termT",
@@ -101,21 +128,23 @@ fn entries_can_have_indices() {
         "{index: I, term: T}",
         "(term T, index I)",
     ] {
-        let entry = |index: &str, term| entry.replace('I', index).replace('T', term);
-        let (first, second, other) = (entry("1", "1"), entry("2", "1"), entry("2", "3"));
+        let entry = |index: &str, term| template.replace('I', index).replace('T', term);
+        let first = entry("1", "1");
+        let second = entry("2", "1");
+        let conflicting = entry("2", "3");
         for (text, expected) in [
             (
-                format!("{first} {second} / {first} / {first} {other} t4 c1"),
+                format!("{first} {second} / {first} / {first} {conflicting} t4 c1"),
                 "S1: 1 1 / S2: 1 / S3: 1 3 t4 c1",
             ),
-            (format!("{first} {other}"), "S1: 1 3"),
-            (format!("A: [{first}, {other}]\nB: -"), "A: 1 3 / B:"),
+            (format!("{first} {conflicting}"), "S1: 1 3"),
+            (format!("A: [{first}, {conflicting}]\nB: -"), "A: 1 3 / B:"),
             (
-                format!("A: {other} {} / B: {other}", entry("3", "3")),
+                format!("A: {conflicting} {} / B: {conflicting}", entry("3", "3")),
                 "A: 1 3 3 / B: 1 3",
             ),
         ] {
-            assert_eq!(read(&text), expected, "{text}");
+            assert_eq!(parse_and_format(&text), expected, "{text}");
         }
         assert_eq!(terms_of_log(&format!("{first} {second}")), Some(vec![1, 1]));
     }
@@ -130,7 +159,7 @@ fn entries_can_have_indices() {
         ("1(t2) / [1 t3]", "S1: 1 t2 / S2: 1 t3"),
         ("1:\"t2\" / 1", "S1: 1<t2> / S2: 1<t2>"),
     ] {
-        assert_eq!(read(text), expected, "{text}");
+        assert_eq!(parse_and_format(text), expected, "{text}");
     }
 }
 
@@ -157,13 +186,13 @@ fn names_and_roles_can_stand_before_a_log() {
         ("1 2(leader) / 1 term = 2", "S1: 1 2 t2 leader / S2: 1 t2"),
         ("Leader: 1 1 / F: 1", "Leader: 1 1 / F: 1 (LeaderIsOnlyAName)"),
     ] {
-        assert_eq!(read(text), expected, "{text}");
+        assert_eq!(parse_and_format(text), expected, "{text}");
     }
 }
 
 #[test]
 fn typos_and_limits_are_refused() {
-    let long = format!("index: 200 / 1 1 / 1:{}", "x".repeat(101));
+    let oversized = format!("index: 200 / 1 1 / 1:{}", "x".repeat(101));
     for (text, error) in [
         ("1 2 lader / 1 / 1", "S1: `lader` must be a number"),
         ("A: 1 / B: 1 1 votedFor=A", "B: `votedFor=A` must be a number"),
@@ -188,10 +217,14 @@ fn typos_and_limits_are_refused() {
         ("[t1] / [t2]", "Write entries without t"),
         ("index: 201 / 1", "begins at 201"),
         ("| S1 | 1 | | 2 |\n| S2 | 1 |", "no gaps"),
-        (&long, "up to 200 entries"),
-        (&long.replace("200", "1"), "up to 100 characters"),
+        (&oversized, "up to 200 entries"),
+        (&oversized.replace("200", "1"), "up to 100 characters"),
     ] {
-        assert!(read(text).contains(error), "{text}: {}", read(text));
+        assert!(
+            parse_and_format(text).contains(error),
+            "{text}: {}",
+            parse_and_format(text)
+        );
     }
 }
 
@@ -216,7 +249,11 @@ fn rows_that_begin_with_the_numbers_of_servers_are_refused() {
         "1 [1, 1, 2]\n2 [1]",
         "leader 1 1 2\nfollower 1 1 1\nfollower 2 1",
     ] {
-        assert!(read(text).contains("`S1: 1 1 2`"), "{text}: {}", read(text));
+        assert!(
+            parse_and_format(text).contains("`S1: 1 1 2`"),
+            "{text}: {}",
+            parse_and_format(text)
+        );
     }
 
     for (text, expected) in [
@@ -230,14 +267,14 @@ fn rows_that_begin_with_the_numbers_of_servers_are_refused() {
         ("1 1\n2 2\n3 3", "S1: 1 1 / S2: 2 2 / S3: 3 3 (ReadAsTerms)"),
         ("1 3\n2 3", "S1: 1 3 / S2: 2 3 (ReadAsTerms)"),
     ] {
-        assert_eq!(read(text), expected, "{text}");
+        assert_eq!(parse_and_format(text), expected, "{text}");
     }
 }
 
 #[test]
-fn the_word_for_plain_figure_2_can_stand_first_or_last() {
+fn figure_2_keyword_is_accepted_at_start_or_end() {
     for text in ["figure-2 1 1 / 1", "figure-2\n1 1\n1", "1 1 / 1 / figure-2"] {
-        assert_eq!(read(text), "S1: 1 1 / S2: 1");
+        assert_eq!(parse_and_format(text), "S1: 1 1 / S2: 1");
         assert!(text.parse::<TypedLogs>().unwrap().is_figure_2);
     }
 }
@@ -263,10 +300,10 @@ fn names_on_the_screen_are_no_wider_than_the_usual_ones() {
 
 proptest! {
     #[test]
-    fn any_text_is_read_or_refused(text in r"([0-3 ,:=/|()\[\]@#\n←é-]|S1|t2|leader|index|x){0,24}") {
-        if let Ok(board) = text.parse::<TypedLogs>() {
-            prop_assert!((1..=25).contains(&board.rows.len()));
-            prop_assert!(board.rows.iter().flat_map(|row| &row.entries).all(|entry| entry.term > 0));
+    fn arbitrary_text_yields_valid_logs_or_an_error(text in r"([0-3 ,:=/|()\[\]@#\n←é-]|S1|t2|leader|index|x){0,24}") {
+        if let Ok(logs) = text.parse::<TypedLogs>() {
+            prop_assert!((1..=25).contains(&logs.rows.len()));
+            prop_assert!(logs.rows.iter().flat_map(|row| &row.entries).all(|entry| entry.term > 0));
         }
     }
 }
