@@ -32,7 +32,7 @@ use crate::cluster::story::Step;
 use crate::state::opening::Opening;
 use crate::state::view::View;
 
-/// The user's activity.
+/// What the user is doing. It decides which note comes next, and who controls the cluster.
 pub(crate) enum UserActivity {
     Free(Box<FreePlay>),
     Task(Box<TaskActivity>),
@@ -49,7 +49,7 @@ impl Default for UserActivity {
 }
 
 impl UserActivity {
-    /// Returns its name for a page.
+    /// Returns the name by which the web page identifies the activity, e.g. `lecture`.
     pub(crate) const fn kind(&self) -> &'static str {
         match self {
             Self::Free(_) => "free",
@@ -61,7 +61,7 @@ impl UserActivity {
         }
     }
 
-    /// Returns the lecture that `PgDn` continues.
+    /// Returns the lecture that is running, or the one that free play or a story has interrupted.
     pub(crate) fn lecture(&self) -> Option<&LectureActivity> {
         match self {
             Self::Free(free) => free.lecture.as_deref(),
@@ -71,10 +71,11 @@ impl UserActivity {
         }
     }
 
-    /// Returns the time until it must look at a file again.
+    /// Returns the time until the lesson file must be polled for edits, or `None` if no file is
+    /// watched.
     pub(crate) fn rests_for(&self) -> Option<Duration> {
         match self {
-            Self::Lecture(lecture) => lecture.rests_for(),
+            Self::Lecture(lecture) => lecture.time_until_file_poll(),
             Self::Free(_) | Self::Task(_) | Self::Course(_) | Self::Quiz(_) | Self::Story(_) => None,
         }
     }
@@ -87,10 +88,13 @@ impl UserActivity {
         }
     }
 
-    /// Returns the way back to the current position of a script.
+    /// Returns the request that reopens the lecture, course, quiz or story at its current position.
     pub(crate) fn position(&self) -> Option<Opening> {
+        if let Some(lecture) = self.lecture() {
+            return Some(lecture.position());
+        }
+
         match self {
-            _ if self.lecture().is_some() => self.lecture().map(LectureActivity::position),
             Self::Free(_) | Self::Lecture(_) | Self::Task(_) => None,
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => Some(course.position()),
         }
@@ -107,7 +111,8 @@ impl UserActivity {
         }
     }
 
-    /// Returns an error while the user must find answers alone.
+    /// Refuses "Can this happen?" while the user must find the answer without help: during a task,
+    /// or while a question is open.
     pub(crate) fn check_may_ask(&self, view: &View) -> Result<(), String> {
         match self {
             Self::Task(_) => Err("This is off during a task".to_owned()),
@@ -116,7 +121,7 @@ impl UserActivity {
         }
     }
 
-    /// Must be called before another cluster is shown.
+    /// Stops playing the current note. Must be called before another cluster is shown.
     pub(crate) fn interrupt(&mut self) {
         match self {
             Self::Free(_) | Self::Task(_) => {}
@@ -128,33 +133,41 @@ impl UserActivity {
     /// Goes to the next or the previous note.
     pub(crate) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         if let Self::Free(free) = self
-            && free.lecture.is_some()
-            && !(step == Step::Forward && free.has_more_of_answer(cx.view))
+            && free.should_resume_lecture(cx.view, step)
         {
-            if let Err(sentence) = cx.keep_before_opening() {
-                return cx.complain(sentence);
+            // The lecture replaces the user's cluster, so that cluster must be saved first.
+            if let Err(error) = cx.keep_before_opening() {
+                cx.complain(error);
+                return;
             }
             *self = free.lecture.take().map(Self::Lecture).unwrap_or_default();
         }
+
         match self {
-            Self::Free(free) => notes::turn(&mut free.guide, cx, step),
-            Self::Task(task) => notes::turn(&mut task.guide, cx, step),
-            Self::Lecture(lecture) => lecture.turn(cx, step),
+            Self::Free(free) => notes::turn_note(&mut free.guide, cx, step),
+            Self::Task(task) => notes::turn_note(&mut task.guide, cx, step),
+            Self::Lecture(lecture) => lecture.turn_slide(cx, step),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.turn(cx, step),
         }
     }
 
-    /// Must be called after each action, and after each tick with its wall time.
-    pub(crate) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
+    /// Updates the activity's notes, panels and timers. Must be called after each tick with the
+    /// tick's `wall_time`, and after each user action with `None`.
+    pub(crate) fn follow<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        wall_time: Option<Duration>,
+    ) {
         match self {
-            Self::Free(free) => free.follow(cx, wall),
-            Self::Task(task) => task.follow(cx, wall),
-            Self::Lecture(lecture) => lecture.follow(cx, wall),
+            Self::Free(free) => free.update(cx, wall_time),
+            Self::Task(task) => task.update(cx, wall_time),
+            Self::Lecture(lecture) => lecture.update(cx, wall_time),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.follow(cx),
         }
     }
 
-    /// Handles why the cluster's time has stopped. Returns false if the screen must do so.
+    /// Lets the activity react to the reason why a tick stopped, such as a violation. Returns false
+    /// if the activity leaves that to the application.
     pub(crate) fn handles<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
         match self {
             Self::Free(_) | Self::Task(_) => false,
@@ -163,20 +176,21 @@ impl UserActivity {
         }
     }
 
-    /// Must be called after the cluster's time has passed.
+    /// Moves on if the current note's condition or goal is met. Must be called after the cluster's
+    /// time has advanced.
     pub(crate) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) {
-        let is_met = ticked == Ticked::Goal;
+        let is_goal_met = ticked == Ticked::Goal;
         match self {
-            Self::Free(free) => free.follow_notes(cx, true),
-            Self::Task(task) => notes::follow(&mut task.guide, cx, true),
-            Self::Lecture(lecture) => lecture.has_run(cx, is_met),
+            Self::Free(free) => free.advance_notes(cx, true),
+            Self::Task(task) => notes::advance_if_condition_met(&mut task.guide, cx, true),
+            Self::Lecture(lecture) => lecture.finish_slide_if_over(cx, is_goal_met),
             Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
-                course.playback.has_run(cx, is_met);
+                course.playback.finish_note_if_over(cx, is_goal_met);
             }
         }
     }
 
-    /// Returns the guide of the notes, if the user decides what happens in them.
+    /// Returns the guide that tracks the conditions of the notes. Scripted activities have none.
     pub(crate) fn guide(&mut self) -> Option<&mut Guide> {
         match self {
             Self::Free(free) => Some(&mut free.guide),
@@ -185,7 +199,7 @@ impl UserActivity {
         }
     }
 
-    /// Must be called whenever the cluster has changed.
+    /// Passes the cluster's state to the guide. Must be called whenever the cluster has changed.
     pub(crate) fn look(&mut self, cluster: &raft_simulator::playground::ClusterView) {
         if let Some(guide) = self.guide() {
             guide.look(cluster);

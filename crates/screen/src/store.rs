@@ -1,7 +1,7 @@
 //! Saving and opening clusters.
 //!
-//! The application sees only the traits in `files`. A [`Desk`](simulated::Desk) implements them for simulated
-//! clusters, and leaves the bytes to the [`Store`](simulated::Store) of its host.
+//! The application sees only the traits in `files`. A [`Desk`](simulated::Desk) implements them for
+//! simulated clusters, and leaves reading and writing to the host's [`Store`](simulated::Store).
 
 pub(crate) mod autosaver;
 pub(crate) mod begin;
@@ -17,7 +17,7 @@ pub mod open;
 mod preview;
 pub mod simulated;
 
-/// The released paths of the interface to files.
+/// Re-exports the file interface under its released paths.
 pub mod library {
     pub use super::files::Repeat;
     pub use super::host::{Overwrite, Refusal};

@@ -1,11 +1,12 @@
-//! The rule for work: whatever the user has done is saved soon, and before it leaves the screen.
+//! Automatic saving: the user's work is saved soon after each change, and before its cluster is
+//! closed.
 
 use std::time::Duration;
 
 use raft_play_files::__private::{joined_in, with_joined};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{Past, SavedRun};
-use raft_simulator::playground::{ClusterView, NodeView};
+use raft_simulator::playground::ClusterView;
 
 use super::context::ActivityContext;
 use crate::cluster::session::Playable;
@@ -14,19 +15,21 @@ use crate::store::autosaver::{AutosaveFingerprint, Autosaver};
 use crate::store::files::UserNamedSave;
 use crate::store::history::{RunToSave, SaveHash};
 
-/// The automatic saves, and the question before work is dropped.
+/// The state of automatic saving, and of the warning before unsaved work is dropped.
 #[derive(Default)]
 pub(crate) struct AutosaveState {
     pub(crate) saver: Autosaver,
-    /// An action that was refused because the work can't be saved. If the user repeats it, the work is dropped.
+    /// An action that was refused because the work can't be saved. If the user repeats it, the work
+    /// is dropped.
     pub(crate) asked: Option<LeaveReason>,
-    /// The note to save, while the screen shows the notes of another run.
+    /// The index of the note to save, and whether it is answered. Only set while the screen shows
+    /// the notes of another run.
     pub(crate) own_note: Option<(usize, bool)>,
     /// The save that the user has last written or opened for the current cluster.
     pub(crate) user_named_save: Option<UserNamedSave>,
 }
 
-/// A way in which work leaves the screen.
+/// Why the current cluster is being closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LeaveReason {
     Opening,
@@ -34,41 +37,52 @@ pub(crate) enum LeaveReason {
 }
 
 impl<W: Playable> ActivityContext<'_, W> {
-    /// True if the run has work of the user, from now or from an earlier time.
+    /// True if the user has changed the run, in this session or in the save that it continues.
     pub(crate) fn has_work(&self) -> bool {
         self.session.work_done() > 0 || self.autosave.saver.continues.is_some()
     }
 
-    fn progress(&self) -> AutosaveFingerprint {
-        let shown = (self.view.notes.current, self.view.notes.is_answered);
+    /// Returns the state that decides whether another save is needed.
+    fn current_fingerprint(&self) -> AutosaveFingerprint {
+        let note_on_screen = (self.view.notes.current, self.view.notes.is_answered);
+        let (note, is_answered) = self.autosave.own_note.unwrap_or(note_on_screen);
+
         AutosaveFingerprint {
-            work: self.session.work_done(),
+            work_done: self.session.work_done(),
             extent: self.session.extent(),
-            note: self.autosave.own_note.unwrap_or(shown),
+            note,
+            is_answered,
             is_running: self.view.pace == Pace::Running,
         }
     }
 
-    /// Declares the screen as it is now to be unchanged.
-    pub(crate) fn begin_keeping(&mut self, continues: Option<SaveHash>) {
-        (self.autosave.asked, self.autosave.own_note) = (None, None);
-        let progress = self.progress();
-        self.autosave.saver.begin(continues, progress);
+    /// Treats the current state as saved, so that only later changes trigger an automatic save.
+    pub(crate) fn begin_keeping(&mut self, continued_version: Option<SaveHash>) {
+        self.autosave.asked = None;
+        self.autosave.own_note = None;
+
+        let fingerprint = self.current_fingerprint();
+        self.autosave.saver.reset(continued_version, fingerprint);
     }
 
-    /// Gives the files what they need besides the cluster. Returns the rest of the screen's state.
+    /// Attaches the run's past to the cluster, and updates the task's solution, so that a save
+    /// contains them. Returns the state of the screen, which the caller passes to the save.
     pub(crate) fn prepare_save(&mut self) -> Pose {
         let AutosaveFingerprint {
-            note: (note, is_answered),
+            note,
+            is_answered,
             is_running,
             ..
-        } = self.progress();
+        } = self.current_fingerprint();
+
+        // While a saved past is still being recovered, the session does not have that past yet.
         let (past, mut pose) = if let Some(recovery) = &self.recovery {
             (recovery.past().clone(), recovery.pose())
         } else {
             self.files.update_progress(self.session.whole_run(), note);
             (self.session.past(), self.session.pose())
         };
+
         self.session.world_mut().replace_past(Some(Past {
             note,
             is_answered,
@@ -80,10 +94,14 @@ impl<W: Playable> ActivityContext<'_, W> {
 
     /// Like [`prepare_save`](Self::prepare_save), for a run that opens paused and without redo.
     pub(crate) fn prepare_plain_save(&mut self) -> Pose {
-        with_joined(Pose::default(), joined_in(&self.prepare_save()).clone())
+        let full_pose = self.prepare_save();
+
+        // Keep only the record of which commands belong to the same typed line.
+        let joined_commands = joined_in(&full_pose).clone();
+        with_joined(Pose::default(), joined_commands)
     }
 
-    /// Returns the run, or `None` if it can't be saved.
+    /// Returns the run with its past and the state of the screen, or `None` if it can't be saved.
     pub(crate) fn current_run(&mut self) -> Option<SavedRun> {
         let pose = self.prepare_save();
         let mut run = self.files.current_run(self.session.world_mut())?;
@@ -91,180 +109,247 @@ impl<W: Playable> ActivityContext<'_, W> {
         Some(run)
     }
 
-    /// Saves the work when that is due. `wall` is the time since the last call.
-    pub(crate) fn keep(&mut self, wall: Duration) {
+    /// Starts an automatic save if one is due, and schedules the next one. `wall_time` is the time
+    /// since the last call.
+    pub(crate) fn keep(&mut self, wall_time: Duration) {
         let had_failed = self.autosave.saver.failure.is_some();
-        if self.autosave.saver.is_due(wall) {
-            self.begin_save();
+
+        let is_save_due = self.autosave.saver.advance_countdown(wall_time);
+        if is_save_due {
+            self.start_autosave();
         }
+
         if self.has_work() && self.recovery.is_none() && self.files.saves_last() {
-            let progress = self.progress();
-            self.autosave.saver.schedule(progress);
+            let fingerprint = self.current_fingerprint();
+            self.autosave.saver.schedule_if_changed(fingerprint);
         }
-        if let Some(reason) = self.autosave.saver.failure.clone().filter(|_| !had_failed) {
-            self.complain(format!("Your work is not saved automatically: {reason}"));
+
+        // Report only the first of several failures in a row.
+        if !had_failed && let Some(reason) = &self.autosave.saver.failure {
+            let error = format!("Your work is not saved automatically: {reason}");
+            self.complain(error);
         }
     }
 
-    fn begin_save(&mut self) {
-        let (begun, is_work) = (self.autosave.saver.now(), self.has_work());
-        self.autosave.saver.saved = Some(self.progress());
+    /// Starts saving the run as `last`. The autosaver records the result.
+    fn start_autosave(&mut self) {
+        let started_at = self.autosave.saver.now();
+        let is_work = self.has_work();
+        self.autosave.saver.saved = Some(self.current_fingerprint());
         self.session.sync_files();
+
+        // If the host has no history of saves, the files write `last` directly.
         let Some(slots) = self.autosave.saver.slots.clone() else {
             let pose = self.prepare_plain_save();
-            let saved = self.files.save_last(self.session.world_mut(), pose);
-            return self
-                .autosave
-                .saver
-                .written(saved.map(drop).map_err(String::from), begun);
+            let path = self.files.save_last(self.session.world_mut(), pose);
+            let failure = path.err().map(String::from);
+            self.autosave.saver.record_direct_save(failure, started_at);
+            return;
         };
+
         let Some(run) = self.current_run() else {
-            return self
-                .autosave
-                .saver
-                .written(Err("a server's disk has just failed".to_owned()), begun);
+            let failure = "a server's disk has just failed".to_owned();
+            self.autosave.saver.record_direct_save(Some(failure), started_at);
+            return;
         };
+
         let to_save = RunToSave {
-            title: run
-                .save
-                .title
-                .clone()
-                .or_else(|| self.view.course.as_ref().and(self.view.title.clone()))
-                .unwrap_or_default(),
-            summary: summary(&run, self.session.snapshot()),
+            title: self.title_for_autosave(&run),
+            summary: summarize_run(&run, self.session.snapshot()),
             run,
             is_work,
-            continues: self.autosave.saver.continues,
+            continued_version: self.autosave.saver.continues,
         };
-        self.autosave.saver.write(slots, to_save, begun);
+        self.autosave
+            .saver
+            .start_background_save(slots, to_save, started_at);
     }
 
-    /// Saves the run as `last` now, unless that has been done.
+    /// Returns the title for the list of saves: the run's title, or else that of the course chapter.
+    fn title_for_autosave(&self, run: &SavedRun) -> String {
+        match &run.save.title {
+            Some(title) => title.clone(),
+            None if self.view.course.is_some() => self.view.title.clone().unwrap_or_default(),
+            None => String::new(),
+        }
+    }
+
+    /// Saves the run as `last` and waits for the result, unless an up-to-date save exists.
     pub(crate) fn flush(&mut self) -> Result<(), String> {
         self.autosave.saver.wait();
-        if self.autosave.saver.saved != Some(self.progress()) || self.is_save_gone() {
-            self.begin_save();
-            self.autosave.saver.wait();
-            return self.autosave.saver.failure.clone().map_or(Ok(()), Err);
+        let is_unchanged = self.autosave.saver.saved == Some(self.current_fingerprint());
+        if is_unchanged && !self.is_autosave_missing() {
+            return Ok(());
         }
-        Ok(())
+
+        self.start_autosave();
+        self.autosave.saver.wait();
+        match &self.autosave.saver.failure {
+            Some(reason) => Err(reason.clone()),
+            None => Ok(()),
+        }
     }
 
     /// True if the file with the work was deleted or replaced since it was written.
-    fn is_save_gone(&self) -> bool {
+    fn is_autosave_missing(&self) -> bool {
         let saver = &self.autosave.saver;
-        let written = saver.slots.as_ref().zip(saver.continues);
-        written.is_some_and(|(slots, version)| !slots.has(version))
+        match (&saver.slots, saver.continues) {
+            (Some(slots), Some(version)) => !slots.has(version),
+            _ => false,
+        }
     }
 
-    /// True if the run has work that is in no save.
+    /// True if the run has work that is in no save, and that automatic saving can't store.
     pub(crate) fn has_unsaved_work(&self) -> bool {
-        let (work, saver) = (self.session.work_done(), &self.autosave.saver);
-        work > 0 && saver.settled != Some(work) && (saver.failure.is_some() || !self.files.saves_last())
+        let saver = &self.autosave.saver;
+        let work_done = self.session.work_done();
+        if work_done == 0 || saver.settled == Some(work_done) {
+            return false;
+        }
+
+        saver.failure.is_some() || !self.files.saves_last()
     }
 
-    /// Saves the work before it leaves the screen.
+    /// Saves the work before its cluster is closed.
     ///
     /// # Errors
     ///
-    /// Returns the question for the user if it can't be saved. The next attempt drops the work.
+    /// Returns a warning for the user if the work can't be saved. If the user then repeats the
+    /// action, this function succeeds, and the work is dropped.
     pub(crate) fn keep_before(&mut self, leave_reason: LeaveReason) -> Result<(), String> {
         if self.autosave.saver.slots.is_none() || !self.has_work() {
             return Ok(());
         }
-        let (reason, elsewhere) = match (self.files.saves_last(), self.view.host) {
-            (false, _) if leave_reason == LeaveReason::Quitting => return Ok(()),
-            (false, _) => (
-                Err("a save can't contain your programs".to_owned()),
-                ":script FILE saves your commands",
-            ),
-            (true, Host::Terminal) => (self.flush(), ":save PATH saves it elsewhere"),
-            (true, Host::Page) => (self.flush(), "Save it as a file, with a name that ends in .ron"),
-        };
-        match reason {
-            Err(reason)
-                if self.has_unsaved_work()
-                    && self.autosave.asked.replace(leave_reason) != Some(leave_reason) =>
-            {
-                let (reason, again) = (
-                    reason.trim_end_matches('.'),
-                    if leave_reason == LeaveReason::Quitting {
-                        "quit again"
-                    } else {
-                        "do this again"
-                    },
-                );
-                Err(format!(
-                    "Your work is not saved. {elsewhere}. To drop it, {again}. The cause: {reason}"
-                ))
-            }
-            Ok(()) | Err(_) => Ok(()),
+        let can_save = self.files.saves_last();
+        if !can_save && leave_reason == LeaveReason::Quitting {
+            return Ok(());
         }
+
+        let save_result = if can_save {
+            self.flush()
+        } else {
+            Err("a save can't contain your programs".to_owned())
+        };
+        let Err(cause) = save_result else {
+            return Ok(());
+        };
+        if !self.has_unsaved_work() {
+            return Ok(());
+        }
+
+        // Refuse only once. By repeating the action, the user agrees to drop the work.
+        if self.autosave.asked == Some(leave_reason) {
+            return Ok(());
+        }
+        self.autosave.asked = Some(leave_reason);
+        Err(format_unsaved_work_warning(
+            &cause,
+            leave_reason,
+            can_save,
+            self.view.host,
+        ))
     }
 
     pub(crate) fn keep_before_opening(&mut self) -> Result<(), String> {
         self.keep_before(LeaveReason::Opening)
     }
 
-    /// Returns the work that must become `previous`. The files must not have opened another cluster yet.
+    /// Returns the work that must become the save `previous`, if there is any. Must be called before
+    /// the files open another cluster.
     pub(crate) fn work_to_leave(&mut self) -> Option<WorkBeingClosed> {
-        match (&self.autosave.saver.slots, self.autosave.saver.continues) {
-            (Some(_), version) => version
-                .filter(|_| !self.has_unsaved_work())
-                .map(WorkBeingClosed::Saved),
-            (None, _) if self.has_work() => self.current_run().map(|run| WorkBeingClosed::Run(Box::new(run))),
-            (None, _) => None,
+        // With a history of saves, the work is on disk already, and its version identifies it.
+        if self.autosave.saver.slots.is_some() {
+            let version = self.autosave.saver.continues?;
+            if self.has_unsaved_work() {
+                return None;
+            }
+            return Some(WorkBeingClosed::Saved(version));
         }
+
+        if !self.has_work() {
+            return None;
+        }
+        let run = self.current_run()?;
+        Some(WorkBeingClosed::Run(Box::new(run)))
     }
 
-    /// Makes work the save `previous`. This must follow the opening, because the user may open `previous`
-    /// itself.
+    /// Stores `work` as the save `previous`. Must be called after the next cluster is open, because
+    /// the user may be opening `previous` itself.
     pub(crate) fn leave_work(&mut self, work: &WorkBeingClosed) -> Result<(), String> {
         match (work, &self.autosave.saver.slots) {
-            (WorkBeingClosed::Saved(version), Some(slots)) => {
-                let promoted = slots.promote(*version);
-                promoted.map_err(|reason| {
-                    format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
-                })
-            }
-            (WorkBeingClosed::Run(run), _) => {
-                let kept = self.files.save_previous(run);
-                kept.map_err(|reason| format!("The cluster that you left was not saved: {reason}"))
-            }
+            (WorkBeingClosed::Saved(version), Some(slots)) => slots.promote(*version).map_err(|reason| {
+                format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
+            }),
             (WorkBeingClosed::Saved(_), None) => Ok(()),
+            (WorkBeingClosed::Run(run), _) => self
+                .files
+                .save_previous(run)
+                .map_err(|reason| format!("The cluster that you left was not saved: {reason}")),
         }
     }
 }
 
-/// Work that leaves the screen.
+/// The user's work on a cluster that is being closed.
 pub(crate) enum WorkBeingClosed {
+    /// The work is in the automatic save with this version.
     Saved(SaveHash),
-    /// It is in no save yet.
+    /// The work is in no save yet.
     Run(Box<SavedRun>),
 }
 
-/// Describes a run in a few words: `5 servers, 12 actions, partitioned`.
-fn summary(run: &SavedRun, cluster: &ClusterView) -> String {
-    let past = run.past.iter();
-    let commands: usize = past
-        .clone()
-        .flat_map(|past| &past.branches)
-        .map(|branch| branch.commands.len())
-        .sum();
-    let actions = commands.saturating_sub(joined_in(&run.pose).len());
+/// Returns e.g. `Your work is not saved. :save PATH saves it elsewhere. To drop it, quit again. The
+/// cause: …`. `can_save` is false if the cluster runs the user's programs.
+fn format_unsaved_work_warning(cause: &str, leave_reason: LeaveReason, can_save: bool, host: Host) -> String {
+    let alternative = match (can_save, host) {
+        (false, _) => ":script FILE saves your commands",
+        (true, Host::Terminal) => ":save PATH saves it elsewhere",
+        (true, Host::Page) => "Save it as a file, with a name that ends in .ron",
+    };
+    let confirmation = match leave_reason {
+        LeaveReason::Quitting => "quit again",
+        LeaveReason::Opening => "do this again",
+    };
+    let cause = cause.trim_end_matches('.');
+
+    format!("Your work is not saved. {alternative}. To drop it, {confirmation}. The cause: {cause}")
+}
+
+/// Describes a run for the list of saves, e.g. `5 servers, 12 actions, partitioned`.
+fn summarize_run(run: &SavedRun, cluster: &ClusterView) -> String {
+    let bookmark_count = run.past.as_ref().map_or(0, |past| past.bookmarks.len());
     let answers = run.save.solution.iter().flat_map(|solution| &solution.answers);
-    let counted = [
+    let answer_count = answers.filter(|answer| !answer.is_empty()).count();
+    let counts = [
         (cluster.nodes.len(), "server"),
-        (actions, "action"),
-        (past.map(|past| past.bookmarks.len()).sum(), "bookmark"),
-        (answers.filter(|answer| !answer.is_empty()).count(), "answer"),
+        (count_user_actions(run), "action"),
+        (bookmark_count, "bookmark"),
+        (answer_count, "answer"),
     ];
-    let counted = counted.into_iter().filter(|(count, _)| *count > 0);
-    let mut parts: Vec<String> = counted
-        .map(|(count, what)| format!("{count} {what}{}", if count == 1 { "" } else { "s" }))
-        .collect();
-    parts.extend((cluster.partition.len() > 1).then(|| "partitioned".to_owned()));
-    let down = cluster.nodes.iter().filter(|node| !NodeView::is_up(node)).count();
-    parts.extend((down > 0).then(|| format!("{down} down")));
-    parts.join(", ")
+
+    let mut facts = Vec::new();
+    for (count, noun) in counts {
+        if count > 0 {
+            let plural_suffix = if count == 1 { "" } else { "s" };
+            facts.push(format!("{count} {noun}{plural_suffix}"));
+        }
+    }
+
+    if cluster.partition.len() > 1 {
+        facts.push("partitioned".to_owned());
+    }
+    let down_count = cluster.nodes.iter().filter(|node| !node.is_up()).count();
+    if down_count > 0 {
+        facts.push(format!("{down_count} down"));
+    }
+    facts.join(", ")
+}
+
+/// Counts the actions in all branches of a run. The commands of one typed line count as one action.
+fn count_user_actions(run: &SavedRun) -> usize {
+    let Some(past) = &run.past else {
+        return 0;
+    };
+
+    let command_count: usize = past.branches.iter().map(|branch| branch.commands.len()).sum();
+    command_count.saturating_sub(joined_in(&run.pose).len())
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::LogIndex;
-use raft_simulator::playground::{ClusterView, Command};
+use raft_simulator::playground::{ClusterView, Command, NodeView};
 
 use super::autosave::AutosaveState;
 use super::notes::with_steps;
@@ -16,9 +16,9 @@ use crate::store::history::SaveHash;
 /// How long a toast is visible.
 pub(crate) const TOAST: Duration = Duration::from_secs(4);
 /// How long a warning or an answer stays, unless the user acts.
-const LONG_TOAST: Duration = Duration::from_secs(60);
+const LONG_TOAST_DURATION: Duration = Duration::from_secs(60);
 
-/// The parts of the application besides its activity.
+/// Borrows the parts of the application that an activity can read and change.
 pub(crate) struct ActivityContext<'a, W: Playable> {
     pub(crate) session: &'a mut Session<W>,
     pub(crate) view: &'a mut View,
@@ -36,20 +36,22 @@ pub(crate) struct ToastState {
     pub(crate) time_left: Duration,
     /// Lines for the log file. `None` if logging is off.
     pub(crate) journal: Option<Vec<String>>,
-    /// The parts of the toast, if it says what is possible.
+    /// The toast in structured form, if it answers "Can this happen?".
     pub(crate) verdict: Option<CanThisHappenVerdict>,
     /// True if the toast says that there is no leader. It must not outlast an election.
     pub(crate) misses_leader: bool,
     /// True if the user can only type lines, and has no keys.
     pub(crate) is_at_prompt: bool,
-    /// Warnings about the files of the last opening. The prompt prints them, and they never fail its line.
+    /// Warnings about the files that were opened last. The prompt prints them, but they don't make
+    /// the typed command fail.
     pub(crate) file_warnings: Vec<String>,
     /// The number of clusters that have replaced the first one.
     pub(crate) openings: u64,
 }
 
 impl ToastState {
-    /// Names the key for a command, or the command itself if the user has no key for it.
+    /// Returns the name of the key for `command`. If it has no key, or the user is at the prompt,
+    /// returns the command to type, e.g. `:undo`.
     pub(crate) fn way_to(&self, command: &str) -> String {
         match key_for(command) {
             Some(key) if !self.is_at_prompt => key,
@@ -69,15 +71,16 @@ pub(crate) struct CanThisHappenVerdict {
 
 impl<W: Playable> ActivityContext<'_, W> {
     pub(crate) fn tell(&mut self, text: impl Into<String>) {
-        self.toast(text.into(), false);
+        self.show_toast(text.into(), false);
     }
 
-    /// Shows a message that names keys. Hosts with buttons show `for_buttons`.
-    pub(crate) fn tell_keys(&mut self, text: impl Into<String>, for_buttons: impl Into<String>) {
+    /// Shows a notice that names keys. Hosts with buttons show `text_for_buttons` instead.
+    pub(crate) fn tell_keys(&mut self, text: impl Into<String>, text_for_buttons: impl Into<String>) {
         self.tell(text);
-        self.reword_for_buttons(for_buttons.into());
+        self.reword_for_buttons(text_for_buttons.into());
     }
 
+    /// Sets the wording of the current toast for hosts that have buttons instead of keys.
     pub(crate) fn reword_for_buttons(&mut self, text: String) {
         if let Some(toast) = &mut self.view.toast {
             toast.for_buttons = Some(text);
@@ -85,32 +88,37 @@ impl<W: Playable> ActivityContext<'_, W> {
     }
 
     pub(crate) fn complain(&mut self, text: impl Into<String>) {
-        self.toast(text.into(), true);
+        self.show_toast(text.into(), true);
     }
 
-    /// Shows an error until the user acts.
-    pub(crate) fn doubt(&mut self, sentence: String) {
-        self.complain(sentence);
+    /// Shows an error for a minute, or until the user acts.
+    pub(crate) fn doubt(&mut self, text: String) {
+        self.complain(text);
         self.prolong();
     }
 
+    /// Keeps the current toast visible for a minute, or until the user acts.
     pub(crate) fn prolong(&mut self) {
-        self.toast_state.time_left = LONG_TOAST;
+        self.toast_state.time_left = LONG_TOAST_DURATION;
     }
 
-    fn toast(&mut self, text: String, is_error: bool) {
+    /// Replaces the current toast, and logs the text in the journal.
+    fn show_toast(&mut self, text: String, is_error: bool) {
+        // Log the pending story lines first, so that the journal stays in order.
         self.note_story();
         if let Some(journal) = &mut self.toast_state.journal {
             let now = self.session.snapshot().now;
-            let sign = if is_error { '!' } else { '-' };
-            journal.push(format!("{now:>9}  {sign} {text}"));
+            let marker = if is_error { '!' } else { '-' };
+            journal.push(format!("{now:>9}  {marker} {text}"));
         }
+
         self.view.toast = Some(Toast {
             text,
             for_buttons: None,
             is_error,
         });
-        (self.toast_state.time_left, self.toast_state.verdict) = (TOAST, None);
+        self.toast_state.time_left = TOAST;
+        self.toast_state.verdict = None;
         self.toast_state.misses_leader = false;
     }
 
@@ -130,69 +138,118 @@ impl<W: Playable> ActivityContext<'_, W> {
         self.session.sync_files();
     }
 
-    /// Returns a value for `x` that is higher than all earlier ones.
+    /// Returns the number for the next proposal `x=…`. It is higher than all earlier ones.
     pub(crate) fn next_value(&self) -> u64 {
-        // A lost write is in no log, and `proposed` is not saved. But a save has the commands.
-        let example = self.session.story().machine_vtable().example;
-        let mut highest = 0;
-        for timed in self.session.commands() {
-            if let Command::Propose { command, .. } = &timed.command {
-                let next = highest + 1;
-                let number = value_of_x(command).or_else(|| (*command == example(next)).then_some(next));
-                highest = highest.max(number.unwrap_or(0));
-            }
-        }
-
-        highest
-            .max(*self.proposed)
-            .max(highest_proposed(self.session.snapshot()))
-            + 1
+        // The logs are not enough: a lost write is in no log. The counter of proposals is not enough
+        // either, because it is not saved. But a save has the commands.
+        let highest_in_commands = self.highest_value_in_commands();
+        let highest_in_logs = highest_proposed(self.session.snapshot());
+        highest_in_commands.max(*self.proposed).max(highest_in_logs) + 1
     }
 
-    /// Replaces the cluster, and pauses. The caller has [kept](Self::keep_before_opening) the current
-    /// one. `continues` is the saved work that the new one was opened from.
-    pub(crate) fn show(&mut self, opened: OpenedCluster<W>, continues: Option<SaveHash>) {
+    /// Returns the highest number that the run's commands have proposed, or 0.
+    fn highest_value_in_commands(&self) -> u64 {
+        let example_command = self.session.story().machine_vtable().example;
+
+        let mut highest = 0;
+        for timed in self.session.commands() {
+            let Command::Propose { command, .. } = &timed.command else {
+                continue;
+            };
+            if let Some(value) = parse_x_value(command) {
+                highest = highest.max(value);
+            } else if *command == example_command(highest + 1) {
+                // A custom state machine has numbered example commands instead of `x=…`.
+                highest += 1;
+            }
+        }
+        highest
+    }
+
+    /// Replaces the current cluster with `opened`, and pauses. The caller must have saved the user's
+    /// work. `continued_version` is the automatic save that the new cluster was opened from.
+    pub(crate) fn show(&mut self, opened: OpenedCluster<W>, continued_version: Option<SaveHash>) {
         let OpenedCluster {
             world, title, notes, ..
         } = opened;
+        self.replace_session(world);
+
+        *self.proposed = 0;
+        *self.recovery = None;
+        self.autosave.user_named_save = None;
+        self.toast_state.openings += 1;
+
+        self.view.title = title;
+        self.view.notes = with_steps(notes);
+        self.view.permitted = self.files.permitted();
+        self.reset_view();
+
+        self.begin_keeping(continued_version);
+    }
+
+    /// Starts a session for `world`. It inherits the settings and the files of the current session.
+    fn replace_session(&mut self, world: W) {
+        // The last story lines of the old session would be lost otherwise.
         self.note_story();
+
         let mut session = Session::new(world);
         if self.toast_state.journal.is_some() {
             session.keep_journal();
         }
-        let before = std::mem::replace(self.session, session);
-        self.session.take_over(before);
+
+        let previous_session = std::mem::replace(self.session, session);
+        self.session.take_over(previous_session);
         self.session.sync_files();
         self.session.end_at(self.files.ends_at());
-        (*self.proposed, *self.recovery) = (0, None);
-        self.autosave.user_named_save = None;
-        self.toast_state.openings += 1;
+    }
+
+    /// Clears the parts of the view that refer to the previous cluster, and pauses.
+    fn reset_view(&mut self) {
         let view = &mut *self.view;
-        (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.files.permitted());
-        (view.selection, view.last_leader, view.welcomes) = (Selection::Leader, None, false);
-        (view.overlay, view.toast, view.assignment, view.course) = (None, None, None, None);
-        (view.log_scroll, view.story_scroll, view.disk_scroll) = (None, None, None);
-        (view.pace, view.violation) = (Pace::Paused, self.session.violation());
-        self.begin_keeping(continues);
+        view.selection = Selection::Leader;
+        view.last_leader = None;
+        view.welcomes = false;
+
+        view.overlay = None;
+        view.toast = None;
+        view.assignment = None;
+        view.course = None;
+
+        view.log_scroll = None;
+        view.story_scroll = None;
+        view.disk_scroll = None;
+
+        view.pace = Pace::Paused;
+        view.violation = self.session.violation();
     }
 }
 
 /// Returns the highest number in a proposal `x=…` of any log. New proposals continue from there.
 pub(super) fn highest_proposed(cluster: &ClusterView) -> u64 {
-    let numbers = cluster.nodes.iter().flat_map(|node| {
-        let first = node.log.first_index();
-        let last = node.log.last_index().number();
-        (first.number()..=last).filter_map(|index| {
-            let command = node.log.entry(LogIndex::new(index))?.payload.command()?;
-            value_of_x(std::str::from_utf8(command).ok()?)
-        })
-    });
-    numbers.max().unwrap_or(0)
+    let mut highest = 0;
+    for node in &cluster.nodes {
+        for index in node.log.first_index().number()..=node.log.last_index().number() {
+            if let Some(value) = x_value_in_log(node, LogIndex::new(index)) {
+                highest = highest.max(value);
+            }
+        }
+    }
+    highest
 }
 
-/// Returns 7 for `x=7`.
-fn value_of_x(command: &str) -> Option<u64> {
+/// Returns the number in the node's entry at `index`, if that entry is a proposal `x=…`.
+fn x_value_in_log(node: &NodeView, index: LogIndex) -> Option<u64> {
+    let command = node.log.entry(index)?.payload.command()?;
+    parse_x_value(std::str::from_utf8(command).ok()?)
+}
+
+/// Parses a command such as `x=7`, and returns its number.
+fn parse_x_value(command: &str) -> Option<u64> {
     let number = command.strip_prefix("x=")?.parse().ok()?;
+
     // The user can propose any number, but the next one must not overflow.
-    (number < u64::from(u32::MAX)).then_some(number)
+    if number >= u64::from(u32::MAX) {
+        return None;
+    }
+    Some(number)
 }

@@ -21,143 +21,161 @@ use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
 use crate::state::view::Host;
 use crate::store::error::FileError;
 use crate::store::lesson::{LessonOrigin, OpenLessonFile};
-use crate::store::open::lecture::{PreparedLecture, position_in};
+use crate::store::open::lecture::{PreparedLecture, find_slide_indices};
 
+/// A lecture that is being presented, or a lesson that a student works through alone.
 #[derive(Clone, Debug)]
 pub(crate) struct LectureActivity {
     pub(super) playback: ScenePlayback<Lecture>,
-    /// Time since the first `PgDn`.
+    /// Wall time since the first `PgDn`.
     elapsed: Option<Duration>,
-    /// True if the screen has said that the speaker notes can't be written.
-    is_speaker_warned: bool,
-    /// `None` for a list of scenes.
+    /// True if the screen has reported that the speaker notes can't be written.
+    has_reported_speaker_error: bool,
+    /// `None` if the lecture is a list of scenes.
     lesson: Option<OpenLessonFile>,
     watched_file: Option<WatchedLessonFile>,
     /// The audience must not see these. The author sees each one that an edit adds.
     warnings: Vec<AuthorFinding>,
+    /// True if the audience counts each part as one slide.
     is_deck: bool,
-    shown: ShownSlide,
-    /// The last answer of a student.
-    chosen: Option<ChosenAnswer>,
+    shown_slide: ShownSlide,
+    /// The student's latest answer to a multiple-choice question.
+    chosen_answer: Option<ChosenAnswer>,
     pace: SlidePace,
 }
 
 impl LectureActivity {
     /// Begins a lecture. The screen must show the start of its first part.
     pub(crate) fn begin<W: Playable>(cx: &mut ActivityContext<'_, W>, prepared: PreparedLecture) -> Self {
+        let playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.start_indices);
+        let watched_file = match &prepared.lesson {
+            Some(lesson) => WatchedLessonFile::from_lesson(lesson, cx.view.host),
+            None => None,
+        };
         let mut lecture = Self {
-            playback: ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.at),
+            playback,
             elapsed: None,
-            is_speaker_warned: false,
-            watched_file: prepared
-                .lesson
-                .as_ref()
-                .and_then(|lesson| WatchedLessonFile::of(lesson, cx.view.host)),
+            has_reported_speaker_error: false,
             lesson: prepared.lesson,
+            watched_file,
             warnings: prepared.warnings,
             is_deck: prepared.is_deck,
-            shown: ShownSlide::default(),
-            chosen: None,
+            shown_slide: ShownSlide::default(),
+            chosen_answer: None,
             pace: SlidePace::default(),
         };
-        cx.view.presents = !lecture.is_alone();
-        lecture.compose();
-        lecture.tell_of_losses(cx);
-        lecture.inform_speaker(cx);
+
+        cx.view.presents = !lecture.is_self_study();
+        lecture.rebuild_shown_slide();
+        cx.toast_state.file_warnings = lecture.collect_file_warnings();
+        lecture.warn_about_content_problems(cx);
+        lecture.send_speaker_notes(cx);
         lecture
     }
 
-    /// Tells the lecturer what the audience will miss. A page shows pictures, and makes long texts fit.
-    fn tell_of_losses<W: Playable>(&self, cx: &mut ActivityContext<'_, W>) {
-        let about_files = self
+    /// Returns the warnings about saves that come from another folder, or hide another name.
+    fn collect_file_warnings(&self) -> Vec<String> {
+        self.warnings
+            .iter()
+            .filter(|warning| warning.loss == Some(SlideContentProblem::OtherFile))
+            .map(|warning| warning.text.clone())
+            .collect()
+    }
+
+    /// Warns the lecturer if the audience won't see the slides as they were written.
+    fn warn_about_content_problems<W: Playable>(&self, cx: &mut ActivityContext<'_, W>) {
+        if self.is_self_study() {
+            return;
+        }
+
+        let host = cx.view.host;
+        let mut warnings = self
             .warnings
             .iter()
-            .filter(|it| it.loss == Some(SlideContentProblem::OtherFile));
-        cx.toast_state.file_warnings = about_files.map(|it| it.text.clone()).collect();
-
-        let is_terminal = cx.view.host == Host::Terminal;
-        let is_missed = |it: &&AuthorFinding| {
-            is_terminal
-                || !matches!(
-                    it.loss,
-                    Some(SlideContentProblem::Picture | SlideContentProblem::TooLong)
-                )
-        };
-        let mut losses = self.warnings.iter().filter(is_missed);
-        let Some(summary) = SlideContentProblem::summary(&losses).filter(|_| !self.is_alone()) else {
+            .filter(|warning| applies_to_host(warning, host));
+        let Some(summary) = SlideContentProblem::summary(&warnings) else {
             return;
         };
 
-        // A page has no `check`, so it names the first one itself.
-        let first = losses
-            .find(|it| it.loss.is_some())
-            .map(|it| format!("Line {}: {}.", it.line, it.text));
+        // The web page has no `check` command, so its notice quotes the first problem instead.
+        let first_problem = match warnings.find(|warning| warning.loss.is_some()) {
+            Some(warning) => format!("Line {}: {}.", warning.line, warning.text),
+            None => String::new(),
+        };
+        let lecture_name = &self.playback.source.name;
         cx.tell_keys(
-            format!(
-                "{summary} raft-play check {} lists them",
-                self.playback.source.name
-            ),
-            format!("{summary} {}", first.unwrap_or_default()),
+            format!("{summary} raft-play check {lecture_name} lists them"),
+            format!("{summary} {first_problem}"),
         );
         cx.prolong();
     }
 
-    /// Returns the current position, as a link names it.
+    /// Returns the current position in the form that links use.
     pub(crate) fn slide_address(&self) -> SlideAddress {
         self.playback.slide_address()
     }
 
-    /// Shows the position that a link names.
+    /// Jumps to the slide that a link names, and restores its cluster.
     pub(crate) fn go_to<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         address: SlideAddress,
     ) -> Result<(), FileError> {
         let playback = &mut self.playback;
-        let (scene, note) = position_in(&playback.source, &playback.scenes, address.numbers)?;
+        let (scene, note) = find_slide_indices(&playback.source, &playback.scenes, address.numbers)?;
         playback.at = SlidePosition {
             scene,
             note,
             is_played: false,
         };
+        let target = if address.is_played && playback.is_to_play() {
+            playback.position_after_playing()
+        } else {
+            playback.at
+        };
 
-        let is_played = address.is_played && playback.is_to_play();
-        let to = if is_played { playback.played() } else { playback.at };
+        // Restoring the cluster would clear the toast.
         let toast = cx.view.toast.take();
-        playback.restore(cx, to).map_err(FileError::Replay)?;
+        playback.restore(cx, target).map_err(FileError::Replay)?;
         cx.view.toast = toast;
-        self.chosen = None;
-        self.compose();
-        self.inform_speaker(cx);
+
+        self.chosen_answer = None;
+        self.rebuild_shown_slide();
+        self.send_speaker_notes(cx);
         Ok(())
     }
 
-    /// Returns the command that continues at the current slide, in the same role.
+    /// Returns the shell command that continues at the current slide, as lecturer or as student, e.g.
+    /// `raft-play --lecture talk.md --from 3.2`.
     pub(crate) fn command_line(&self) -> String {
         let from = SlideAddress::before(self.slide_address().numbers);
         let name = &self.playback.source.name;
-        match self.lesson.as_ref().map(|lesson| &lesson.origin) {
+
+        match self.lesson_origin() {
             Some(LessonOrigin::Code(_)) => format!("raft-play --share CODE --from {from}"),
-            Some(LessonOrigin::Name(_)) if self.is_alone() => format!("raft-play {name} --from {from}"),
+            Some(LessonOrigin::Name(_)) if self.is_self_study() => format!("raft-play {name} --from {from}"),
             Some(LessonOrigin::Name(_)) | None => format!("raft-play --lecture {name} --from {from}"),
         }
     }
 
-    /// Returns the address of the current position.
+    /// Returns the URL parameters of a link to the current position.
     pub(crate) fn address(&self) -> UrlFragmentParams {
-        let mut address = self.position().address();
-        address.retain(|(name, _)| *name != "from");
+        let mut params = self.position().address();
 
+        // Replace `from` with the slide address, which also says whether the slide was played.
+        params.retain(|(name, _)| *name != "from");
         let slide_address = self.slide_address();
-        address.extend((slide_address != SlideAddress::FIRST).then(|| ("from", slide_address.to_string())));
-        address
+        if slide_address != SlideAddress::FIRST {
+            params.push(("from", slide_address.to_string()));
+        }
+        params
     }
 
     /// Shows the current slide again, after something else was on the screen.
     pub(crate) fn resume<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        cx.view.presents = !self.is_alone();
-        if let Err(sentence) = self.playback.restore(cx, self.playback.at) {
-            cx.complain(sentence);
+        cx.view.presents = !self.is_self_study();
+        if let Err(error) = self.playback.restore(cx, self.playback.at) {
+            cx.complain(error);
         }
     }
 
@@ -165,121 +183,169 @@ impl LectureActivity {
         self.lesson.as_ref()
     }
 
-    fn is_alone(&self) -> bool {
+    fn lesson_origin(&self) -> Option<&LessonOrigin> {
+        self.lesson.as_ref().map(|lesson| &lesson.origin)
+    }
+
+    /// True if a student works through the lesson, without presenter mode and speaker notes.
+    fn is_self_study(&self) -> bool {
         self.lesson.as_ref().is_some_and(|lesson| lesson.is_alone)
     }
 
-    /// Returns the time until the file of the lesson must be read again.
-    pub(super) fn rests_for(&self) -> Option<Duration> {
-        self.watched_file.as_ref().map(WatchedLessonFile::rests_for)
+    /// Returns the time until the lesson file must be read again, or `None` if no file is watched.
+    pub(super) fn time_until_file_poll(&self) -> Option<Duration> {
+        self.watched_file.as_ref().map(WatchedLessonFile::time_until_poll)
     }
 
-    /// Returns the lecture as it goes on after a look at another cluster.
+    /// Returns a copy of the lecture that can continue after the user has looked at another cluster.
     pub(crate) fn set_aside(&self) -> Box<Self> {
-        let mut aside = Box::new(self.clone());
-        aside.playback.forget_cluster();
-        aside
+        let mut copy = Box::new(self.clone());
+        copy.playback.forget_cluster();
+        copy
     }
 
+    /// Returns the request that reopens the lecture at the current slide. For a share code, it opens
+    /// the first slide.
     pub(crate) fn position(&self) -> Opening {
-        if let Some(LessonOrigin::Code(code)) = self.lesson.as_ref().map(|lesson| &lesson.origin) {
+        if let Some(LessonOrigin::Code(code)) = self.lesson_origin() {
             return Opening::Code(code.clone());
         }
 
         Opening::Lecture(self.playback.source.name.clone(), self.slide_address().numbers)
     }
 
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
+    /// Handles `PgDn` or `PgUp`. The first call starts the lecture's clock.
+    pub(super) fn turn_slide<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         self.elapsed.get_or_insert(Duration::ZERO);
-        self.pace = SlidePace::new(self.playback.slide().run.as_ref().map(|run| run.until));
-        let before = self.playback.at;
+        let run_end = self.playback.current_slide().run.as_ref().map(|run| run.until);
+        self.pace = SlidePace::new(run_end);
+
+        let previous_position = self.playback.at;
         self.playback.turn(cx, step);
 
-        // Going back leads to the end of a long slide, and opens a question again.
         if step == Step::Back {
-            self.chosen.take_if(|chosen| chosen.at == self.playback.at);
-            self.compose();
-            if (before.scene, before.note) != (self.shown.at.scene, self.shown.at.note) {
-                self.shown.screenful = usize::MAX;
+            // Going back to a question lets the student answer it again.
+            self.chosen_answer.take_if(|answer| answer.at == self.playback.at);
+            self.rebuild_shown_slide();
+
+            // Going back to a long slide shows its end.
+            if !is_same_slide(previous_position, self.shown_slide.at) {
+                self.shown_slide.screenful = usize::MAX;
             }
         }
-        self.inform_speaker(cx);
+        self.send_speaker_notes(cx);
     }
 
-    /// Lets the run of the current slide go on for one frame, at the pace of its news.
+    /// Plays the current slide's run for one frame. It speeds up while nothing new happens.
     pub(crate) fn play_frame<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
-        wall: Duration,
+        wall_time: Duration,
     ) -> Ticked {
-        self.pace.play_frame(cx, wall)
+        self.pace.play_frame(cx, wall_time)
     }
 
-    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_met: bool) {
-        if self.playback.has_run(cx, is_met) {
-            self.inform_speaker(cx);
+    /// Ends the slide that is playing if its goal is met or its deadline has passed.
+    pub(super) fn finish_slide_if_over<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        is_goal_met: bool,
+    ) {
+        let has_finished = self.playback.finish_note_if_over(cx, is_goal_met);
+        if has_finished {
+            self.send_speaker_notes(cx);
         }
     }
 
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
-        self.pass_time(wall.unwrap_or_default());
-        self.follow_file(cx, wall.unwrap_or_default());
-        self.follow_playback(cx);
+    /// Advances the lecture's clock, reloads an edited lesson file, and refreshes the slide.
+    /// `wall_time` is the duration of a tick, or `None` after a user action.
+    pub(super) fn update<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        wall_time: Option<Duration>,
+    ) {
+        let wall_time = wall_time.unwrap_or_default();
+        self.add_elapsed_time(wall_time);
+        self.reload_lesson_if_edited(cx, wall_time);
+        self.sync_slide_with_playback(cx);
 
-        // The question was about the planned state. A lecturer who improvises needs the whole picture.
-        let is_improvised = !self.playback.is_playing() && self.playback.is_disturbed(cx);
+        // A question hides the commits of the planned state. A lecturer who improvises needs them.
+        let is_improvising = !self.playback.is_playing() && self.playback.is_disturbed(cx);
         let notes = &mut cx.view.notes;
-        if let Some(step) = notes.steps.get_mut(notes.current).filter(|_| is_improvised) {
-            step.shows_commits = true;
+        if is_improvising && let Some(note) = notes.steps.get_mut(notes.current) {
+            note.shows_commits = true;
         }
     }
 
-    /// Adds the time that has passed on the wall clock.
-    pub(super) fn pass_time(&mut self, wall: Duration) {
-        self.elapsed = self.elapsed.map(|elapsed| elapsed.saturating_add(wall));
+    /// Advances the lecture's clock, if it has started.
+    pub(super) fn add_elapsed_time(&mut self, wall_time: Duration) {
+        if let Some(elapsed) = &mut self.elapsed {
+            *elapsed = elapsed.saturating_add(wall_time);
+        }
     }
 
-    /// Updates the speaker notes in the other window. A failure is shown only once, because the audience
-    /// sees it.
-    fn inform_speaker<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        if self.is_alone() {
+    /// Updates the speaker notes in the other window.
+    fn send_speaker_notes<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        if self.is_self_study() {
             return;
         }
-        if let Err(sentence) = cx
-            .files
-            .inform_speaker(&self.playback.speaker_notes(self.elapsed))
-            && !std::mem::replace(&mut self.is_speaker_warned, true)
+
+        let speaker_notes = self.playback.build_speaker_notes(self.elapsed);
+        let result = cx.files.inform_speaker(&speaker_notes);
+
+        // Show a failure only once, because the audience sees it.
+        if let Err(error) = result
+            && !self.has_reported_speaker_error
         {
-            cx.complain(sentence);
+            self.has_reported_speaker_error = true;
+            cx.complain(error);
         }
     }
 }
 
+/// True if the problem in `warning` occurs on `host`.
+fn applies_to_host(warning: &AuthorFinding, host: Host) -> bool {
+    match warning.loss {
+        // The web page shows pictures, and makes long texts fit.
+        Some(SlideContentProblem::Picture | SlideContentProblem::TooLong) => host == Host::Terminal,
+        _ => true,
+    }
+}
+
+/// True if both positions are on the same slide, whether or not it has been played.
+const fn is_same_slide(first: SlidePosition, second: SlidePosition) -> bool {
+    first.scene == second.scene && first.note == second.note
+}
+
 impl ScenePlayback<Lecture> {
-    /// Returns the numbers by which a link names the slide at a position from 1.
-    fn numbers_of(&self, (part, slide): (usize, usize)) -> (usize, usize) {
-        self.source
-            .numbers_of((self.scenes[part - 1].number_at(part), slide))
+    /// Returns the scene number and the note number by which links name a slide. They can differ
+    /// from its actual position, `part` and `slide`. All count from 1.
+    fn link_numbers(&self, part: usize, slide: usize) -> (usize, usize) {
+        let part_number = self.scenes[part - 1].number_at(part);
+        self.source.numbers_of((part_number, slide))
     }
 
+    /// Returns the current position in the form that links use.
     fn slide_address(&self) -> SlideAddress {
         SlideAddress {
-            numbers: self.numbers_of((self.at.scene + 1, self.at.note + 1)),
+            numbers: self.link_numbers(self.at.scene + 1, self.at.note + 1),
             is_played: self.at.is_played,
         }
     }
 
-    /// Says what `PgDn` does.
-    fn next_text(&self) -> String {
+    /// Tells the lecturer what the next `PgDn` shows: the next text for the audience, or e.g.
+    /// `the lecture ends here`.
+    fn describe_next_turn(&self) -> String {
         if self.is_playing() {
             return "skip to the end of this note".to_owned();
         }
         if !self.at.is_played
-            && let Some(then) = &self.note().then
+            && let Some(answer) = &self.note().then
         {
-            return then.clone();
+            return answer.clone();
         }
-        match self.next() {
+
+        match self.next_position() {
             Some(next) if next.scene != self.at.scene => {
                 let scene = &self.scenes[next.scene];
                 format!("next scene, {}: {}", scene.title, scene.slides[0].note.show)
@@ -289,34 +355,44 @@ impl ScenePlayback<Lecture> {
         }
     }
 
-    /// Returns the first line of the next slide's speaker notes. It has the minute, and says if the slide is optional.
-    fn next_cue(&self) -> Option<&str> {
-        let next = self.next().filter(|next| !next.is_played)?;
-        let notes = &self.scenes[next.scene].slides[next.note].note.say;
-        notes.first()?.lines().next()
+    /// Returns the first line of the next slide's speaker notes. That line has the planned minute, and
+    /// says whether the slide is optional.
+    fn next_slide_cue(&self) -> Option<&str> {
+        let next = self.next_position()?;
+        if next.is_played {
+            // The next `PgDn` stays on the current slide.
+            return None;
+        }
+
+        let talking_points = &self.scenes[next.scene].slides[next.note].note.say;
+        talking_points.first()?.lines().next()
     }
 
-    fn speaker_notes(&self, elapsed: Option<Duration>) -> SpeakerNotes {
+    /// Builds the content of the speaker's window. `elapsed` is the time since the lecture started.
+    fn build_speaker_notes(&self, elapsed: Option<Duration>) -> SpeakerNotes {
         let note = self.note();
-        let shown = note.then.as_ref().filter(|_| self.at.is_played);
-        let millis = |elapsed: Duration| u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
-        let next = match self.next_cue() {
-            Some(cue) if !self.is_playing() => format!("{}\n• {cue}", self.next_text()),
-            Some(_) | None => self.next_text(),
+        let audience_text = match &note.then {
+            Some(answer) if self.at.is_played => answer,
+            Some(_) | None => &note.show,
         };
+        let next = match self.next_slide_cue() {
+            Some(cue) if !self.is_playing() => format!("{}\n• {cue}", self.describe_next_turn()),
+            Some(_) | None => self.describe_next_turn(),
+        };
+        let elapsed_ms = elapsed.map(|elapsed| u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX));
 
         SpeakerNotes {
             lecture: self.source.title.clone(),
-            scene: self.scene().title.clone(),
+            scene: self.current_scene().title.clone(),
             place: (self.at.scene + 1, self.scenes.len()),
-            note: (self.at.note + 1, self.scene().slides.len()),
-            shown: shown.unwrap_or(&note.show).clone(),
+            note: (self.at.note + 1, self.current_scene().slides.len()),
+            shown: audience_text.clone(),
             say: note.say.clone(),
             next,
             is_playing: self.is_playing(),
             scene_ends: self.source.minutes_of(self.at.scene + 1),
             lecture_ends: self.source.minutes_of(self.scenes.len()),
-            elapsed_ms: elapsed.map(millis),
+            elapsed_ms,
         }
     }
 }

@@ -10,41 +10,57 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::view::{Notes, Pace};
 
-/// Shows the next note if the condition of the current one is met. `has_run` is true if time has passed
-/// since the last call.
-pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, has_run: bool) {
-    // The guide has seen each event. A check between two of them would make a duration depend on the frames.
-    if has_run && watches(guide).is_some_and(|until| time_of(until).is_none()) {
+/// Shows the next note if the condition of the current one is met. `has_time_passed` is true if the
+/// cluster has run since the last call.
+pub(super) fn advance_if_condition_met<W: Playable>(
+    guide: &mut Guide,
+    cx: &mut ActivityContext<'_, W>,
+    has_time_passed: bool,
+) {
+    // While time runs, the guide is checked after each event. Another check between two events would
+    // make a duration depend on the frame rate. Only a fixed time can be reached without an event.
+    if has_time_passed && watches(guide).is_some_and(|condition| time_of(condition).is_none()) {
         return;
     }
 
-    let (cluster, commands) = (cx.session.snapshot(), cx.session.commands());
     let notes = &mut cx.view.notes;
-    if guide.follow(&notes.steps, notes.current, cluster, commands) {
-        notes.turn(Step::Forward);
-        // Pause, because the next note may ask the user to predict what happens next.
-        if cx.view.pace != Pace::Paused || has_run {
-            cx.pause();
-            cx.tell_keys(
-                format!("Next note. {} continues", cx.toast_state.way_to("run")),
-                "Read the next note. ▶ continues.",
-            );
-        }
+    let is_condition_met = guide.follow(
+        &notes.steps,
+        notes.current,
+        cx.session.snapshot(),
+        cx.session.commands(),
+    );
+    if !is_condition_met {
+        return;
+    }
+    notes.turn(Step::Forward);
+
+    // Pause, because the next note may ask the user to predict what happens next.
+    if cx.view.pace != Pace::Paused || has_time_passed {
+        cx.pause();
+        let run_key = cx.toast_state.way_to("run");
+        cx.tell_keys(
+            format!("Next note. {run_key} continues"),
+            "Read the next note. ▶ continues.",
+        );
     }
 }
 
-/// Returns the time for which the current note waits, if that is still to come.
-fn awaited_time<W: Playable>(cx: &ActivityContext<'_, W>) -> Option<VirtualTime> {
+/// Returns the future time that the current note waits for. Returns `None` if the note is hidden,
+/// has an answer to reveal, or waits for anything else.
+fn find_awaited_time<W: Playable>(cx: &ActivityContext<'_, W>) -> Option<VirtualTime> {
     let notes = &cx.view.notes;
-    let step = notes
-        .steps
-        .get(notes.current)
-        .filter(|step| !notes.hidden && !step.asks())?;
-    time_of(step.until.as_ref()?).filter(|at| *at > cx.session.snapshot().now)
+    let note = notes.steps.get(notes.current)?;
+    if notes.hidden || note.asks() {
+        return None;
+    }
+
+    let condition = note.until.as_ref()?;
+    time_of(condition).filter(|time| *time > cx.session.snapshot().now)
 }
 
-/// Plays up to a time, as a slide does. If time runs already, goes there at once.
-fn play<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, until: VirtualTime) {
+/// Lets time run towards `until`, as a slide does. If time is already running, skips to `until`.
+fn play_or_skip_to<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, until: VirtualTime) {
     cx.session.go_on();
     cx.view.violation = None;
     if cx.view.pace == Pace::Paused {
@@ -55,54 +71,66 @@ fn play<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, until: 
     cx.session.aim_at(None, until.since(cx.session.snapshot().now));
     cx.session.finish_goal(until);
     cx.session.forget_goal();
+
     cx.view.violation = cx.session.violation();
     cx.pause();
-    follow(guide, cx, true);
+    advance_if_condition_met(guide, cx, true);
 }
 
-pub(super) fn turn<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, step: Step) {
-    // Such a note needs nothing from the user, so a clicker is enough.
-    if let (Step::Forward, Some(until)) = (step, awaited_time(cx)) {
-        return play(guide, cx, until);
+/// Goes to the next or the previous note. If the notes are hidden, only shows them again.
+pub(super) fn turn_note<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, step: Step) {
+    // A note that waits for a time needs no command, so a presentation clicker can play it.
+    if step == Step::Forward
+        && let Some(until) = find_awaited_time(cx)
+    {
+        play_or_skip_to(guide, cx, until);
+        return;
     }
 
     let notes = &mut cx.view.notes;
     if notes.steps.is_empty() {
         cx.tell("There are no notes");
-    } else if notes.hidden {
+        return;
+    }
+    if notes.hidden {
         notes.hidden = false;
-    } else {
-        let before = (notes.current, notes.is_answered);
-        notes.turn(step);
-        let is_turned = before != (notes.current, notes.is_answered);
-        if is_turned && step == Step::Forward && guide.is_waiting() {
+        return;
+    }
+
+    let position_before = (notes.current, notes.is_answered);
+    notes.turn(step);
+    let has_turned = (notes.current, notes.is_answered) != position_before;
+
+    if !has_turned {
+        show_end_of_notes_notice(cx, step);
+    } else if step == Step::Forward && guide.is_waiting() {
+        let back_key = cx.toast_state.way_to("notes back");
+        cx.tell_keys(
+            format!("Skipped. What the next note describes may not have happened. {back_key} returns"),
+            "Skipped. What the next note describes may not have happened. ‹ returns",
+        );
+    }
+}
+
+/// Tells the user that there is no further note in the direction of `step`.
+fn show_end_of_notes_notice<W: Playable>(cx: &mut ActivityContext<'_, W>, step: Step) {
+    match step {
+        Step::Back => cx.tell("This is the first note."),
+        Step::Forward => {
+            let open_key = cx.toast_state.way_to("open");
             cx.tell_keys(
-                format!(
-                    "Skipped. What the next note describes may not have happened. {} returns",
-                    cx.toast_state.way_to("notes back")
-                ),
-                "Skipped. What the next note describes may not have happened. ‹ returns",
+                format!("This is the last note. {open_key} opens another scene."),
+                "This is the last note.",
             );
-        } else if !is_turned {
-            match step {
-                Step::Back => cx.tell("This is the first note."),
-                Step::Forward => cx.tell_keys(
-                    format!(
-                        "This is the last note. {} opens another scene.",
-                        cx.toast_state.way_to("open")
-                    ),
-                    "This is the last note.",
-                ),
-            }
         }
     }
 }
 
 /// Creates notes that show the step at which they were saved, or the first one.
 pub(crate) fn with_steps(steps: Vec<Note>) -> Notes {
-    let current = steps.iter().position(|step| step.is_current);
+    let saved_index = steps.iter().position(|step| step.is_current);
     Notes {
-        current: current.unwrap_or(0),
+        current: saved_index.unwrap_or(0),
         steps,
         ..Notes::default()
     }

@@ -1,8 +1,8 @@
 //! Plays notes: `PgDn` goes through all notes of all scenes, and plays what each note is about.
 //!
-//! Each position has exactly one state of the cluster: the beginning of the scene, after the commands and
-//! the time of the notes before. So the user can try anything, and the next `PgDn` continues as it was
-//! planned. `PgUp` restores the state of the previous position.
+//! Each position determines one state of the cluster: the start of the scene, followed by the
+//! commands and the time of all earlier notes. So the user can try anything, and the next `PgDn`
+//! continues as planned. `PgUp` restores the state of the previous position.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,10 +29,18 @@ pub(crate) struct ScenePlayback<S> {
     pub(super) source: S,
     pub(super) scenes: Vec<LecturePart>,
     pub(super) at: SlidePosition,
-    /// The run at which the playback has left the cluster. `None` if another cluster was opened.
-    left: Option<(VirtualTime, u128)>,
-    /// While time runs towards the end of a note, the time at which this is given up.
-    until: Option<VirtualTime>,
+    /// Where the playback has left the cluster. `None` if the cluster is not the planned one, e.g.
+    /// because another one was opened.
+    planned_point: Option<RunPoint>,
+    /// While a note is being played, the time at which the playback stops waiting for its goal.
+    goal_deadline: Option<VirtualTime>,
+}
+
+/// Identifies a moment of a particular run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct RunPoint {
+    now: VirtualTime,
+    trace_hash: u128,
 }
 
 /// Effect of the next `PgDn` in a lecture.
@@ -51,29 +59,45 @@ pub enum NextTurn {
     End,
 }
 
-fn here<W: Playable>(cx: &ActivityContext<'_, W>) -> (VirtualTime, u128) {
+fn current_run_point<W: Playable>(cx: &ActivityContext<'_, W>) -> RunPoint {
     let cluster = cx.session.snapshot();
-    (cluster.now, cluster.trace_hash)
+    RunPoint {
+        now: cluster.now,
+        trace_hash: cluster.trace_hash,
+    }
+}
+
+/// Returns how many slides of its scene have been played at `position`.
+const fn count_played_slides(position: SlidePosition) -> usize {
+    if position.is_played {
+        position.note + 1
+    } else {
+        position.note
+    }
 }
 
 /// Executes the commands of a slide, and sets the goal that it waits for.
-fn perform<W: Playable>(
-    cx: &mut ActivityContext<'_, W>,
-    LectureSlide { note, run, .. }: &LectureSlide,
-) -> Result<(), String> {
+fn execute_slide<W: Playable>(cx: &mut ActivityContext<'_, W>, slide: &LectureSlide) -> Result<(), String> {
     cx.session.go_on();
     cx.view.violation = None;
-    if let Some(run) = run {
+
+    // A rehearsed run contains its commands and its goal.
+    if let Some(run) = &slide.run {
         cx.session.aim_along(run);
         return Ok(());
     }
 
-    let after = Duration::from_millis(u64::from(note.for_ms.unwrap_or_default()));
-    cx.session.aim_at(note.until.clone(), after);
+    let note = &slide.note;
+    let min_duration = Duration::from_millis(u64::from(note.for_ms.unwrap_or_default()));
+    cx.session.aim_at(note.until.clone(), min_duration);
+
     for command in &note.commands {
-        let done = cx.session.scripted_command(command.clone());
-        done.map_err(|error| format!("This note of the lecture can't be played: {error}"))?;
+        cx.session
+            .scripted_command(command.clone())
+            .map_err(|error| format!("This note of the lecture can't be played: {error}"))?;
     }
+
+    // If the commands started a new branch, discard the record of the branch that they left.
     cx.session.take_left();
     Ok(())
 }
@@ -86,7 +110,7 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         scenes: Vec<LecturePart>,
         (scene, note): (usize, usize),
     ) -> Self {
-        let at = SlidePosition {
+        let start = SlidePosition {
             scene,
             note,
             is_played: false,
@@ -94,51 +118,54 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         let mut playback = Self {
             source,
             scenes,
-            at,
-            left: None,
-            until: None,
+            at: start,
+            planned_point: None,
+            goal_deadline: None,
         };
-        playback.catch_up(cx, at);
+
+        playback.fast_forward_to(cx, start);
         playback
     }
 
     /// True while a note is being played.
     pub(super) const fn is_playing(&self) -> bool {
-        self.until.is_some()
+        self.goal_deadline.is_some()
     }
 
-    /// Gives up the note that is being played.
+    /// Stops playing the current note, without moving to its end.
     pub(super) fn stop(&mut self) {
-        self.until = None;
+        self.goal_deadline = None;
     }
 
-    /// Must be called if another cluster is shown.
+    /// Makes the next `PgDn` or `PgUp` restore the planned cluster. Must be called if another cluster
+    /// is shown.
     pub(super) fn forget_cluster(&mut self) {
-        (self.left, self.until) = (None, None);
+        self.planned_point = None;
+        self.goal_deadline = None;
     }
 
-    pub(super) fn scene(&self) -> &LecturePart {
+    pub(super) fn current_scene(&self) -> &LecturePart {
         &self.scenes[self.at.scene]
     }
 
     pub(super) fn note(&self) -> &LectureNote {
-        &self.slide().note
+        &self.current_slide().note
     }
 
-    pub(super) fn slide(&self) -> &LectureSlide {
-        &self.scene().slides[self.at.note]
+    pub(super) fn current_slide(&self) -> &LectureSlide {
+        &self.current_scene().slides[self.at.note]
     }
 
-    /// Returns true if the current note has anything to play or an answer to show.
+    /// True if the current note still has something to play, or an answer to show.
     pub(super) fn is_to_play(&self) -> bool {
-        !self.at.is_played && (self.slide().plays() || self.note().has_end())
+        !self.at.is_played && (self.current_slide().plays() || self.note().has_end())
     }
 
-    /// Returns the position after a note was played. If it shows nothing then, the next note
-    /// follows at once.
-    pub(super) fn played(&self) -> SlidePosition {
-        let is_last = self.at.note + 1 == self.scene().slides.len();
-        if is_last || self.note().then.is_some() {
+    /// Returns the position after the current note has been played. If the note has no text for
+    /// afterwards, that is the next note of the scene.
+    pub(super) fn position_after_playing(&self) -> SlidePosition {
+        let is_last_note = self.at.note + 1 == self.current_scene().slides.len();
+        if is_last_note || self.note().then.is_some() {
             SlidePosition {
                 is_played: true,
                 ..self.at
@@ -151,57 +178,69 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         }
     }
 
-    /// Returns the position after the current one. `None` at the end of the lecture.
-    pub(super) fn next(&self) -> Option<SlidePosition> {
+    /// Returns the position after the current one, or `None` at the end of the lecture.
+    pub(super) fn next_position(&self) -> Option<SlidePosition> {
         if self.is_to_play() {
-            return Some(self.played());
+            return Some(self.position_after_playing());
         }
+
         let SlidePosition { scene, note, .. } = self.at;
-        if note + 1 < self.scene().slides.len() {
-            return Some(SlidePosition {
+        if note + 1 < self.current_scene().slides.len() {
+            Some(SlidePosition {
                 scene,
                 note: note + 1,
                 is_played: false,
-            });
+            })
+        } else if scene + 1 < self.scenes.len() {
+            Some(SlidePosition {
+                scene: scene + 1,
+                note: 0,
+                is_played: false,
+            })
+        } else {
+            None
         }
-        (scene + 1 < self.scenes.len()).then(|| SlidePosition {
-            scene: scene + 1,
-            ..SlidePosition::default()
-        })
     }
 
-    fn previous(&self) -> Option<SlidePosition> {
-        let SlidePosition {
-            scene,
-            note,
-            is_played,
-        } = self.at;
-        if is_played {
+    /// Returns the position before the current one, or `None` at the start of the lecture.
+    fn previous_position(&self) -> Option<SlidePosition> {
+        if self.at.is_played {
             return Some(SlidePosition {
                 is_played: false,
                 ..self.at
             });
         }
-        let (scene, note) = if let Some(note) = note.checked_sub(1) {
-            (scene, note)
+
+        // Go back one note. From the first note, go to the last note of the previous scene.
+        let SlidePosition {
+            mut scene, mut note, ..
+        } = self.at;
+        if note > 0 {
+            note -= 1;
         } else {
-            let scene = scene.checked_sub(1)?;
-            (scene, self.scenes[scene].slides.len() - 1)
-        };
-        let notes = &self.scenes[scene].slides;
-        let is_last = note + 1 == notes.len();
+            scene = scene.checked_sub(1)?;
+            note = self.scenes[scene].slides.len() - 1;
+        }
+
+        // Stop at the end of that note if `PgDn` stops there, too.
+        let slides = &self.scenes[scene].slides;
+        let slide = &slides[note];
+        let is_last_note = note + 1 == slides.len();
+        let is_played = slide.note.then.is_some() || (is_last_note && slide.plays());
         Some(SlidePosition {
             scene,
             note,
-            is_played: notes[note].note.then.is_some() || (is_last && notes[note].plays()),
+            is_played,
         })
     }
 
+    /// Returns what the next `PgDn` does.
     pub(super) fn next_turn(&self) -> NextTurn {
-        if self.until.is_some() {
+        if self.is_playing() {
             return NextTurn::Skip;
         }
-        match self.next() {
+
+        match self.next_position() {
             None => NextTurn::End,
             Some(next) if next.scene != self.at.scene => NextTurn::Scene,
             Some(next) if next.is_played && self.note().then.is_some() => NextTurn::Answer,
@@ -209,37 +248,45 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         }
     }
 
-    /// Goes to the next or the previous position.
+    /// Goes to the next or the previous position. A failure is shown to the user.
     pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
-        let turned = match step {
-            Step::Forward if self.is_playing() => return self.skip_to_end(cx),
-            Step::Forward => self.go_on(cx),
+        if step == Step::Forward && self.is_playing() {
+            self.skip_to_end(cx);
+            return;
+        }
+
+        let result = match step {
+            Step::Forward => self.go_forward(cx),
             Step::Back => self.go_back(cx),
         };
-        if let Err(sentence) = turned {
-            cx.complain(sentence);
+        if let Err(error) = result {
+            cx.complain(error);
         }
     }
 
-    fn go_on<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+    /// Plays the current note, or else shows the next one. If the user has changed the cluster, the
+    /// planned state is restored.
+    fn go_forward<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         let is_disturbed = self.is_disturbed(cx);
         if self.is_to_play() {
             if is_disturbed {
                 self.restore(cx, self.at)?;
             }
-            return self.play(cx);
+            return self.play_current_note(cx);
         }
-        match self.next() {
+
+        match self.next_position() {
             Some(next) if next.scene != self.at.scene || is_disturbed => self.restore(cx, next)?,
-            Some(next) => self.stand_at(cx, next),
-            None if self.left.is_none() => self.restore(cx, self.at)?,
-            None => cx.tell_keys(
-                format!(
-                    "The lecture ends here. {} goes back",
-                    cx.toast_state.way_to("notes back")
-                ),
-                "The lecture ends here. ‹ goes back",
-            ),
+            Some(next) => self.show_position(cx, next),
+            // There is no next slide, but the last one is not on the screen.
+            None if self.planned_point.is_none() => self.restore(cx, self.at)?,
+            None => {
+                let back_key = cx.toast_state.way_to("notes back");
+                cx.tell_keys(
+                    format!("The lecture ends here. {back_key} goes back"),
+                    "The lecture ends here. ‹ goes back",
+                );
+            }
         }
         Ok(())
     }
@@ -249,210 +296,277 @@ impl<S: LectureClusterOpener> ScenePlayback<S> {
         if self.is_disturbed(cx) || self.is_playing() {
             return self.restore(cx, self.at);
         }
-        if let Some(previous) = self.previous() {
+        if let Some(previous) = self.previous_position() {
             return self.restore(cx, previous);
         }
+
         cx.tell("This is the beginning of the lecture");
         Ok(())
     }
 
-    /// Returns true if the cluster is not in the state in which the playback has left it. In scenes
-    /// without a script, the user changes the cluster, so only another cluster counts.
+    /// True if the cluster must be restored before the playback can continue.
     pub(super) fn is_disturbed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
-        let is_scripted =
-            || self.scene().setup.is_some() || self.scene().slides.iter().any(LectureSlide::plays);
-        self.left.is_none() || (is_scripted() && self.has_moved(cx))
+        if self.planned_point.is_none() {
+            return true;
+        }
+
+        // In a scene without a script, the user is meant to change the cluster.
+        let scene = self.current_scene();
+        let is_scripted = scene.setup.is_some() || scene.slides.iter().any(LectureSlide::plays);
+        is_scripted && self.has_moved(cx)
     }
 
-    /// Like [`is_disturbed`](Self::is_disturbed), in any scene.
+    /// True if the cluster is not where the playback has left it, with or without a script.
     pub(super) fn has_moved<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
-        self.left != Some(here(cx))
+        self.planned_point != Some(current_run_point(cx))
     }
 
-    /// Starts what belongs to the current note. If it needs no time, it is done afterwards.
-    fn play<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        if self.note().again {
+    /// Executes the commands of the current note, and lets time run towards its goal. A note whose
+    /// goal is met immediately also ends immediately.
+    fn play_current_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+        let restarts_scene = self.note().again;
+        if restarts_scene {
             self.open_scene(cx, self.at.scene, self.at.note + 1)?;
-            self.prepare(cx, self.at.scene, self.at.note + 1);
+            self.play_setup_run(cx, self.at.scene, self.at.note + 1);
         }
-        self.set_view(cx, self.played());
-        let performed = perform(cx, self.slide());
-        if performed.is_err() || cx.session.is_at_goal() {
-            // After an error, the next `PgDn` must not repeat it.
-            self.end_note(cx);
-            return performed;
+        self.apply_view_settings(cx, self.position_after_playing());
+
+        // A note that fails also ends, so that the next `PgDn` does not repeat the error.
+        let result = execute_slide(cx, self.current_slide());
+        if result.is_err() || cx.session.is_at_goal() {
+            self.pause_after_note(cx);
+            return result;
         }
-        // A command itself can violate a guarantee. That is shown, and time goes on.
-        self.show_violation(cx, self.played());
+
+        // A command itself can violate a guarantee. Show the violation, but don't stop for it.
+        self.show_violation(cx, self.position_after_playing());
         cx.session.go_on();
-        self.until = Some(cx.session.goal_limit());
+
+        self.goal_deadline = Some(cx.session.goal_limit());
         cx.view.pace = Pace::Running;
         Ok(())
     }
 
-    /// Goes to the end of the current note at once.
+    /// Runs to the end of the current note without animation.
     pub(super) fn skip_to_end<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        let is_met = cx.session.finish_goal(self.until.unwrap_or_default());
-        self.finish_note(cx, is_met);
+        let is_goal_met = cx.session.finish_goal(self.goal_deadline.unwrap_or_default());
+        self.finish_note(cx, is_goal_met);
     }
 
-    /// Pauses at the end of the current note.
-    fn end_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    /// Pauses, and shows the position that follows the played note.
+    fn pause_after_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         cx.session.forget_goal();
         cx.pause();
-        self.until = None;
+        self.goal_deadline = None;
 
-        // If the lecturer has acted meanwhile, the next `PgDn` must restore the plan.
-        let is_planned = self.slide().run.as_ref().is_none_or(|run| run.hash == here(cx).1);
-        self.stand_at(cx, self.played());
-        self.left = self.left.filter(|_| is_planned);
+        let rehearsed_run = self.current_slide().run.as_ref();
+        let has_diverged = rehearsed_run.is_some_and(|run| run.hash != cx.session.snapshot().trace_hash);
+        self.show_position(cx, self.position_after_playing());
+
+        // If the lecturer has acted while the note was playing, the next `PgDn` must restore the plan.
+        if has_diverged {
+            self.planned_point = None;
+        }
     }
 
-    /// True if a later part continues the cluster of a position, and has a question.
-    fn is_asked_after(&self, at: SlidePosition) -> bool {
-        let Some(own) = self.scenes[at.scene].beginning_after(at.note + usize::from(at.is_played)) else {
+    /// True if a later scene continues the cluster of `position`, and asks a question about it.
+    fn has_question_in_later_scene(&self, position: SlidePosition) -> bool {
+        let played_count = count_played_slides(position);
+        let Some(setup) = self.scenes[position.scene].beginning_after(played_count) else {
             return false;
         };
-        let continues = |part: &&LecturePart| {
-            part.setup
-                .as_ref()
-                .is_some_and(|later| Arc::ptr_eq(&later.start, &own.start))
+
+        let continues_cluster = |scene: &&LecturePart| match &scene.setup {
+            Some(later_setup) => Arc::ptr_eq(&later_setup.start, &setup.start),
+            None => false,
+        };
+        let asks_about_cluster = |slide: &LectureSlide| {
+            slide.visibility != ClusterVisibility::Hidden && slide.step().is_question()
         };
 
-        let later = self.scenes[at.scene + 1..].iter().take_while(continues);
-        later
-            .flat_map(|part| &part.slides)
-            .any(|slide| slide.visibility != ClusterVisibility::Hidden && slide.step().is_question())
+        let later_scenes = self.scenes[position.scene + 1..].iter();
+        later_scenes
+            .take_while(continues_cluster)
+            .any(|scene| scene.slides.iter().any(asks_about_cluster))
     }
 
-    /// Shows the checker's message, unless the slides name the harm themselves.
-    fn show_violation<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, at: SlidePosition) {
-        let beginning = self.scenes[at.scene].beginning_after(at.note + usize::from(at.is_played));
-        let is_story = beginning.is_some_and(|setup| setup.is_story);
-        cx.view.violation = cx.session.violation().filter(|_| !is_story);
+    /// Shows the checker's message about a violated guarantee, if there is one.
+    fn show_violation<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
+        cx.view.violation = cx.session.violation();
+
+        // The slides of a story describe the violation themselves.
+        let setup = self.scenes[position.scene].beginning_after(count_played_slides(position));
+        if setup.is_some_and(|setup| setup.is_story) {
+            cx.view.violation = None;
+        }
     }
 
-    /// Gives the view the settings of a slide. A lesson without any leaves them to the lecturer.
-    fn set_view<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, at: SlidePosition) {
+    /// Applies the view commands of the slide at `position`, such as `zoom` and `speed`. If no slide
+    /// of the lesson has any, the lecturer's settings stay.
+    fn apply_view_settings<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
         let mut slides = self.scenes.iter().flat_map(|scene| &scene.slides);
         if slides.all(|slide| slide.view.is_empty()) {
             return;
         }
 
-        let mut own = View::default();
-        for line in &self.scenes[at.scene].slides[at.note].view {
-            // A server that it names can belong to an earlier cluster.
-            drop(change_view(&mut own, line, cx.session.snapshot()));
+        let mut slide_view = View::default();
+        for command in &self.scenes[position.scene].slides[position.note].view {
+            // Ignore errors: the command may name a server of an earlier cluster.
+            let _ = change_view(&mut slide_view, command, cx.session.snapshot());
         }
-        (cx.view.shows_fields, cx.view.zoom) = (own.shows_fields, own.zoom);
-        (cx.view.selection, cx.view.speed) = (own.selection, own.speed);
+
+        cx.view.shows_fields = slide_view.shows_fields;
+        cx.view.zoom = slide_view.zoom;
+        cx.view.selection = slide_view.selection;
+        cx.view.speed = slide_view.speed;
     }
 
-    /// Plays the run that leads from a new cluster to its first slide.
-    fn prepare<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, scene: usize, played: usize) {
-        if let Some(setup) = self.scenes[scene].beginning_after(played) {
+    /// Plays the run that leads from a newly opened cluster to its first slide, without animation.
+    /// `played_count` selects the cluster, because a slide can restart its scene.
+    fn play_setup_run<W: Playable>(
+        &self,
+        cx: &mut ActivityContext<'_, W>,
+        scene: usize,
+        played_count: usize,
+    ) {
+        if let Some(setup) = self.scenes[scene].beginning_after(played_count) {
             cx.session.aim_along(&setup.run);
             cx.session.finish_goal(setup.run.until);
         }
     }
 
-    /// Shows a violation during a note, and lets time go on. Returns false for everything else.
+    /// If a violation has stopped the note that is playing, shows the violation and resumes time.
+    /// Returns false in all other cases.
     pub(super) fn handles<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
-        let goes_on = ticked == Ticked::Violation && self.is_playing();
-        if goes_on {
-            self.show_violation(cx, self.played());
-            cx.session.go_on();
+        if ticked != Ticked::Violation || !self.is_playing() {
+            return false;
         }
-        goes_on
+
+        self.show_violation(cx, self.position_after_playing());
+        cx.session.go_on();
+        true
     }
 
-    /// Must be called after time has passed. Returns true if the current note has ended.
-    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_met: bool) -> bool {
-        let ends = self
-            .until
-            .is_some_and(|until| is_met || cx.session.snapshot().now >= until);
-        if ends {
-            self.finish_note(cx, is_met);
+    /// Ends the note that is playing if its goal is met or its deadline has passed, and returns true
+    /// in that case. Must be called after the cluster's time has advanced.
+    pub(super) fn finish_note_if_over<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        is_goal_met: bool,
+    ) -> bool {
+        let Some(deadline) = self.goal_deadline else {
+            return false;
+        };
+
+        let is_over = is_goal_met || cx.session.snapshot().now >= deadline;
+        if is_over {
+            self.finish_note(cx, is_goal_met);
         }
-        ends
+        is_over
     }
 
-    /// Ends the current note, and says so if its goal is not met.
-    fn finish_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_met: bool) {
-        let until = self
-            .note()
-            .until
-            .as_ref()
-            .map_or_else(String::new, ToString::to_string);
-        self.end_note(cx);
-        if !is_met {
-            let missed = format!("Did not happen within {} s: {until}.", WAIT_MAX.as_secs());
-            cx.complain(format!("{missed} {} goes on", cx.toast_state.way_to("notes on")));
-            cx.reword_for_buttons(format!("{missed} “Next” goes on"));
+    /// Ends the current note, and shows an error if its goal was not met.
+    fn finish_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_goal_met: bool) {
+        // Read the goal first, because ending the note can move on to the next one.
+        let goal = match &self.note().until {
+            Some(condition) => condition.to_string(),
+            None => String::new(),
+        };
+        self.pause_after_note(cx);
+
+        if !is_goal_met {
+            let error = format!("Did not happen within {} s: {goal}.", WAIT_MAX.as_secs());
+            let next_key = cx.toast_state.way_to("notes on");
+            cx.complain(format!("{error} {next_key} goes on"));
+            cx.reword_for_buttons(format!("{error} “Next” goes on"));
         }
     }
 
-    /// Opens a scene, as it last began within the first `played` notes. The audience keeps seeing the same
-    /// note.
+    /// Saves the user's work, and opens the cluster of a scene. A slide can restart its scene, so this
+    /// opens the latest start within the first `played_count` slides.
     pub(super) fn open_scene<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         scene: usize,
-        played: usize,
+        played_count: usize,
     ) -> Result<(), String> {
         cx.keep_before_opening()?;
-        let work = cx.work_to_leave();
-        let opened = open_part(&self.source, cx.files, &self.scenes, (scene, played))?;
+        let closed_work = cx.work_to_leave();
+        let opened = open_part(&self.source, cx.files, &self.scenes, (scene, played_count))?;
+
+        // The audience keeps seeing the same note.
         let notes = std::mem::take(&mut cx.view.notes);
         cx.show(opened, None);
         cx.view.notes = notes;
-        if let Some(Err(sentence)) = work.map(|work| cx.leave_work(&work)) {
-            cx.complain(sentence);
+
+        if let Some(work) = closed_work {
+            let result = cx.leave_work(&work);
+            if let Err(error) = result {
+                cx.complain(error);
+            }
         }
         Ok(())
     }
 
-    /// Restores the state of the cluster at a position.
+    /// Reopens the scene of `position`, and replays it up to that position.
     pub(super) fn restore<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
-        to: SlidePosition,
+        position: SlidePosition,
     ) -> Result<(), String> {
-        self.open_scene(cx, to.scene, to.note + usize::from(to.is_played))?;
-        self.catch_up(cx, to);
+        self.open_scene(cx, position.scene, count_played_slides(position))?;
+        self.fast_forward_to(cx, position);
         Ok(())
     }
 
-    /// Plays the notes before a position, from the last start of its scene.
-    fn catch_up<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, to: SlidePosition) {
-        let before = &self.scenes[to.scene].slides[..to.note + usize::from(to.is_played)];
-        self.prepare(cx, to.scene, before.len());
-        for slide in &before[before.iter().rposition(|slide| slide.note.again).unwrap_or(0)..] {
-            // The user has already seen an error if a note can't be played.
-            if perform(cx, slide).is_ok() {
+    /// Plays the slides before `position` without animation, and pauses there. The cluster must be
+    /// at the latest start of the scene.
+    fn fast_forward_to<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
+        let played_slides = &self.scenes[position.scene].slides[..count_played_slides(position)];
+        self.play_setup_run(cx, position.scene, played_slides.len());
+
+        // The slides before the last restart belong to an earlier cluster.
+        let last_restart = played_slides.iter().rposition(|slide| slide.note.again);
+        for slide in &played_slides[last_restart.unwrap_or(0)..] {
+            // If a slide can't be played, the user has already seen the error.
+            let result = execute_slide(cx, slide);
+            if result.is_ok() {
                 cx.session.finish_goal(cx.session.goal_limit());
             }
         }
+
         cx.session.forget_goal();
         cx.view.pace = Pace::Paused;
-        self.until = None;
-        self.stand_at(cx, to);
+        self.goal_deadline = None;
+        self.show_position(cx, position);
     }
 
-    /// Shows a position, for the current state of the cluster.
-    fn stand_at<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, at: SlidePosition) {
-        (self.at, self.left) = (at, Some(here(cx)));
-        self.show_violation(cx, at);
-        self.set_view(cx, at);
+    /// Makes `position` the current one and shows its note. Doesn't run the cluster: its current state
+    /// becomes the planned one.
+    fn show_position<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, position: SlidePosition) {
+        self.at = position;
+        self.planned_point = Some(current_run_point(cx));
+        self.show_violation(cx, position);
+        self.apply_view_settings(cx, position);
 
-        let played = self.scenes[at.scene].slides[..at.note + usize::from(at.is_played)].last();
+        // Highlight the server's decision that the last played slide was about.
+        let played_slides = &self.current_scene().slides[..count_played_slides(position)];
+        let last_run = played_slides.last().and_then(|slide| slide.run.as_ref());
+        cx.session.point_at_answer(last_run.and_then(|run| run.decider));
+
+        // The screen must not give away the answer to a later question.
         cx.session
-            .point_at_answer(played.and_then(|slide| slide.run.as_ref()?.decider));
-        cx.session.expect_question(self.is_asked_after(at));
+            .expect_question(self.has_question_in_later_scene(position));
+
         cx.view.notes = Notes {
-            steps: self.scene().slides.iter().map(LectureSlide::step).collect(),
-            current: at.note,
-            is_answered: at.is_played,
+            steps: self
+                .current_scene()
+                .slides
+                .iter()
+                .map(LectureSlide::step)
+                .collect(),
+            current: position.note,
+            is_answered: position.is_played,
             hidden: false,
         };
     }

@@ -1,4 +1,4 @@
-//! The user solves a task. Its solution is kept by the files.
+//! The user solves a task. The solution is not stored here, but in `TaskFiles`.
 
 use std::time::Duration;
 
@@ -10,34 +10,57 @@ use super::notes;
 use crate::cluster::session::Playable;
 use crate::state::view::{Overlay, Pace};
 
-/// Wall time between two gradings while time runs. Each repeats the whole run.
-const INTERVAL: Duration = Duration::from_secs(1);
+/// Wall time between two gradings while time runs. Each grading replays the whole run.
+const GRADING_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(crate) struct TaskActivity {
     pub(super) guide: Guide,
-    /// The trace, the time and the work at the last grading.
-    graded: Option<(u128, VirtualTime, u64)>,
-    /// Wall time since then.
-    age: Duration,
+    last_graded: Option<GradedState>,
+    /// Wall time since the last grading.
+    time_since_grading: Duration,
+}
+
+/// The state of the run at a grading. While it stays the same, so does the grade.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct GradedState {
+    trace_hash: u128,
+    now: VirtualTime,
+    work_done: u64,
 }
 
 impl TaskActivity {
-    /// Updates the panel if the run has changed. `wall` is the time of a tick, or `None` after an action.
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
-        match wall {
-            Some(wall) => self.age += wall,
-            None => notes::follow(&mut self.guide, cx, false),
+    /// Advances the notes, and grades the run again if it has changed. `wall_time` is the duration
+    /// of a tick, or `None` after a user action.
+    pub(super) fn update<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        wall_time: Option<Duration>,
+    ) {
+        match wall_time {
+            Some(wall_time) => self.time_since_grading += wall_time,
+            None => notes::advance_if_condition_met(&mut self.guide, cx, false),
         }
+
         let cluster = cx.session.snapshot();
-        let moment = Some((cluster.trace_hash, cluster.now, cx.session.work_done()));
-        let can_wait = wall.is_some() && cx.view.pace != Pace::Paused && self.age < INTERVAL;
-        if self.graded == moment || can_wait || cx.recovery.is_some() {
+        let state = GradedState {
+            trace_hash: cluster.trace_hash,
+            now: cluster.now,
+            work_done: cx.session.work_done(),
+        };
+        let is_running = wall_time.is_some() && cx.view.pace != Pace::Paused;
+        let is_throttled = is_running && self.time_since_grading < GRADING_INTERVAL;
+        if self.last_graded == Some(state) || is_throttled || cx.recovery.is_some() {
             return;
         }
-        (self.graded, self.age) = (moment, Duration::ZERO);
+
+        self.last_graded = Some(state);
+        self.time_since_grading = Duration::ZERO;
         cx.view.assignment = cx.files.assignment(cx.session.run_so_far()).map(Box::new);
-        if let (Some(Overlay::Task(progress)), Some(assignment)) = (&mut cx.view.overlay, &cx.view.assignment)
+
+        // If the task's dialog is open, it shows the new grade, too.
+        if let Some(Overlay::Task(progress)) = &mut cx.view.overlay
+            && let Some(assignment) = &cx.view.assignment
         {
             **progress = assignment.progress();
         }

@@ -1,7 +1,7 @@
-//! When the shown run is saved, and whether that works.
+//! Schedules the automatic saves of the current run, and records their results.
 
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, RecvError, TryRecvError, channel};
+use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::time::Duration;
 
 use raft_simulator::playground::{BranchId, Moment};
@@ -9,130 +9,197 @@ use raft_simulator::playground::{BranchId, Moment};
 use super::history::{RunToSave, SaveHash, SaveReceipt, Slots};
 use crate::cluster::clock::Clock;
 
-/// Time between a piece of work and its automatic save.
-const AFTER_WORK: Duration = Duration::from_secs(1);
+/// Time between a change by the user and its automatic save.
+const DELAY_AFTER_WORK: Duration = Duration::from_secs(1);
 /// Time between other changes, such as passing time, and their automatic save.
-const AFTER_WATCHING: Duration = Duration::from_secs(5);
+const DELAY_AFTER_WATCHING: Duration = Duration::from_secs(5);
 /// A delay is at least this many times as long as the last save took.
 const DELAY_PER_COST: u32 = 10;
-/// Time between two looks at a save that is being written.
+/// Time between two checks on a save that is being written.
 pub(crate) const POLL: Duration = Duration::from_millis(50);
 
-/// The part of the screen's state that a save contains. If this is equal, another save is not needed.
+/// The part of the screen's state that a save contains. While it stays the same, no save is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AutosaveFingerprint {
-    pub(crate) work: u64,
+    /// Grows with each change by the user.
+    pub(crate) work_done: u64,
+    /// The current branch, the moment on the screen, and the end of the branch.
     pub(crate) extent: (BranchId, Moment, Moment),
-    pub(crate) note: (usize, bool),
+    /// Index of the current note.
+    pub(crate) note: usize,
+    /// True if the answer of that note is shown.
+    pub(crate) is_answered: bool,
     pub(crate) is_running: bool,
 }
 
-/// The automatic saves of a screen.
+/// Decides when to save automatically, and tracks the save that is being written.
 #[derive(Default)]
 pub(crate) struct Autosaver {
     /// `None` if the host wants no saves while the user works.
     pub(crate) clock: Option<Clock>,
-    /// `None` if the files keep `last` and `previous` themselves.
+    /// The host's history of saves. `None` if the files write `last` and `previous` directly.
     pub(crate) slots: Option<Arc<dyn Slots>>,
-    /// The saved version of the shown work.
+    /// The saved version of the current work. The next save replaces it.
     pub(crate) continues: Option<SaveHash>,
-    /// The state at the last save, or at the opening. `None` after a failure.
+    /// The state at the last save, or when the cluster was opened. `None` after a failure.
     pub(crate) saved: Option<AutosaveFingerprint>,
-    /// The work that the user has saved by hand, or has agreed to drop.
+    /// The value of `work_done` that the user has saved manually, or has agreed to drop.
     pub(crate) settled: Option<u64>,
     /// Why the last save failed.
     pub(crate) failure: Option<String>,
-    /// The name of the last save. `None` if the run was not worth one.
+    /// The name of the last save. `None` if the run was not worth saving.
     pub(crate) name: Option<&'static str>,
-    due: Option<Duration>,
-    /// The save that is being written, and when it began.
-    writing: Option<(Receiver<Result<SaveReceipt, String>>, Duration)>,
-    /// Wall time for which the last save stopped the screen, and its whole time.
-    cost: (Duration, Duration),
-    /// The time at which the last save ended.
-    ended: Duration,
+    /// The time left until the scheduled save.
+    countdown: Option<Duration>,
+    pending_save: Option<PendingSave>,
+    /// Wall time for which the last save blocked the screen.
+    blocking_cost: Duration,
+    /// Wall time from the start of the last save to its end.
+    total_cost: Duration,
+    last_save_ended_at: Duration,
+}
+
+/// A save that is being written in the background.
+struct PendingSave {
+    receiver: Receiver<Result<SaveReceipt, String>>,
+    started_at: Duration,
 }
 
 impl Autosaver {
+    /// Returns the time on the host's clock. Without a clock, time stands still.
     pub(crate) fn now(&self) -> Duration {
         self.clock.unwrap_or(Clock::STOPPED).now()
     }
 
-    /// Returns the time until something is to do.
+    /// Returns the time until a pending save must be checked, or else until the next save is due.
     pub(crate) fn rests_for(&self) -> Option<Duration> {
-        self.writing.as_ref().map(|_| POLL).or(self.due)
+        if self.pending_save.is_some() {
+            Some(POLL)
+        } else {
+            self.countdown
+        }
     }
 
-    /// Schedules a save if the screen has changed.
-    pub(crate) fn schedule(&mut self, progress: AutosaveFingerprint) {
-        let delay = match self.saved {
-            _ if self.clock.is_none() => return,
-            Some(saved) if saved == progress => return,
-            Some(saved) if saved.work != progress.work => AFTER_WORK.max(self.cost.0 * DELAY_PER_COST),
-            Some(_) | None => AFTER_WATCHING.max(self.cost.1 * DELAY_PER_COST),
+    /// Schedules a save if `current` differs from the saved state. Never delays a scheduled save.
+    pub(crate) fn schedule_if_changed(&mut self, current: AutosaveFingerprint) {
+        if self.clock.is_none() || self.saved == Some(current) {
+            return;
+        }
+
+        // Slow saves happen less often, so that they take only a small share of the time.
+        let has_new_work = self
+            .saved
+            .is_some_and(|saved| saved.work_done != current.work_done);
+        let delay = if has_new_work {
+            DELAY_AFTER_WORK.max(self.blocking_cost * DELAY_PER_COST)
+        } else {
+            DELAY_AFTER_WATCHING.max(self.total_cost * DELAY_PER_COST)
         };
-        self.due = Some(self.due.map_or(delay, |due| due.min(delay)));
+
+        let time_left = self.countdown.unwrap_or(delay);
+        self.countdown = Some(time_left.min(delay));
     }
 
-    /// Puts the next save off, because more work is probably about to follow. It still begins soon after the last
-    /// call, or as soon as the last save has paid for its cost.
+    /// Delays the scheduled save, because more work will probably follow.
     pub(crate) fn postpone(&mut self) {
-        let unpaid = (self.ended + self.cost.1 * DELAY_PER_COST).saturating_sub(self.now());
-        self.due = self.due.map(|due| due.max(unpaid.min(AFTER_WORK)));
+        // Wait for the cooldown after the last save, but for at most `DELAY_AFTER_WORK`. So the save
+        // still starts soon after the last call.
+        let cooldown_end = self.last_save_ended_at + self.total_cost * DELAY_PER_COST;
+        let cooldown_left = cooldown_end.saturating_sub(self.now());
+        let min_delay = cooldown_left.min(DELAY_AFTER_WORK);
+
+        self.countdown = self.countdown.map(|time_left| time_left.max(min_delay));
     }
 
-    /// Lets time pass. Returns true if a save must begin.
-    pub(crate) fn is_due(&mut self, wall: Duration) -> bool {
-        self.due = self.due.map(|due| due.saturating_sub(wall));
-        match self.writing.as_ref().map(|(result, _)| result.try_recv()) {
-            Some(Err(TryRecvError::Empty)) => return false,
-            Some(result) => self.finish(result.map_err(|_| RecvError)),
-            None => {}
+    /// Counts `wall_time` towards the scheduled save, and collects the result of a finished save.
+    /// Returns true if the caller must start a save now.
+    pub(crate) fn advance_countdown(&mut self, wall_time: Duration) -> bool {
+        self.countdown = self
+            .countdown
+            .map(|time_left| time_left.saturating_sub(wall_time));
+
+        if let Some(pending) = &self.pending_save {
+            match pending.receiver.try_recv() {
+                // The next save waits until this one has finished.
+                Err(TryRecvError::Empty) => return false,
+                received => self.finish_background_save(received.ok()),
+            }
         }
-        self.due.take_if(|due| due.is_zero()).is_some()
+
+        let is_due = self.countdown == Some(Duration::ZERO);
+        if is_due {
+            self.countdown = None;
+        }
+        is_due
     }
 
-    /// Begins to write a run that took the time since `begun` to copy.
-    pub(crate) fn write(&mut self, slots: Arc<dyn Slots>, to_save: RunToSave, begun: Duration) {
-        let (sender, result) = channel();
-        Arc::clone(&slots).spawn(Box::new(move || drop(sender.send(slots.keep(&to_save)))));
-        self.writing = Some((result, begun));
-        self.cost.0 = self.now().saturating_sub(begun);
+    /// Starts a job that writes `to_save`. `started_at` is when the caller began to copy the run.
+    pub(crate) fn start_background_save(
+        &mut self,
+        slots: Arc<dyn Slots>,
+        to_save: RunToSave,
+        started_at: Duration,
+    ) {
+        let (sender, receiver) = channel();
+        Arc::clone(&slots).spawn(Box::new(move || {
+            let result = slots.keep(&to_save);
+            let _ = sender.send(result);
+        }));
+
+        self.pending_save = Some(PendingSave { receiver, started_at });
+        self.blocking_cost = self.now().saturating_sub(started_at);
     }
 
-    /// Records the result of a save that the files have written since `begun`.
-    pub(crate) fn written(&mut self, result: Result<(), String>, begun: Duration) {
-        let cost = self.now().saturating_sub(begun);
-        self.cost = (cost, cost);
-        self.note(result.err());
+    /// Records a save that ran without a background job, and so blocked the screen throughout.
+    pub(crate) fn record_direct_save(&mut self, failure: Option<String>, started_at: Duration) {
+        let cost = self.now().saturating_sub(started_at);
+        self.blocking_cost = cost;
+        self.total_cost = cost;
+        self.record_end_of_save(failure);
     }
 
-    /// Waits for the save that is being written.
+    /// Blocks until the pending save, if there is one, has been written.
     pub(crate) fn wait(&mut self) {
-        if let Some(result) = self.writing.as_ref().map(|(result, _)| result.recv()) {
-            self.finish(result);
+        if let Some(pending) = &self.pending_save {
+            let result = pending.receiver.recv().ok();
+            self.finish_background_save(result);
         }
     }
 
-    fn finish(&mut self, result: Result<Result<SaveReceipt, String>, RecvError>) {
-        let begun = self.writing.take().map(|(_, begun)| begun);
-        self.cost.1 = self.now().saturating_sub(begun.unwrap_or_default());
-        let result = result.unwrap_or_else(|_| Err("the thread that saves has failed".to_owned()));
-        if let Ok(SaveReceipt { name, version }) = result {
-            (self.name, self.continues) = (name, version);
-        }
-        self.note(result.err());
+    /// Records the result of the pending save. `result` is `None` if the job ended without one.
+    fn finish_background_save(&mut self, result: Option<Result<SaveReceipt, String>>) {
+        let started_at = self.pending_save.take().map(|pending| pending.started_at);
+        self.total_cost = self.now().saturating_sub(started_at.unwrap_or_default());
+
+        let failure = match result {
+            Some(Ok(receipt)) => {
+                self.name = receipt.name;
+                self.continues = receipt.version;
+                None
+            }
+            Some(Err(reason)) => Some(reason),
+            None => Some("the thread that saves has failed".to_owned()),
+        };
+        self.record_end_of_save(failure);
     }
 
-    fn note(&mut self, failure: Option<String>) {
-        self.ended = self.now();
-        self.saved = self.saved.filter(|_| failure.is_none());
+    fn record_end_of_save(&mut self, failure: Option<String>) {
+        self.last_save_ended_at = self.now();
+
+        // Forget the saved state after a failure, so that the save is tried again.
+        if failure.is_some() {
+            self.saved = None;
+        }
         self.failure = failure;
     }
 
-    /// Must be called when another cluster is shown.
-    pub(crate) fn begin(&mut self, continues: Option<SaveHash>, progress: AutosaveFingerprint) {
-        (self.continues, self.saved, self.settled, self.due) = (continues, Some(progress), None, None);
+    /// Cancels the scheduled save, and treats `current` as saved. Must be called when another cluster
+    /// is shown.
+    pub(crate) fn reset(&mut self, continued_version: Option<SaveHash>, current: AutosaveFingerprint) {
+        self.continues = continued_version;
+        self.saved = Some(current);
+        self.settled = None;
+        self.countdown = None;
     }
 }
 

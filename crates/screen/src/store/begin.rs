@@ -1,4 +1,4 @@
-//! From the start of a run to a cluster.
+//! Creates the cluster at the start of a run.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -20,14 +20,14 @@ use super::simulated::Desk;
 use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
 
-/// A data folder, with what the servers' files do not say about a cluster that begins in it.
+/// A data folder, and the settings of its cluster that the servers' files don't record.
 #[derive(Clone, Debug)]
 pub struct ClusterDataFolder {
     /// The folder.
     pub path: PathBuf,
-    /// The rules that the servers keep.
+    /// The rules that the servers follow.
     pub rules: RuleSet,
-    /// The labels of the typed logs that founded it.
+    /// The labels of the typed logs from which the cluster was created.
     pub labels: Option<LogTableLabels>,
 }
 
@@ -60,39 +60,41 @@ pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {
     }
 }
 
-/// Starts a cluster of the key-value store that no screen shows.
-pub fn cluster_at(begun: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
-    Ok(begin_with(
+/// Creates a key-value cluster at `start`, for use without a screen.
+pub fn cluster_at(start: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
+    let opened = begin_with(
         MachineVtable::key_value(),
-        begun,
+        start,
         BTreeMap::new(),
         HostKind::Inline,
-    )?
-    .world)
+    )?;
+    Ok(opened.world)
 }
 
-/// Returns the command that runs the same cluster from its beginning without a screen.
-pub(crate) fn headless_of(vtable: &MachineVtable, begun: &Begun) -> String {
-    format!("{} run {}", vtable.program, arguments(begun))
+/// Returns the command that runs a cluster from `start` without a screen, e.g.
+/// `raft-play run --nodes 5 --seed 1`.
+pub(crate) fn headless_of(vtable: &MachineVtable, start: &Begun) -> String {
+    format!("{} run {}", vtable.program, format_start_arguments(start))
 }
 
-/// Returns the arguments that name a start.
-pub(super) fn arguments(begun: &Begun) -> String {
-    match begun {
+/// Returns the command-line arguments for `start`, e.g. `--nodes 5 --seed 1` or `figure-8`. A save has
+/// no name here, so it gets the placeholder `SAVE`.
+pub(super) fn format_start_arguments(start: &Begun) -> String {
+    match start {
         Begun::Fresh { nodes, seed } => format!("--nodes {nodes} --seed {seed}"),
         Begun::Shipped(name) => name.clone(),
         Begun::Save(_) => "SAVE".to_owned(),
     }
 }
 
-/// Starts a run from its starting point. The user's programs are the servers of a new cluster.
+/// Creates the cluster at `start`. The user's `programs` run as servers, but only in a new cluster.
 pub(crate) fn begin_with<M: Inspect + Default>(
     vtable: &'static MachineVtable,
-    begun: &Begun,
+    start: &Begun,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
     host: HostKind,
 ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
-    let save = match begun {
+    match start {
         Begun::Fresh { nodes, seed } => {
             let options = WorldOptions {
                 nodes: *nodes,
@@ -102,18 +104,20 @@ pub(crate) fn begin_with<M: Inspect + Default>(
                 data_dir: None,
             };
             let world = begin_world(vtable, options, programs)?;
-            return Ok(OpenedCluster::bare(NarratedWorld::from_the_start(world)));
+            Ok(OpenedCluster::bare(NarratedWorld::from_the_start(world)))
         }
         Begun::Shipped(name) => {
-            save::shipped(name).ok_or_else(|| FileError::UnknownScene(name.clone()))??
+            let Some(scene) = save::shipped(name) else {
+                return Err(FileError::UnknownScene(name.clone()));
+            };
+            restore_cluster(vtable, scene?, host)
         }
-        Begun::Save(save) => (**save).clone(),
-    };
-    opened(vtable, save, host)
+        Begun::Save(save) => restore_cluster(vtable, (**save).clone(), host),
+    }
 }
 
 /// Creates a cluster that continues a save.
-pub(super) fn opened<M: Inspect + Default>(
+pub(super) fn restore_cluster<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     save: Save,
     host: HostKind,

@@ -18,13 +18,13 @@ pub(crate) enum FileError {
     /// The file exists, and was left as it is.
     #[error("{} already exists. Choose another name", .0.display())]
     Exists(PathBuf),
-    /// The host's store has failed. That trait is released, and gives only a sentence.
+    /// The host's store has failed. That trait is released, and returns errors as text.
     #[error("{0}")]
     Host(String),
-    /// A name or a content is wrong, according to a released function that gives only a sentence.
+    /// A name or a file's content is invalid, according to a released function that returns text.
     #[error("{0}")]
     Invalid(String),
-    /// A run can't be repeated or recorded, or the user has stopped that.
+    /// Replaying or recording a run has failed, or the user has cancelled it.
     #[error("{0}")]
     Replay(String),
 
@@ -49,14 +49,17 @@ pub(crate) enum FileError {
 
     #[error("there is no scene `{0}`")]
     UnknownScene(String),
-    #[error("There is no task called `{name}`. The tasks are {}", known.join(", "))]
-    UnknownTask { name: String, known: Vec<&'static str> },
+    #[error("There is no task called `{name}`. The tasks are {}", task_names.join(", "))]
+    UnknownTask {
+        name: String,
+        task_names: Vec<&'static str>,
+    },
     #[error("there is no such lecture. Did you mean `{0}`?")]
     MistypedLecture(String),
-    #[error("{}. The included lectures are {}", cause.to_string().trim_end_matches('.'), known.join(", "))]
+    #[error("{}. The included lectures are {}", cause.to_string().trim_end_matches('.'), lecture_names.join(", "))]
     UnknownLecture {
         cause: Box<Self>,
-        known: Vec<&'static str>,
+        lecture_names: Vec<&'static str>,
     },
     #[error("The lecture has {count} scene{}. There is no scene {scene}.", if *count == 1 { "" } else { "s" })]
     NoSuchScene { scene: usize, count: usize },
@@ -84,7 +87,7 @@ pub(crate) enum FileError {
     Unsupported(#[from] UnsupportedError),
 }
 
-/// Why the current task refuses something.
+/// Why an action that concerns the current task is refused.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TaskActionError {
     #[error("This is not a task. :open lists the tasks.")]
@@ -101,20 +104,21 @@ pub(crate) enum TaskActionError {
     NoQuestions,
     #[error("There is no question {number}. The questions are 1 to {count}")]
     NoSuchQuestion { number: usize, count: usize },
-    #[error("This task allows {most} commands, and you have given them. :undo takes the last one back")]
-    NoCommandsLeft { most: usize },
+    #[error("This task allows {limit} commands, and you have given them. :undo takes the last one back")]
+    NoCommandsLeft { limit: usize },
     #[error(
-        "Not saved: the solution in the file has more {what} than this one, {had} against {has}. To replace it, \
+        "Not saved: the solution in the file has more {items} than this one, {stored_count} against {new_count}. To replace it, \
          do this again"
     )]
     SmallerSolution {
-        what: &'static str,
-        had: usize,
-        has: usize,
+        /// `commands` or `answers`.
+        items: &'static str,
+        stored_count: usize,
+        new_count: usize,
     },
 }
 
-/// Something that these files can never do for the current cluster.
+/// An operation that is never possible for the current kind of cluster or store.
 #[derive(Debug, thiserror::Error)]
 #[cfg_attr(
     not(feature = "terminal"),
@@ -123,8 +127,8 @@ pub(crate) enum TaskActionError {
 pub(crate) enum UnsupportedError {
     #[error("{ONLY_KEY_VALUE}")]
     OwnMachine,
-    #[error("a save can't contain your programs. To start again: {again}")]
-    SavingPrograms { again: String },
+    #[error("a save can't contain your programs. To start again: {restart_command}")]
+    SavingPrograms { restart_command: String },
     #[error("A share code can't contain your programs. `:script` saves the commands")]
     SharingPrograms,
     #[error("Runs with your own programs can't be recorded")]
@@ -156,7 +160,7 @@ impl From<Refusal> for FileError {
     }
 }
 
-/// For toasts, and for the released functions that return a sentence.
+/// For toasts, and for the released functions that return errors as text.
 impl From<FileError> for String {
     fn from(error: FileError) -> Self {
         error.to_string()

@@ -1,10 +1,10 @@
-//! The one way in which the application reaches files: [`SaveFiles`], [`TaskFiles`] and [`ExportFiles`].
+//! The application's only interface to files: [`SaveFiles`], [`TaskFiles`] and [`ExportFiles`].
 //!
-//! A `Desk` implements all methods, for simulated clusters. The defaults are for real clusters, which have no
-//! tasks, no past and no automatic saves.
+//! A `Desk` implements all methods, for simulated clusters. The defaults are for real clusters, which
+//! have no tasks, no past and no automatic saves.
 //!
-//! A save is more than a cluster. Before it saves, the application attaches the commands so far to the cluster,
-//! as its [`Past`]. It passes the state of the screen as a [`Pose`].
+//! A save is more than a cluster. Before saving, the application attaches the commands so far to the
+//! cluster, as its [`Past`]. It passes the state of the screen as a [`Pose`].
 
 use std::path::PathBuf;
 
@@ -40,7 +40,7 @@ pub(crate) trait ScreenFiles<W>: SaveFiles<W> + TaskFiles + ExportFiles<W> {}
 
 impl<W, F: SaveFiles<W> + TaskFiles + ExportFiles<W>> ScreenFiles<W> for F {}
 
-/// Opens clusters, and keeps the user's work. It remembers where the current cluster came from.
+/// Opens clusters, and saves the user's work. Remembers where the current cluster came from.
 pub(crate) trait SaveFiles<W> {
     /// Returns the state machine that the saves belong to.
     fn played(&self) -> &'static MachineVtable {
@@ -60,24 +60,25 @@ pub(crate) trait SaveFiles<W> {
     /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
     fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError>;
 
-    /// Opens a save, but the current cluster stays the one that is saved and shared.
+    /// Opens a save without making it the current cluster, which is the one that is saved and shared.
     fn peek(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
         Err(UnsupportedError::OpeningOverRealCluster(name.to_owned()).into())
     }
 
-    /// Returns a cluster at the start of the current cluster's past.
+    /// Creates the cluster from which `past`, the saved history of the current cluster, is replayed.
     fn begin_past(&self, _past: &Past) -> Result<W, FileError> {
         Err(UnsupportedError::OnlySaves.into())
     }
 
-    /// Must be called when the past of the current cluster is recovered, or with `None` if it is given up.
+    /// Makes the start of `past` the start of the current run. Must be called once the past has been
+    /// recovered, or with `None` if the recovery is abandoned.
     fn adopt_past(&mut self, _past: Option<&Past>) {}
 
     /// Replaces the notes that the current cluster is saved with.
     fn replace_notes(&mut self, _notes: &[Step]) {}
 
-    /// Updates the solution of the current task, and the current note. Must be called before a save or a share
-    /// code is made, because it contains them.
+    /// Updates the solution of the current task, and the index of the current note. Must be called
+    /// before a save or a share code is made, because both contain them.
     fn update_progress(&mut self, _recording: Recording<'_>, _note: usize) {}
 
     /// Returns the cluster with its attached past, or `None` if it can't be saved.
@@ -94,7 +95,7 @@ pub(crate) trait SaveFiles<W> {
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError>;
 
-    /// Returns the user's save that this name opens, as it is now.
+    /// If `name` opens a save of the user, returns its name and the hash of its current state.
     fn own_save(&self, _name: &str) -> Option<UserNamedSave> {
         None
     }
@@ -117,20 +118,22 @@ pub(crate) trait SaveFiles<W> {
         Err(UnsupportedError::Writing.into())
     }
 
-    /// Returns the sentence for the user who has left the screen.
+    /// Returns the message to print when the user quits, e.g. `To continue: raft-play --load last`.
     fn farewell(&self) -> String;
 
-    /// Returns the opening for a name that means an included task or lecture, or a file with typed logs.
+    /// Returns what to open if `name` means an included task, an included lecture, or a file with
+    /// typed logs.
     fn resolve_name(&self, _name: &str) -> Option<Opening> {
         None
     }
 
-    /// Returns a warning if a name opens a file of another folder, or one that hides something.
+    /// Returns a warning if `name` opens a file in another folder, or hides something of the same name.
     fn warning_about_name(&self, _name: &str) -> Option<String> {
         None
     }
 
-    /// Returns such warnings for the scenes of a lecture.
+    /// Returns a warning for each scene of a lecture whose file is in another folder, or hides
+    /// something of the same name.
     fn check_scene_files(&self, _lecture: &Lecture) -> Vec<AuthorFinding> {
         Vec::new()
     }
@@ -145,17 +148,17 @@ pub(crate) trait SaveFiles<W> {
         None
     }
 
-    /// Rehearses the text of a lesson's file. By default, it can open only included scenes.
-    fn read_lesson(&self, _name: &str, text: &str) -> CompiledLecture {
+    /// Compiles the text of a lesson file. By default, the lesson can open only included scenes.
+    fn compile_lesson(&self, _name: &str, text: &str) -> CompiledLecture {
         super::lesson::read_shared(text)
     }
 
-    /// Returns the rule if the save with this name was written by `without --save`.
+    /// If `without --save` wrote the save `name`, returns the rule whose story it tells.
     fn story_in(&self, _name: &str) -> Option<AnyRule> {
         None
     }
 
-    /// Reports the progress of long work to this watcher, which can stop the work.
+    /// Sets the watcher that receives the progress of long operations, and can cancel them.
     fn watch(&mut self, _watcher: &Watcher) {}
 }
 
@@ -166,7 +169,7 @@ pub(crate) trait TaskFiles {
         None
     }
 
-    /// Returns the run to repeat if the user continues a task. Returns it only once.
+    /// Takes the run that must be replayed when the user continues a task. Later calls return `None`.
     fn take_run(&mut self) -> Option<Repeat> {
         None
     }
@@ -176,12 +179,13 @@ pub(crate) trait TaskFiles {
         None
     }
 
-    /// Checks if the current task permits a line after `given` commands.
-    fn permits(&self, _attempt: AttemptedCommands<'_>, _given: usize) -> Result<(), FileError> {
+    /// Checks that the current task permits the commands of a typed line, after the user has already
+    /// given `used_count` commands.
+    fn permits(&self, _attempt: AttemptedCommands<'_>, _used_count: usize) -> Result<(), FileError> {
         Ok(())
     }
 
-    /// Returns the content of the task's panel, or `None` without a task.
+    /// Grades the run, and returns the content of the task's panel, or `None` without a task.
     fn assignment(&mut self, _recording: Recording<'_>) -> Option<Assignment> {
         None
     }
@@ -207,7 +211,7 @@ pub(crate) trait TaskFiles {
     }
 }
 
-/// Gives a run to others, as a code or as a file. A method that writes a file returns its path.
+/// Exports a run as a share code or as a file. A method that writes a file returns its path.
 pub(crate) trait ExportFiles<W> {
     /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
     fn share_run(&mut self, _world: &mut W, _pose: Pose) -> Option<String> {
@@ -220,7 +224,7 @@ pub(crate) trait ExportFiles<W> {
     /// Returns a share code for the current state, without the run that led to it.
     fn share_state(&mut self, world: &mut W) -> Result<String, FileError>;
 
-    /// Writes the commands to a script. A solution also records the state that it has reached.
+    /// Writes the commands to a script. The solution of a task also records the `state` it has reached.
     fn script(
         &mut self,
         name: &str,
@@ -228,7 +232,7 @@ pub(crate) trait ExportFiles<W> {
         state: Option<Fingerprint>,
     ) -> Result<PathBuf, FileError>;
 
-    /// Writes a text.
+    /// Writes a new text file.
     fn text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::Writing.into())
     }
@@ -237,7 +241,7 @@ pub(crate) trait ExportFiles<W> {
     fn lesson(
         &mut self,
         _name: &str,
-        _written: &ExportedLecture,
+        _exported: &ExportedLecture,
         _overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::OnlySaves.into())
@@ -251,7 +255,7 @@ pub(crate) trait ExportFiles<W> {
         &mut self,
         _name: &str,
         _run: RunToReplay<'_>,
-        _stretch: (VirtualTime, VirtualTime),
+        _time_range: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::Writing.into())
     }
@@ -272,7 +276,7 @@ pub(crate) trait ExportFiles<W> {
 pub(crate) struct UserNamedSave {
     /// Saving under this name replaces it.
     pub(crate) name: String,
-    /// A hash that changes with the save. `None` if replacing it needs a question in any case.
+    /// A hash that changes with the save. `None` if the user must always confirm replacing it.
     pub(crate) stamp: Option<u128>,
 }
 
@@ -293,7 +297,7 @@ pub(crate) enum ClusterSource {
 }
 
 impl ClusterSource {
-    /// Returns a state without a past, with the labels of its typed logs.
+    /// Creates a source for a saved state without a past. `labels` are those of its typed logs.
     pub(crate) fn state(save: Save, labels: Option<LogTableLabels>) -> Self {
         Self::Run(Box::new(labelled(save.into(), labels)))
     }
@@ -304,7 +308,7 @@ pub(crate) struct OpenedCluster<W> {
     pub(crate) world: W,
     pub(crate) title: Option<String>,
     pub(crate) notes: Vec<Step>,
-    /// How the user left the screen. Only a save with a past has this.
+    /// The state of the screen when it was saved. Only a save with a past has this.
     pub(crate) pose: Option<Pose>,
 }
 
@@ -332,7 +336,7 @@ pub(crate) struct RunToReplay<'a> {
 /// A picture of the screen, and what it shows.
 pub(crate) struct Screenshot<'a> {
     pub(crate) svg: &'a str,
-    /// True if the host makes a PNG file of it. Only a browser can.
+    /// True if the host converts the SVG to a PNG file. Only a browser can.
     pub(crate) becomes_png: bool,
     pub(crate) pane_input: PaneInput<'a>,
     pub(crate) size: Size,

@@ -1,11 +1,11 @@
 //! The history of the user's work: `last`, and `previous`, `previous-2` and so on, the latest first.
 //!
-//! An automatic save replaces only the version that it continues, and saves without work. Other work in
-//! `last` moves into the history. The first line of each save is a comment with its label, so that
-//! none of this reads a whole save.
+//! An automatic save replaces only the version that it continues, and saves without work. Other work
+//! in `last` moves into the history. The first line of each save is a comment with its metadata, so
+//! that listing and searching the history don't read whole saves.
 //!
-//! A version is named by the hash of its text. So two windows need no identity, and never replace each
-//! other's work.
+//! A version is identified by the hash of its text. So two windows need no IDs, and never replace
+//! each other's work.
 
 use std::any::Any;
 
@@ -21,24 +21,24 @@ use crate::state::view::OpenRow;
 
 /// Maximum number of automatic saves, besides `last`.
 pub(crate) const PIECES_MAX: usize = 100;
-/// Number of bytes that are read to find a label.
-const LABEL_BYTES: usize = 4 << 10;
-/// Number of characters of a title that a label keeps.
+/// Number of bytes at the start of a save that are read to find its metadata.
+const METADATA_BYTES: usize = 4 << 10;
+/// Number of characters of a title that the metadata keeps.
 const TITLE_CHARS: usize = 100;
-const LABEL_START: &str = "// kept: ";
+const METADATA_PREFIX: &str = "// kept: ";
 
 /// The place where a host stores automatic saves, by name.
 pub trait Slots: Send + Sync {
     /// Returns the size of a save in bytes, or `None` if it does not exist.
     fn size(&self, name: &str) -> Option<u64>;
 
-    /// Returns up to `most` bytes from the beginning of a save.
-    fn read(&self, name: &str, most: usize) -> Option<String>;
+    /// Returns up to `max_bytes` bytes from the beginning of a save.
+    fn read(&self, name: &str, max_bytes: usize) -> Option<String>;
 
     /// Replaces a save atomically.
     fn write(&self, name: &str, text: &str) -> Result<(), String>;
 
-    /// Gives a save a name that is free.
+    /// Renames a save. The name `to` must be free.
     fn rename(&self, from: &str, to: &str) -> Result<(), String>;
 
     /// Deletes a save.
@@ -55,18 +55,19 @@ pub trait Slots: Send + Sync {
         None
     }
 
-    /// Runs a job, if possible while the screen goes on.
+    /// Runs a job, in the background if the host can do that.
     fn spawn(&self, job: Box<dyn FnOnce() + Send>) {
         job();
     }
 
-    /// Returns the user's own saves for use in a job, or `None` if jobs stop the screen anyway.
+    /// Returns the store of the user's named saves, for use in a job. Returns `None` if jobs block the
+    /// screen anyway.
     fn store(&self) -> Option<Box<dyn Store + Send>> {
         None
     }
 }
 
-/// The hash of a save's text. It names one version of a piece of work.
+/// The hash of a save's text. It identifies one version of the user's work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename = "Version")]
 pub(crate) struct SaveHash(u64);
@@ -82,214 +83,298 @@ impl SaveHash {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename = "Label")]
 struct SaveMetadata {
-    /// `None` if the user has only watched.
+    /// The version of the work, or `None` if the user has only watched.
     work: Option<SaveHash>,
     date: String,
     title: String,
     summary: String,
 }
 
-/// A run to save.
+/// A run to save automatically, with the data for its metadata.
 pub(crate) struct RunToSave {
     pub(crate) run: SavedRun,
     pub(crate) title: String,
     pub(crate) summary: String,
     /// False if the user has only watched.
     pub(crate) is_work: bool,
-    /// The version that it replaces.
-    pub(crate) continues: Option<SaveHash>,
+    /// The earlier version of the same work, which this save replaces.
+    pub(crate) continued_version: Option<SaveHash>,
 }
 
-/// The place of a saved run.
+/// Where a run was saved.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SaveReceipt {
-    /// `None` if it was not saved, because it has no work and `last` has.
+    /// `None` if the run was not saved, because it has no work and would replace a save with work.
     pub(crate) name: Option<&'static str>,
+    /// `None` if the run has no work.
     pub(crate) version: Option<SaveHash>,
 }
 
-/// Returns the name of a place in the history, from 0.
-fn name_of(place: usize) -> String {
-    match place {
-        0 => PREVIOUS[0].to_owned(),
-        place => format!("{}-{}", PREVIOUS[0], place + 1),
+/// Returns the name of the save at an index of the history: `previous` for 0, `previous-2` for 1.
+fn history_name(index: usize) -> String {
+    if index == 0 {
+        PREVIOUS[0].to_owned()
+    } else {
+        format!("{}-{}", PREVIOUS[0], index + 1)
     }
 }
 
 impl dyn Slots {
-    fn label(&self, name: &str) -> Option<SaveMetadata> {
-        let head = self.read(name, LABEL_BYTES)?;
-        ron_options()
-            .from_str(head.lines().next()?.strip_prefix(LABEL_START)?)
-            .ok()
+    /// Parses the comment in the first line of a save, `// kept: (…)`, without reading the rest.
+    fn read_metadata(&self, name: &str) -> Option<SaveMetadata> {
+        let head = self.read(name, METADATA_BYTES)?;
+        let metadata_text = head.lines().next()?.strip_prefix(METADATA_PREFIX)?;
+        ron_options().from_str(metadata_text).ok()
     }
 
-    /// Returns the version of the work in an automatic save. `None` for any other name.
+    /// Returns the version of the work in an automatic save. Returns `None` if the save has no work,
+    /// or if `name` is not that of an automatic save.
     pub(crate) fn version(&self, name: &str) -> Option<SaveHash> {
         let is_automatic =
-            [LAST, SPARE].contains(&name) || (0..PIECES_MAX).any(|place| name_of(place) == name);
-        is_automatic.then(|| self.label(name))??.work
+            [LAST, SPARE].contains(&name) || (0..PIECES_MAX).any(|index| history_name(index) == name);
+        if !is_automatic {
+            return None;
+        }
+
+        self.read_metadata(name)?.work
     }
 
-    /// Returns the names in the history, the latest first. It is one too long while a save is written.
-    fn names(&self) -> impl Iterator<Item = String> {
+    /// Returns the names of the saves in the history, the latest first. While a save is being written,
+    /// the history can exceed its limit by one.
+    fn existing_history_names(&self) -> impl Iterator<Item = String> {
         (0..=PIECES_MAX)
-            .map(name_of)
-            .filter(|name| self.size(name).is_some())
+            .map(history_name)
+            .filter(|name| self.save_exists(name))
     }
 
-    /// Returns the name that this version has in the history.
+    fn save_exists(&self, name: &str) -> bool {
+        self.size(name).is_some()
+    }
+
+    /// Returns the name under which `version` is stored in the history. `last` is not searched.
     pub(crate) fn find(&self, version: SaveHash) -> Option<String> {
-        self.names()
-            .find(|name| self.label(name).is_some_and(|label| label.work == Some(version)))
+        self.existing_history_names().find(|name| {
+            let metadata = self.read_metadata(name);
+            metadata.is_some_and(|metadata| metadata.work == Some(version))
+        })
     }
 
-    /// True if this version is saved.
-    pub(crate) fn has(&self, version: SaveHash) -> bool {
+    /// Returns `last` or its spare, whichever holds `version`.
+    fn find_last_with_version(&self, version: SaveHash) -> Option<&'static str> {
         [LAST, SPARE]
-            .iter()
-            .any(|name| self.version(name) == Some(version))
-            || self.find(version).is_some()
+            .into_iter()
+            .find(|name| self.version(name) == Some(version))
     }
 
-    /// Returns a row for `last` and for each piece of work.
+    /// True if `version` is in any automatic save.
+    pub(crate) fn has(&self, version: SaveHash) -> bool {
+        self.find_last_with_version(version).is_some() || self.find(version).is_some()
+    }
+
+    /// Returns a row for each automatic save: `last` first, then the history.
     pub(crate) fn rows(&self) -> Vec<OpenRow> {
-        let last = [LAST, SPARE].into_iter().filter(|name| self.size(name).is_some());
-        let row = |name: String| {
-            let (title, origin) = match self.label(&name) {
-                Some(SaveMetadata {
-                    title, summary, date, ..
-                }) if title.is_empty() => (summary, date),
-                Some(SaveMetadata {
-                    title, summary, date, ..
-                }) => (format!("{title}: {summary}"), date),
-                None => (String::new(), "earlier release".to_owned()),
-            };
-            OpenRow {
-                name,
-                title: neutralised(&title),
-                origin: neutralised(&origin),
+        let mut rows = Vec::new();
+        for name in [LAST, SPARE] {
+            if self.save_exists(name) {
+                rows.push(self.build_open_row(name.to_owned()));
             }
-        };
-        last.map(str::to_owned).chain(self.names()).map(row).collect()
+        }
+        for name in self.existing_history_names() {
+            rows.push(self.build_open_row(name));
+        }
+        rows
     }
 
-    /// Saves a run as `last`. If that fails, the history is as before.
-    pub(crate) fn keep(&self, to_save: &RunToSave) -> Result<SaveReceipt, String> {
-        let body = to_save
-            .run
-            .text(self.limits().0.saturating_sub(LABEL_BYTES as u64))
-            .map_err(|error| error.to_string())?;
-        let label = SaveMetadata {
-            work: to_save.is_work.then(|| SaveHash::of(&body)),
-            date: self.date(),
-            title: to_save.title.chars().take(TITLE_CHARS).collect(),
-            summary: to_save.summary.clone(),
+    /// Describes an automatic save for the list of saves, with its title, its summary and its date.
+    fn build_open_row(&self, name: String) -> OpenRow {
+        let Some(metadata) = self.read_metadata(&name) else {
+            return OpenRow {
+                name,
+                title: String::new(),
+                origin: "earlier release".to_owned(),
+            };
         };
-        let line = ron_options()
-            .to_string(&label)
-            .map_err(|error| error.to_string())?;
+
+        let title = if metadata.title.is_empty() {
+            metadata.summary
+        } else {
+            format!("{}: {}", metadata.title, metadata.summary)
+        };
+        OpenRow {
+            name,
+            title: neutralised(&title),
+            origin: neutralised(&metadata.date),
+        }
+    }
+
+    /// Saves a run as `last`. Other work in `last` moves into the history. If saving fails, the
+    /// history is as before.
+    pub(crate) fn keep(&self, to_save: &RunToSave) -> Result<SaveReceipt, String> {
+        let (text, version) = self.serialize_with_metadata(to_save)?;
         let _lock = self.lock();
+
+        // A `last` that can't be read must stay where the program that wrote it looks for it.
         let (name, has_other_work) = match self.has_other_work(LAST, to_save) {
             Some(has_other_work) => (LAST, has_other_work),
-            // A save that can't be read stays where its own program looks for it.
             None => (SPARE, self.has_other_work(SPARE, to_save).unwrap_or(true)),
         };
+
+        // A run that the user has only watched never displaces work.
         if has_other_work && !to_save.is_work {
             return Ok(SaveReceipt {
                 name: None,
                 version: None,
             });
         }
-        let is_moved = has_other_work && self.version(name).is_none_or(|other| self.find(other).is_none());
-        if is_moved {
-            self.tidy();
+
+        let moves_other_work = has_other_work && !self.has_copy_in_history(name);
+        if moves_other_work {
+            self.compact_history();
             self.move_to_front(name)?;
         }
-        let written = self.write(name, &format!("{LABEL_START}{line}\n{body}"));
-        if written.is_err() && is_moved {
-            // If this fails too, the other work is still in the history.
-            let _ = self.rename(&name_of(0), name);
+
+        if let Err(error) = self.write(name, &text) {
+            if moves_other_work {
+                // Undo the move. If this fails too, the other work is still in the history.
+                let _ = self.rename(&history_name(0), name);
+                self.compact_history();
+            }
+            return Err(error);
         }
-        let replaced = to_save
-            .continues
-            .filter(|_| written.is_ok())
-            .and_then(|version| self.find(version));
-        if let Some(replaced) = &replaced {
-            self.remove(replaced);
+
+        // The new save supersedes the version that it continues.
+        let superseded_name = to_save.continued_version.and_then(|version| self.find(version));
+        if let Some(superseded_name) = &superseded_name {
+            self.remove(superseded_name);
         }
-        if is_moved || replaced.is_some() {
-            self.tidy();
+        if moves_other_work || superseded_name.is_some() {
+            self.compact_history();
         }
-        written.map(|()| SaveReceipt {
+
+        Ok(SaveReceipt {
             name: Some(name),
-            version: label.work,
+            version,
         })
     }
 
-    /// Returns whether a save has work besides the version that a piece continues, or `None` if it can't be read.
+    /// Returns the text of a save, with the metadata in its first line, and the version of its work.
+    fn serialize_with_metadata(&self, to_save: &RunToSave) -> Result<(String, Option<SaveHash>), String> {
+        let (max_save_bytes, _) = self.limits();
+        let max_body_bytes = max_save_bytes.saturating_sub(METADATA_BYTES as u64);
+        let body = to_save
+            .run
+            .text(max_body_bytes)
+            .map_err(|error| error.to_string())?;
+
+        let metadata = SaveMetadata {
+            work: to_save.is_work.then(|| SaveHash::of(&body)),
+            date: self.date(),
+            title: to_save.title.chars().take(TITLE_CHARS).collect(),
+            summary: to_save.summary.clone(),
+        };
+        let metadata_text = ron_options()
+            .to_string(&metadata)
+            .map_err(|error| error.to_string())?;
+
+        Ok((format!("{METADATA_PREFIX}{metadata_text}\n{body}"), metadata.work))
+    }
+
+    /// True if the history also has the version of the work that is in the save `name`.
+    fn has_copy_in_history(&self, name: &str) -> bool {
+        self.version(name)
+            .is_some_and(|version| self.find(version).is_some())
+    }
+
+    /// Returns whether the save `name` has work other than the version that `to_save` continues.
+    /// Returns `None` if that save can't be read.
     fn has_other_work(&self, name: &str, to_save: &RunToSave) -> Option<bool> {
-        if self.size(name).is_none() {
+        if !self.save_exists(name) {
             return Some(false);
         }
-        let text = match self.label(name) {
-            Some(label) if label.work.is_some() && label.work == to_save.continues => return Some(false),
-            _ => self.read(name, usize::try_from(self.limits().0).unwrap_or(usize::MAX))?,
-        };
+        let stored_version = self.read_metadata(name).and_then(|metadata| metadata.work);
+        if stored_version.is_some() && stored_version == to_save.continued_version {
+            return Some(false);
+        }
+
+        // Parse the whole save even if it has metadata, to find out whether this program can read it.
+        let (max_save_bytes, _) = self.limits();
+        let text = self.read(name, usize::try_from(max_save_bytes).unwrap_or(usize::MAX))?;
         let run = parse_run(&text, name, machine_of(&to_save.run)).ok()?;
-        let has_marks = run.past.as_ref().is_some_and(|past| !past.bookmarks.is_empty());
-        let has_work = !run.is_unchanged() || has_marks || run.save.solution.is_some();
-        Some(self.label(name).map_or(has_work, |label| label.work.is_some()))
+        if let Some(metadata) = self.read_metadata(name) {
+            return Some(metadata.work.is_some());
+        }
+
+        // A save of an earlier release has no metadata, so its content decides.
+        let has_bookmarks = run.past.as_ref().is_some_and(|past| !past.bookmarks.is_empty());
+        Some(!run.is_unchanged() || has_bookmarks || run.save.solution.is_some())
     }
 
-    /// Makes a version that is saved already the one named `previous`.
+    /// Makes a version that is already saved the first one of the history, which is named `previous`.
     pub(crate) fn promote(&self, version: SaveHash) -> Result<(), String> {
         let _lock = self.lock();
-        self.tidy();
-        let promoted = match self.find(version) {
-            Some(name) if name == name_of(0) => return Ok(()),
+        self.compact_history();
+
+        let result = match self.find(version) {
+            Some(name) if name == history_name(0) => return Ok(()),
             Some(name) => {
-                // The last place is free, and the others move towards it.
-                let aside = name_of(PIECES_MAX);
-                self.rename(&name, &aside)
-                    .and_then(|()| self.move_to_front(&aside))
+                // Park the save behind the history, so that the newer ones can shift into its gap.
+                let parking_name = history_name(PIECES_MAX);
+                self.rename(&name, &parking_name)
+                    .and_then(|()| self.move_to_front(&parking_name))
             }
             None => {
-                let last = [LAST, SPARE]
-                    .into_iter()
-                    .find(|name| self.version(name) == Some(version));
-                let text = last
+                // The version is only in `last`, which stays. The history gets a copy.
+                let text = self
+                    .find_last_with_version(version)
                     .and_then(|name| self.read(name, usize::MAX))
                     .ok_or("its save is gone")?;
-                self.free_front().and_then(|()| self.write(&name_of(0), &text))
+                self.make_room_at_front()
+                    .and_then(|()| self.write(&history_name(0), &text))
             }
         };
-        self.tidy();
-        promoted
+
+        self.compact_history();
+        result
     }
 
+    /// Renames a save to `previous`, after shifting the history to make room.
     fn move_to_front(&self, name: &str) -> Result<(), String> {
-        self.free_front()?;
-        self.rename(name, &name_of(0))
+        self.make_room_at_front()?;
+        self.rename(name, &history_name(0))
     }
 
-    /// Moves the saves back by one place, up to the first free one. Each step leaves all saves complete.
-    fn free_front(&self) -> Result<(), String> {
-        let free = (0..PIECES_MAX).find(|place| self.size(&name_of(*place)).is_none());
-        (0..free.unwrap_or(PIECES_MAX))
-            .rev()
-            .try_for_each(|place| self.rename(&name_of(place), &name_of(place + 1)))
+    /// Frees the name `previous`, by shifting each save before the first gap back by one.
+    fn make_room_at_front(&self) -> Result<(), String> {
+        let first_gap = (0..PIECES_MAX)
+            .find(|&index| !self.save_exists(&history_name(index)))
+            .unwrap_or(PIECES_MAX);
+
+        // Start at the gap, so that no rename overwrites a save, and an interruption loses none.
+        for index in (0..first_gap).rev() {
+            self.rename(&history_name(index), &history_name(index + 1))?;
+        }
+        Ok(())
     }
 
-    /// Closes the gaps, and deletes the oldest saves beyond the limits. The latest one always stays.
-    fn tidy(&self) {
-        let mut bytes = 0;
-        for (place, name) in self.names().collect::<Vec<_>>().into_iter().enumerate() {
-            bytes += self.size(&name).unwrap_or_default();
-            if place >= PIECES_MAX || place > 0 && bytes > self.limits().1 {
-                self.remove(&name);
-            } else if name != name_of(place) && self.rename(&name, &name_of(place)).is_err() {
-                return;
+    /// Closes the gaps in the history, and deletes the oldest saves that exceed its limits. The latest
+    /// save always stays.
+    fn compact_history(&self) {
+        // Collect the names first, because the loop renames the saves.
+        let names: Vec<String> = self.existing_history_names().collect();
+        let (_, max_total_bytes) = self.limits();
+
+        let mut total_bytes = 0;
+        for (index, name) in names.iter().enumerate() {
+            total_bytes += self.size(name).unwrap_or_default();
+            let is_over_count = index >= PIECES_MAX;
+            let is_over_size = index > 0 && total_bytes > max_total_bytes;
+
+            if is_over_count || is_over_size {
+                self.remove(name);
+            } else if *name != history_name(index) {
+                let Ok(()) = self.rename(name, &history_name(index)) else {
+                    return;
+                };
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The files of a host.
+//! The interface to a host's file storage.
 
 use std::path::{Path, PathBuf};
 
@@ -49,7 +49,7 @@ pub trait Store {
         false
     }
 
-    /// Called after the user has opened this save.
+    /// Lets the store remember a recently used save. Called after the user has opened it.
     fn remember(&self, _name: &str) {}
 
     /// Stores a save under a name. Returns its path.
@@ -88,12 +88,15 @@ pub trait Store {
 
     /// Replaces an automatic save. By default, the past is left out.
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
-        match name {
-            LAST => return self.save_last(&run.save),
-            _ if name == PREVIOUS[0] => self.save_previous(&run.save)?,
-            _ if name.starts_with(save::UNFINISHED) => self.save_unfinished(name, &run.save)?,
-            // `save_previous` moves the earlier ones itself.
-            _ => {}
+        if name == LAST {
+            return self.save_last(&run.save);
+        }
+
+        // `previous-2` and later names are ignored, because `save_previous` shifts those saves itself.
+        if name == PREVIOUS[0] {
+            self.save_previous(&run.save)?;
+        } else if name.starts_with(save::UNFINISHED) {
+            self.save_unfinished(name, &run.save)?;
         }
         Ok(name.into())
     }
@@ -103,38 +106,38 @@ pub trait Store {
         None
     }
 
-    /// Returns the text of the lesson in this file, or `None` if it is something else. This is no API.
+    /// Returns the text of the lesson in this file, or `None` if it is something else. Not public API.
     #[doc(hidden)]
     fn __private_lesson(&self, _name: &str) -> Option<Result<String, String>> {
         None
     }
 
-    /// Reads a picture of a lesson. This is no API.
+    /// Reads a picture of a lesson. Not public API.
     #[doc(hidden)]
     fn __private_picture(&self, _path: &Path) -> Result<Vec<u8>, PictureError> {
         Err(PictureError::Missing)
     }
 
-    /// True if a path leads out of a folder, also through a symbolic link. This is no API.
+    /// True if `path` leads out of `folder`, directly or through a symbolic link. Not public API.
     #[doc(hidden)]
     fn __private_leaves(&self, _folder: &Path, _path: &Path) -> bool {
         false
     }
 
-    /// Returns the folders of the saves, if they are on a disk. This is no API.
+    /// Returns the folders of the saves, if they are on a disk. Not public API.
     #[doc(hidden)]
     fn __private_shelf(&self) -> Option<&Shelf> {
         None
     }
 
-    /// Returns the state machine that the saves belong to. This is no API.
+    /// Returns the state machine that the saves belong to. Not public API.
     #[doc(hidden)]
     fn __private_played(&self) -> &'static MachineVtable {
         MachineVtable::key_value()
     }
 
-    /// If a name opens a save of the user, returns the name that replaces it, and a hash that changes with
-    /// it. This is no API.
+    /// If `name` opens a save of the user, returns the name under which saving replaces it, and a hash
+    /// that changes whenever the save does. Not public API.
     #[doc(hidden)]
     fn __private_stamp(&self, _name: &str) -> Option<(String, u128)> {
         None
@@ -183,19 +186,17 @@ pub enum Refusal {
     Failed(String),
 }
 
-/// Writes a new file that the user has named. Refuses the name of another format.
-pub(super) fn write_new(
+/// Writes an export to a new file. Fails if the file exists, or if the extension in `name` belongs
+/// to another format.
+pub(super) fn write_new_export(
     store: &mut impl Store,
     name: &str,
-    export: ExportKind,
+    kind: ExportKind,
     text: &str,
 ) -> Result<PathBuf, FileError> {
-    let extension = if export == ExportKind::Picture {
-        "svg"
-    } else {
-        "txt"
-    };
-    let path = store.path(name, extension);
-    export.check(&path)?;
+    let default_extension = if kind == ExportKind::Picture { "svg" } else { "txt" };
+    let path = store.path(name, default_extension);
+    kind.check(&path)?;
+
     Ok(store.write(&path, text, Overwrite::No)?)
 }

@@ -1,4 +1,5 @@
-//! Opens lessons. The screen tells their reader its commands, the author's saves, and the room for a text.
+//! Compiles lessons. This module gives the lesson compiler the screen's commands and the author's
+//! saves, and checks that the slides fit on a screen.
 
 use std::path::{Path, PathBuf};
 
@@ -37,11 +38,11 @@ pub(crate) struct OpenLessonFile {
     pub(crate) is_alone: bool,
     /// See [`CompiledLecture::opens_file`].
     pub(crate) opens_file: Option<usize>,
-    /// True if it shows pictures.
+    /// True if the lesson shows pictures.
     pub(crate) reads_pictures: bool,
 }
 
-/// The place of a lesson.
+/// Where a lesson comes from.
 #[derive(Clone, Debug)]
 pub(crate) enum LessonOrigin {
     /// A file, or the included lesson, by its name.
@@ -56,11 +57,12 @@ type LoadSaveFn<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
 /// Reads a picture by its path within the lesson's folder.
 type ReadPictureFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 
+/// The lesson compiler's access to files.
 struct LessonCompileEnvironment<'a> {
-    load: LoadSaveFn<'a>,
-    picture: ReadPictureFn<'a>,
-    /// Returns the warning about a save from another folder.
-    warning: &'a dyn Fn(&str) -> Option<String>,
+    load_save: LoadSaveFn<'a>,
+    read_picture: ReadPictureFn<'a>,
+    /// Returns a warning if the save with this name comes from another folder.
+    check_save_location: &'a dyn Fn(&str) -> Option<String>,
 }
 
 impl LectureCompileHost for LessonCompileEnvironment<'_> {
@@ -68,34 +70,38 @@ impl LectureCompileHost for LessonCompileEnvironment<'_> {
         palette::line_in(typed, "`raft-play grade --words` lists the commands")
     }
 
+    /// Checks that `line` is a valid command for the view, such as `speed 2`.
     fn check_view(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `status`, `fields`, `zoom`, `node` and `speed`";
-        const FOR_VIEW: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
+        const VIEW_COMMANDS: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
 
-        if !FOR_VIEW.contains(&line.split(' ').next().unwrap_or_default()) {
+        let command_name = line.split(' ').next().unwrap_or_default();
+        if !VIEW_COMMANDS.contains(&command_name) {
             return Err(NOT_ALLOWED.to_owned());
         }
+
+        // Check the arguments by applying the command to a throwaway view.
         change_view(&mut View::default(), line, cluster)
     }
 
     fn load(&self, name: &str) -> Result<SavedRun, String> {
-        (self.load)(name)
+        (self.load_save)(name)
     }
 
     fn warning_about_save(&self, name: &str) -> Option<String> {
-        (self.warning)(name)
+        (self.check_save_location)(name)
     }
 
     fn picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
-        (self.picture)(path)
+        (self.read_picture)(path)
     }
 }
 
-/// Executes a line of a lesson that is about the view.
+/// Applies a view command of a lesson, such as `fields` or `node 2`, to `view`.
 pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
     let scope = CommandScope {
-        // The reader of lessons has replaced own names already.
+        // The lesson compiler has already replaced custom server names with the usual ones.
         names: ServerNames::usual(),
         machine_vtable: MachineVtable::key_value(),
         cluster,
@@ -104,6 +110,7 @@ pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) ->
         host: Host::Terminal,
         servers: Servers::Simulated,
     };
+
     match palette::intent(line, &scope)? {
         PaletteIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
         PaletteIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
@@ -120,20 +127,24 @@ pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) ->
 
 /// Returns the text of the lesson with this name, or `None` if the name means something else.
 pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>> {
-    let included = || {
-        let text = included_text(name)?;
-        let is_hidden = !means_included(store, name) && store.load(name).is_ok();
-        (!is_hidden).then(|| Ok(text.to_owned()))
-    };
-    store.__private_lesson(name).or_else(included)
+    if let Some(file_text) = store.__private_lesson(name) {
+        return Some(file_text);
+    }
+
+    let text = included_text(name)?;
+    let is_hidden_by_save = !means_included(store, name) && store.load(name).is_ok();
+    if is_hidden_by_save {
+        return None;
+    }
+    Some(Ok(text.to_owned()))
 }
 
-/// Rehearses the lesson in a file. It can open any save, as a task can, but only the pictures in its folder.
+/// Compiles `text`, the lesson in the file `name`. Like a task, the lesson can open any save. But it
+/// can only show pictures from its folder.
 pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture {
-    let folder = folder_of(store, name);
-    let load = |save: &str| load_beside(store, &folder, save);
-    let picture = |path: &Path| {
-        let path = folder.join(path);
+    let folder = find_lesson_folder(store, name);
+    let read_picture = |relative_path: &Path| {
+        let path = folder.join(relative_path);
         if store.__private_leaves(&folder, &path) {
             return Err(PictureError::Outside);
         }
@@ -141,97 +152,114 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
     };
 
     let environment = LessonCompileEnvironment {
-        load: &load,
-        picture: &picture,
-        warning: &|save| warning_about_save(store, &folder, save),
+        load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
+        read_picture: &read_picture,
+        check_save_location: &|save_name| check_save_location(store, &folder, save_name),
     };
-    read_in(text, name, &environment)
+    compile_lesson(text, name, &environment)
 }
 
-/// Lends the surroundings of a script in a file.
-pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn LectureCompileHost) -> T) -> T {
-    let folder = folder_of(store, name);
-    work(&LessonCompileEnvironment {
-        load: &|save| load_beside(store, &folder, save),
-        picture: &|_| Err(PictureError::Missing),
-        warning: &|save| warning_about_save(store, &folder, save),
+/// Calls `callback` with a compile host for the script in the file `name`. That host loads saves
+/// relative to the file's folder, and has no pictures.
+pub fn around_file<T>(
+    store: &impl Store,
+    name: &str,
+    callback: impl FnOnce(&dyn LectureCompileHost) -> T,
+) -> T {
+    let folder = find_lesson_folder(store, name);
+    callback(&LessonCompileEnvironment {
+        load_save: &|save_name| load_save_in_folder(store, &folder, save_name),
+        read_picture: &|_| Err(PictureError::Missing),
+        check_save_location: &|save_name| check_save_location(store, &folder, save_name),
     })
 }
 
-fn folder_of(store: &impl Store, name: &str) -> PathBuf {
-    store
-        .path(name, "md")
-        .parent()
-        .map(Path::to_owned)
-        .unwrap_or_default()
+/// Returns the folder that contains the lesson file `name`.
+fn find_lesson_folder(store: &impl Store, name: &str) -> PathBuf {
+    let path = store.path(name, "md");
+    path.parent().map(Path::to_owned).unwrap_or_default()
 }
 
-/// Returns the path of a save that a lesson in `folder` opens.
-fn path_beside(store: &impl Store, folder: &Path, save: &str) -> String {
-    let path = store.path(&folder.join(save).to_string_lossy(), "ron");
+/// Returns the path of the save that a lesson in `folder` calls `save_name`.
+fn resolve_save_path(store: &impl Store, folder: &Path, save_name: &str) -> String {
+    let path = store.path(&folder.join(save_name).to_string_lossy(), "ron");
     path.to_string_lossy().into_owned()
 }
 
-fn warning_about_save(store: &impl Store, folder: &Path, save: &str) -> Option<String> {
-    warning_about_distant_save(store.__private_shelf()?, &path_beside(store, folder, save))
+/// Returns a warning if the save is not in `folder`, and is only found among the recent files.
+fn check_save_location(store: &impl Store, folder: &Path, save_name: &str) -> Option<String> {
+    let shelf = store.__private_shelf()?;
+    warning_about_distant_save(shelf, &resolve_save_path(store, folder, save_name))
 }
 
-fn load_beside(store: &impl Store, folder: &Path, save: &str) -> Result<SavedRun, String> {
-    let beside = path_beside(store, folder, save);
-    store.check_ready(&beside)?;
+/// Loads the save that a lesson in `folder` calls `save_name`.
+fn load_save_in_folder(store: &impl Store, folder: &Path, save_name: &str) -> Result<SavedRun, String> {
+    let path = resolve_save_path(store, folder, save_name);
+    store.check_ready(&path)?;
 
-    // Without an ending, the author may have mistyped an included scene.
-    let loaded = store.load_run(&beside, &Watcher::default());
-    loaded.map_err(|error| match Path::new(save).extension() {
-        Some(_) => error,
-        None => store.load(save).err().unwrap_or(error),
-    })
+    let path_error = match store.load_run(&path, &Watcher::default()) {
+        Ok(run) => return Ok(run),
+        Err(error) => error,
+    };
+    if Path::new(save_name).extension().is_some() {
+        return Err(path_error);
+    }
+
+    // A name without an extension may be a mistyped included scene, so prefer the error for the name.
+    let name_error = store.load(save_name).err();
+    Err(name_error.unwrap_or(path_error))
 }
 
-/// Rehearses the lesson in a share code. Its author must not read the files of its readers.
+/// Compiles the lesson in a share code. It can't open files, because its author must not be able to
+/// read the files of its readers.
 pub fn read_shared(text: &str) -> CompiledLecture {
-    read(text, "lesson", &|_| {
+    compile_without_files(text, "lesson", &|_| {
         Err("A lecture from a link can open only included scenes".to_owned())
     })
 }
 
-/// Rehearses a lesson that has just been written.
-pub fn read_written(written: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
-    let start = |_: &str| {
-        written
-            .start
-            .clone()
-            .map(|(_, start)| start)
-            .ok_or_else(String::new)
+/// Compiles a lesson that was just exported from a run. Fails with its first mistake, if it has any.
+pub fn read_written(exported: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
+    // The only save that such a lesson opens is its start, which is not in a file yet.
+    let load_start = |_: &str| match &exported.start {
+        Some((_, start)) => Ok(start.clone()),
+        None => Err(String::new()),
     };
-    let lecture = read(&written.text, name, &start);
-    let mistake = lecture.mistakes().next().map(|mistake| mistake.text.clone());
-    mistake.map_or(Ok(lecture), |mistake| {
-        Err(format!("This run can't become a lecture. {mistake}"))
-    })
+    let lecture = compile_without_files(&exported.text, name, &load_start);
+
+    if let Some(mistake) = lecture.mistakes().next() {
+        return Err(format!("This run can't become a lecture. {}", mistake.text));
+    }
+    Ok(lecture)
 }
 
-fn read(text: &str, name: &str, load: LoadSaveFn<'_>) -> CompiledLecture {
+/// Compiles a lesson that has no folder. It gets its saves from `load_save`, and has no pictures.
+fn compile_without_files(text: &str, name: &str, load_save: LoadSaveFn<'_>) -> CompiledLecture {
     let environment = LessonCompileEnvironment {
-        load,
-        picture: &|_| Err(PictureError::Missing),
-        warning: &|_| None,
+        load_save,
+        read_picture: &|_| Err(PictureError::Missing),
+        check_save_location: &|_| None,
     };
-    read_in(text, name, &environment)
+    compile_lesson(text, name, &environment)
 }
 
-fn read_in(text: &str, name: &str, around: &dyn LectureCompileHost) -> CompiledLecture {
-    let title = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
-    CompiledLecture::read(text, &title, around)
+/// Parses and rehearses a lesson. Its default title is the stem of `file_name`.
+fn compile_lesson(text: &str, file_name: &str, host: &dyn LectureCompileHost) -> CompiledLecture {
+    let title = Path::new(file_name)
+        .file_stem()
+        .unwrap_or_default()
+        .to_string_lossy();
+    CompiledLecture::read(text, &title, host)
 }
 
-/// Fails if a lesson has mistakes.
-pub(crate) fn check(lecture: &CompiledLecture, name: &str) -> Result<(), FileError> {
+/// Fails with all mistakes of a lesson, if it has any. Each one is prefixed with the lesson's `name`.
+pub(crate) fn check_for_mistakes(lecture: &CompiledLecture, name: &str) -> Result<(), FileError> {
     let name = neutralised(name);
     let mistakes: Vec<String> = lecture
         .mistakes()
         .map(|mistake| format!("{name}: {mistake}"))
         .collect();
+
     if mistakes.is_empty() {
         Ok(())
     } else {
@@ -239,7 +267,7 @@ pub(crate) fn check(lecture: &CompiledLecture, name: &str) -> Result<(), FileErr
     }
 }
 
-/// Names each slide of a lesson that a screen of 80×24 can't show at once.
+/// Returns a warning for each slide that does not fit on a screen of 80×24.
 pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
     let slides = LectureSlides {
         title: &lecture.title,
@@ -249,43 +277,52 @@ pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
 
     let mut findings = Vec::new();
     for (scene, part) in lecture.parts.iter().enumerate() {
-        // The last step of a deck's slide has the text of all others.
-        let skipped = if lecture.is_deck { part.slides.len() - 1 } else { 0 };
-        for (note, slide) in part.slides.iter().enumerate().skip(skipped) {
-            let at = SlidePosition {
+        // In a deck, the last step of a slide contains the text of all earlier steps.
+        let first_to_check = if lecture.is_deck { part.slides.len() - 1 } else { 0 };
+
+        for (note, slide) in part.slides.iter().enumerate().skip(first_to_check) {
+            let position = SlidePosition {
                 scene,
                 note,
                 is_played: slide.blocks.is_some(),
             };
-            let problem = overflow_of(&slides.shown(at, None));
-            findings
-                .extend(problem.map(|problem| {
-                    AuthorFinding::of_loss(SlideContentProblem::TooLong, slide.line, problem)
-                }));
+            if let Some(warning) = describe_slide_overflow(&slides.shown(position, None)) {
+                findings.push(AuthorFinding::of_loss(
+                    SlideContentProblem::TooLong,
+                    slide.line,
+                    warning,
+                ));
+            }
         }
     }
     findings
 }
 
-/// Says so if a screen of 80×24 can't show a slide at once.
-fn overflow_of(slide: &ShownSlide) -> Option<String> {
-    let layout = SlideLayout::of(
-        slide,
-        slide.visibility,
-        Rect::new(0, 0, notes::USUAL_COLUMNS, notes::USUAL_ROWS),
-    );
-    let (rows, most) = layout.rows();
-    (layout.screenfuls() > 1).then(|| {
-        format!(
-            "This slide needs {rows} lines, but a screen of 80×24 shows {most}. \
-             PgDn shows the rest. To avoid that, split it"
-        )
-    })
+/// Returns a warning, `This slide needs 30 lines, but …`, if a slide does not fit on a screen of 80×24.
+fn describe_slide_overflow(slide: &ShownSlide) -> Option<String> {
+    let screen = Rect::new(0, 0, notes::USUAL_COLUMNS, notes::USUAL_ROWS);
+    let layout = SlideLayout::of(slide, slide.visibility, screen);
+    if layout.screenfuls() <= 1 {
+        return None;
+    }
+
+    let (needed_rows, available_rows) = layout.rows();
+    Some(format!(
+        "This slide needs {needed_rows} lines, but a screen of 80×24 shows {available_rows}. \
+         PgDn shows the rest. To avoid that, split it"
+    ))
 }
 
-/// Says so if a screen of 80×24 can't show the note of a scene whole.
+/// Returns a warning, `This text needs 30 lines, but …`, if the note of a scene does not fit on a
+/// screen of 80×24.
 pub fn overflow(text: &str) -> Option<String> {
-    let (rows, most) = (notes::rows_of(text, notes::USUAL_COLUMNS), notes::ROWS_MAX);
-    (rows > most)
-        .then(|| format!("This text needs {rows} lines, but a screen of 80×24 shows {most}. Split it"))
+    let needed_rows = notes::rows_of(text, notes::USUAL_COLUMNS);
+    let available_rows = notes::ROWS_MAX;
+    if needed_rows <= available_rows {
+        return None;
+    }
+
+    Some(format!(
+        "This text needs {needed_rows} lines, but a screen of 80×24 shows {available_rows}. Split it"
+    ))
 }

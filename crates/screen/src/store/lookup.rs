@@ -1,4 +1,4 @@
-//! Finds out what `open NAME` means if the name is no save, as the command line does.
+//! Resolves `open NAME` for names that are not saves, in the same way as the command line.
 
 use raft_play_files::__private::lookup;
 use raft_play_files::__private::slides::{ParsedCommandScript, included_text};
@@ -18,7 +18,8 @@ pub(super) fn means_included(store: &impl Store, name: &str) -> bool {
     shelf.is_some_and(|shelf| lookup::means_included(shelf, name))
 }
 
-/// Returns the text that opens an existing save. With its ending, it can't mean an included task.
+/// Returns a name that opens the existing save `name`. Appends `.ron` if the bare name would open an
+/// included task or lecture instead.
 pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String {
     if means_included(store, &name) {
         format!("{name}.ron")
@@ -30,31 +31,40 @@ pub(super) fn unambiguous_save_name(store: &impl Store, name: String) -> String 
 /// Returns the opening for an included task, an included list of scenes, or a file with typed logs.
 pub(super) fn resolve_name(store: &impl Store, name: &str) -> Option<Opening> {
     if !means_included(store, name) {
-        return read_logs(store, name);
+        return read_typed_logs(store, name);
     }
 
-    match lookup::find_included_task(name) {
-        Some(_) if name.starts_with(TASK) => None,
-        Some(_) => Some(Opening::Name(format!("{TASK}{name}"))),
-        // A lesson opens by its name, for a student.
-        None if included_text(name).is_some() => None,
-        None => Some(Opening::Lecture(name.to_owned(), (1, 1))),
+    if lookup::find_included_task(name).is_some() {
+        // A name with the task prefix is already resolved.
+        if name.starts_with(TASK) {
+            return None;
+        }
+        return Some(Opening::Name(format!("{TASK}{name}")));
     }
+
+    // An included lesson is opened by its plain name, for a student.
+    if included_text(name).is_some() {
+        return None;
+    }
+    Some(Opening::Lecture(name.to_owned(), (1, 1)))
 }
 
-fn read_logs(store: &impl Store, name: &str) -> Option<Opening> {
+/// Returns the opening for the file `name` if it contains typed logs, and is neither a script nor a
+/// save.
+fn read_typed_logs(store: &impl Store, name: &str) -> Option<Opening> {
     let typed_path = store.path(name, "");
     let path = store.__private_shelf()?.file_of(typed_path.to_str()?)?;
     let text = read_text(&path, LOGS_BYTES_MAX).ok()?;
-
-    // `crash 2` is also the log of a server called `crash`.
-    let is_script = || {
-        around_file(store, name, |around| {
-            ParsedCommandScript::has_command(&text, around)
-        })
-    };
-    if !is_logs(&text) || is_script() || store.load(name).is_ok() {
+    if !is_logs(&text) {
         return None;
     }
-    Some(Opening::Logs(text.parse().ok()?, None))
+
+    // A script can look like logs: `crash 2` is also the log of a server called `crash`.
+    let is_script = around_file(store, name, |host| ParsedCommandScript::has_command(&text, host));
+    if is_script || store.load(name).is_ok() {
+        return None;
+    }
+
+    let logs = text.parse().ok()?;
+    Some(Opening::Logs(logs, None))
 }

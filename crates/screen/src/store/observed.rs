@@ -9,11 +9,11 @@ use raft_play_files::save::past::Pose;
 
 use super::error::{FileError, UnsupportedError};
 use super::files::{ClusterSource, ExportFiles, OpenedCluster, SaveFiles, Screenshot, TaskFiles};
-use super::host::{Overwrite, Store, write_new};
+use super::host::{Overwrite, Store, write_new_export};
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
 
-/// The files for real clusters. It saves recordings.
+/// The files for real clusters. Saving writes a recording, and nothing can be opened.
 #[derive(Debug)]
 pub struct ObservedDesk<S> {
     /// Stores the files.
@@ -24,12 +24,14 @@ pub struct ObservedDesk<S> {
 
 impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
     fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<ObservedWorld>, FileError> {
-        Err(FileError::from(match source {
+        let error = match source {
             ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name),
             _ => UnsupportedError::SimulatingOverRealCluster,
-        }))
+        };
+        Err(error.into())
     }
 
+    /// Writes everything that was observed so far as a recording.
     fn save(
         &mut self,
         world: &mut ObservedWorld,
@@ -42,14 +44,14 @@ impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
             return Err(FileError::Exists(path));
         }
 
-        let failed = |error: std::io::Error| FileError::Host(error.to_string());
-        let file = std::io::BufWriter::new(std::fs::File::create(&path).map_err(failed)?);
-        let mut recorder = Recorder::new(file).map_err(failed)?;
-        recorder.write(world.observations()).map_err(failed)?;
+        let to_file_error = |error: std::io::Error| FileError::Host(error.to_string());
+        let file = std::fs::File::create(&path).map_err(to_file_error)?;
+        let mut recorder = Recorder::new(std::io::BufWriter::new(file)).map_err(to_file_error)?;
+        recorder.write(world.observations()).map_err(to_file_error)?;
         Ok(path)
     }
 
-    /// The cluster runs on by itself.
+    /// Saves nothing, because a real cluster keeps running without the screen.
     fn save_last(&mut self, _: &mut ObservedWorld, _: Pose) -> Result<PathBuf, FileError> {
         Ok(PathBuf::new())
     }
@@ -75,6 +77,6 @@ impl<S: Store> ExportFiles<ObservedWorld> for ObservedDesk<S> {
     }
 
     fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
-        write_new(&mut self.store, name, ExportKind::Picture, screenshot.svg)
+        write_new_export(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
 }

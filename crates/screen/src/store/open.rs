@@ -1,4 +1,4 @@
-//! From an [`Opening`] to a cluster, with its notes and what the user does with it.
+//! Resolves an [`Opening`] to a cluster with its notes, and to the activity that follows.
 
 pub(crate) mod lecture;
 
@@ -22,6 +22,8 @@ use crate::state::opening::Opening;
 
 /// Default number of servers.
 pub(crate) const NODES: u64 = 5;
+/// The numbers of the first chapter and its first step, or of the first scene and its first note.
+const FIRST_STEP: (usize, usize) = (1, 1);
 
 /// Why the first cluster of a screen can't be opened.
 #[derive(Debug, thiserror::Error)]
@@ -54,7 +56,8 @@ impl From<FileError> for OpenError {
 /// An opened cluster, and what the user does with it.
 pub(crate) struct ResolvedOpenRequest<W> {
     pub(crate) opened: OpenedCluster<W>,
-    /// The opening, with its seed and its true kind.
+    /// The request in resolved form: a random seed is filled in, and e.g. the name of a lecture has
+    /// become `Opening::Lecture`.
     pub(crate) opening: Opening,
     pub(crate) purpose: ActivityAfterOpen,
 }
@@ -66,31 +69,33 @@ pub(crate) enum ActivityAfterOpen {
     /// The commands of a share code are repeated.
     Repeat(Box<Script>),
     Lecture(Box<PreparedLecture>),
-    /// The course, a quiz or a story goes on at a chapter and a step, by index. The progress is an error if it can't
-    /// be read.
+    /// The course, a quiz or a story continues at a chapter and a step, by index. The progress is an
+    /// error if it can't be read.
     Course(Box<Course>, (usize, usize), Result<Progress, String>),
 }
 
-/// The clusters of a lecture or a course.
+/// Opens the clusters of a lecture or a course.
 pub(crate) trait LectureClusterOpener {
-    /// Opens a part, as it last began within its first `played` notes. It has a title, and no past.
-    fn open<W: Playable>(
+    /// Opens the cluster of the scene or chapter at index `part`, with a title and without a past. If
+    /// one of its first `played_count` notes restarts the part, the latest such start is opened.
+    fn open_part_cluster<W: Playable>(
         &self,
         files: &mut dyn ScreenFiles<W>,
         part: usize,
-        played: usize,
+        played_count: usize,
     ) -> Result<OpenedCluster<W>, FileError>;
 }
 
 impl LectureClusterOpener for Lecture {
-    fn open<W: Playable>(
+    fn open_part_cluster<W: Playable>(
         &self,
         files: &mut dyn ScreenFiles<W>,
         part: usize,
-        _: usize,
+        _played_count: usize,
     ) -> Result<OpenedCluster<W>, FileError> {
         let scene = &self.scenes[part];
-        // The store of an application may know no revisions.
+
+        // Fall back to the plain name, because an application's store may not know scene revisions.
         let mut opened = files
             .open(ClusterSource::Name(self.source_of(scene)))
             .or_else(|_| files.open(ClusterSource::Name(scene.name.clone())))?;
@@ -103,20 +108,23 @@ impl LectureClusterOpener for Lecture {
 }
 
 impl LectureClusterOpener for Course {
-    fn open<W: Playable>(
+    fn open_part_cluster<W: Playable>(
         &self,
         files: &mut dyn ScreenFiles<W>,
         part: usize,
-        played: usize,
+        played_count: usize,
     ) -> Result<OpenedCluster<W>, FileError> {
         let chapter = &self.chapters[part];
-        let mut opened = files.open(ClusterSource::state(chapter.start_after(played)?, None))?;
+        let start = chapter.start_after(played_count)?;
+
+        let mut opened = files.open(ClusterSource::state(start, None))?;
         opened.title.get_or_insert_with(|| chapter.title.clone());
         Ok(opened)
     }
 }
 
 impl<W> ResolvedOpenRequest<W> {
+    /// Creates the result for a cluster with which the user plays, freely or in a task.
     pub(crate) const fn plain(opened: OpenedCluster<W>, opening: Opening) -> Self {
         Self {
             opened,
@@ -127,22 +135,27 @@ impl<W> ResolvedOpenRequest<W> {
 }
 
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
-    /// Opens a cluster. If that fails, the current one stays the one that is saved and shared.
+    /// Opens the cluster that `opening` asks for, and decides which activity follows. After a failure,
+    /// the current cluster is still the one that is saved and shared.
     pub(crate) fn find(&mut self, opening: Opening) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let lesson = self.lesson_in(&opening);
-        let is_cluster = matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
-        if self.played().is_custom_machine() && (lesson.is_some() || !is_cluster) {
+        let lesson = self.load_lesson_file(&opening);
+
+        // Lessons, tasks, share codes and the course only work with the key-value store.
+        let is_plain_cluster =
+            lesson.is_none() && matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
+        if self.played().is_custom_machine() && !is_plain_cluster {
             return Err(UnsupportedError::OwnMachine.into());
         }
         if let Some(file) = lesson {
-            return self.find_lesson(file?, opening);
+            return self.open_lesson(file?, opening);
         }
 
+        // Requests for a plain cluster or a task yield its source. All others return early.
         let source = match &opening {
-            &Opening::New(nodes, seed) => return self.find_new(nodes.unwrap_or(NODES), seed),
+            &Opening::New(nodes, seed) => return self.open_new_cluster(nodes.unwrap_or(NODES), seed),
             Opening::Name(name) => {
                 if let Some(lecture) = self.lecture(name) {
-                    return self.find_lecture(lecture?, (1, 1));
+                    return self.find_lecture(lecture?, FIRST_STEP);
                 }
                 if let Some(resolved) = self.resolve_name(name) {
                     return self.find(resolved);
@@ -152,99 +165,114 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             Opening::Run(run) => ClusterSource::Run(run.clone()),
             Opening::Code(code) => match Code::parse(code)? {
                 Code::Run(run) => ClusterSource::Run(run),
-                Code::Commands(shared) => return self.find_commands(*shared, opening),
+                Code::Commands(shared) => return self.open_shared_commands(*shared, opening),
                 _ => return Err(FileError::UnknownCode),
             },
             Opening::Task(text) => ClusterSource::Task(text.clone()),
             Opening::Student(name) => ClusterSource::Student(name.clone()),
             Opening::Logs(state, _) => {
+                // Refuse a server whose state is impossible, whatever the other servers have.
                 if let Some(reason) = state.servers.iter().find_map(possible::wrong_alone) {
                     return Err(FileError::Invalid(reason));
                 }
                 ClusterSource::state(for_screen(state).save()?, Some(labels_of(state)))
             }
-            Opening::Lecture(name, from) => {
-                let lecture = self.lecture(name).unwrap_or_else(|| Ok(Lecture::listed(name)?))?;
-                return self.find_lecture(lecture, *from);
+            Opening::Lecture(name, first_slide) => {
+                let lecture = match self.lecture(name) {
+                    Some(lecture_from_file) => lecture_from_file?,
+                    None => Lecture::listed(name)?,
+                };
+                return self.find_lecture(lecture, *first_slide);
             }
-            Opening::Course(place) => return self.find_course(place.clone()),
-            &Opening::Quiz(seed, count) => {
-                let course = seed.unwrap_or(quiz::Plan::new(0)).course(count);
-                return self.find_chapter((course, Ok(Progress::default())), (1, 1), opening);
+            Opening::Course(place) => return self.open_course(place.clone()),
+            &Opening::Quiz(plan, question_count) => {
+                let course = plan.unwrap_or(quiz::Plan::new(0)).course(question_count);
+                return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
             Opening::Without(rule) => return self.find(Opening::Story(rule.to_string())),
             Opening::Story(name) => {
                 let rule = any_rule_named(name).map_err(FileError::Invalid)?;
                 let course = story_as_course(&story_of(rule)).map_err(FileError::Invalid)?;
-                return self.find_chapter((course, Ok(Progress::default())), (1, 1), opening);
+                return self.open_chapter(course, Ok(Progress::default()), FIRST_STEP, opening);
             }
         };
         Ok(ResolvedOpenRequest::plain(self.open(source)?, opening))
     }
 
-    /// Returns the lesson that an opening names, or `None` if it names something else.
-    fn lesson_in(&self, opening: &Opening) -> Option<Result<OpenLessonFile, FileError>> {
+    /// Loads the lesson that `opening` names or contains. Returns `None` if it asks for something else.
+    fn load_lesson_file(&self, opening: &Opening) -> Option<Result<OpenLessonFile, FileError>> {
         let (origin, text) = match opening {
             Opening::Name(name) | Opening::Lecture(name, _) => {
-                (LessonOrigin::Name(name.clone()), self.lesson_text(name)?)
+                let text = self.lesson_text(name)?;
+                (LessonOrigin::Name(name.clone()), text)
             }
-            Opening::Code(code) => (
-                LessonOrigin::Code(code.clone()),
-                unpack_lesson(code)?.map_err(FileError::from),
-            ),
+            Opening::Code(code) => {
+                let text = unpack_lesson(code)?.map_err(FileError::from);
+                (LessonOrigin::Code(code.clone()), text)
+            }
             _ => return None,
         };
+        let is_presented = matches!(opening, Opening::Lecture(..));
+
+        // The use of files and pictures is only known after the lesson is compiled.
         Some(text.map(|text| OpenLessonFile {
             origin,
             text,
-            is_alone: !matches!(opening, Opening::Lecture(..)),
+            is_alone: !is_presented,
             opens_file: None,
             reads_pictures: false,
         }))
     }
 
-    fn find_new(&mut self, nodes: u64, seed: Option<u64>) -> Result<ResolvedOpenRequest<W>, FileError> {
+    /// Opens a new cluster. Without a seed, it gets a random one.
+    fn open_new_cluster(
+        &mut self,
+        nodes: u64,
+        seed: Option<u64>,
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
         let mut opened = self.open(ClusterSource::New { nodes, seed })?;
 
-        // The address of the page must name the seed that was drawn.
-        let seed = opened.world.snapshot().seed;
-        Ok(ResolvedOpenRequest::plain(
-            opened,
-            Opening::New(Some(nodes), Some(seed)),
-        ))
+        // The URL of the web page must name the seed that was drawn.
+        let actual_seed = opened.world.snapshot().seed;
+        let opening = Opening::New(Some(nodes), Some(actual_seed));
+        Ok(ResolvedOpenRequest::plain(opened, opening))
     }
 
-    fn find_commands(
+    /// Opens the start of a shared run. Its commands are replayed afterwards.
+    fn open_shared_commands(
         &mut self,
-        Shared { begun, script }: Shared,
+        shared: Shared,
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
         Ok(ResolvedOpenRequest {
-            opened: self.open(ClusterSource::Start(begun))?,
+            opened: self.open(ClusterSource::Start(shared.begun))?,
             opening,
-            purpose: ActivityAfterOpen::Repeat(Box::new(script)),
+            purpose: ActivityAfterOpen::Repeat(Box::new(shared.script)),
         })
     }
 
-    /// Opens the course at a chapter or a step, or else where the user has stopped.
-    fn find_course(&mut self, named: Option<String>) -> Result<ResolvedOpenRequest<W>, FileError> {
+    /// Opens the course at the chapter or step `place_name`, or else where the user has stopped.
+    fn open_course(&mut self, place_name: Option<String>) -> Result<ResolvedOpenRequest<W>, FileError> {
         let course = Course::included();
         let progress = match self.course_progress() {
-            Some(text) => text.map_err(String::from).and_then(|text| Progress::parse(&text)),
+            Some(Ok(text)) => Progress::parse(&text),
+            Some(Err(error)) => Err(String::from(error)),
             None => Ok(Progress::default()),
         };
 
-        let place = match (&named, &progress) {
-            (Some(place), _) => course.find(place).map_err(FileError::Invalid)?,
+        let place = match (&place_name, &progress) {
+            (Some(name), _) => course.find(name).map_err(FileError::Invalid)?,
             (None, Ok(progress)) => progress.place(&course),
-            (None, Err(_)) => (1, 1),
+            (None, Err(_)) => FIRST_STEP,
         };
-        self.find_chapter((course, progress), place, Opening::Course(named))
+        self.open_chapter(course, progress, place, Opening::Course(place_name))
     }
 
-    fn find_chapter(
+    /// Opens a course, a quiz or a story at a chapter and a step. Both count from 1.
+    fn open_chapter(
         &mut self,
-        (course, progress): (Course, Result<Progress, String>),
+        course: Course,
+        progress: Result<Progress, String>,
         (chapter, step): (usize, usize),
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
@@ -252,11 +280,12 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             return Err(FileError::EmptyQuiz);
         }
 
-        let at = (chapter - 1, step - 1);
+        let chapter_index = chapter - 1;
+        let step_index = step - 1;
         Ok(ResolvedOpenRequest {
-            opened: course.open(self, at.0, at.1)?,
+            opened: course.open_part_cluster(self, chapter_index, step_index)?,
             opening,
-            purpose: ActivityAfterOpen::Course(Box::new(course), at, progress),
+            purpose: ActivityAfterOpen::Course(Box::new(course), (chapter_index, step_index), progress),
         })
     }
 }

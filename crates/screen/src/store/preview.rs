@@ -1,48 +1,65 @@
-//! The preview of the selected save.
+//! The preview of the save that is selected in the list of saves.
 
 use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::{LogTableLabels, labels_in};
 use raft_play_files::save::SavedRun;
 use raft_server::machine::Inspect;
-use raft_simulator::playground::{HostKind, World};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, HostKind, World};
 
-/// Describes a save: one line of facts, then its first note.
-pub(super) fn preview_of<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
+/// Describes a save with a line of facts, followed by its first note. The facts are e.g.
+/// `5 nodes · term 3 · S1 leads · at 1.500 s · 2 notes`.
+pub(super) fn format_preview<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
     let names = labels_in(&run)
         .map(LogTableLabels::shown_names)
         .unwrap_or_default();
     let save = run.save;
-    let notes = save.notes.len();
-    let first = save.notes.first().map(|note| note.text.replace('`', ""));
     let cluster = match World::<M>::restore(save.image, HostKind::Inline, None) {
         Ok(mut world) => world.snapshot(),
         Err(error) => return vec![error.to_string()],
     };
-    let counted = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-    let term = cluster
+
+    let highest_term = cluster
         .nodes
         .iter()
         .map(|node| node.term)
         .max()
         .unwrap_or_default();
-    let leaders: Vec<String> = cluster
+    let mut facts = vec![
+        format_count(cluster.nodes.len(), "node"),
+        format!("term {highest_term}"),
+        describe_leaders(&cluster, &names),
+        format!("at {} s", cluster.now),
+        format_count(save.notes.len(), "note"),
+    ];
+    for rule in AnyRule::broken_in(cluster.settings.rules) {
+        facts.push(format!("{rule} broken"));
+    }
+
+    let mut lines = vec![facts.join(" · ")];
+    if let Some(first_note) = save.notes.first() {
+        lines.push(first_note.text.replace('`', ""));
+    }
+    lines
+}
+
+/// Returns e.g. `no leader`, `S1 leads` or `S1 and S4 lead`.
+fn describe_leaders(cluster: &ClusterView, names: &ServerNames) -> String {
+    let leader_names: Vec<String> = cluster
         .leaders()
         .iter()
         .map(|leader| names.of(leader.id).to_string())
         .collect();
-    let leads = match leaders.as_slice() {
+
+    match leader_names.as_slice() {
         [] => "no leader".to_owned(),
         [leader] => format!("{leader} leads"),
         leaders => format!("{} lead", leaders.join(" and ")),
-    };
-    let mut facts = vec![
-        counted(cluster.nodes.len(), "node"),
-        format!("term {term}"),
-        leads,
-        format!("at {} s", cluster.now),
-        counted(notes, "note"),
-    ];
-    let broken = AnyRule::broken_in(cluster.settings.rules).map(|rule| format!("{rule} broken"));
-    facts.extend(broken);
-    [Some(facts.join(" · ")), first].into_iter().flatten().collect()
+    }
+}
+
+/// Returns e.g. `1 note` or `2 notes`.
+fn format_count(count: usize, noun: &str) -> String {
+    let plural_suffix = if count == 1 { "" } else { "s" };
+    format!("{count} {noun}{plural_suffix}")
 }

@@ -20,7 +20,7 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ProgramSource, TRACE_VERSION};
 
 pub use self::homework::Homework;
-use super::begin::{arguments, begin_with};
+use super::begin::{begin_with, format_start_arguments};
 use super::error::FileError;
 use super::files::OpenedCluster;
 pub use super::host::Store;
@@ -30,7 +30,8 @@ use crate::cluster::simulated::NarratedWorld;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::desk::{begin, headless};
 
-/// Opens, saves and exports simulated clusters, in any [`Store`]. It remembers where the current one came from.
+/// Opens, saves and exports simulated clusters, in any [`Store`]. Remembers where the current cluster
+/// came from.
 #[derive(Debug)]
 pub struct Desk<S> {
     /// Stores the files.
@@ -56,7 +57,7 @@ pub struct Desk<S> {
     pub watcher: Watcher,
 }
 
-fn script_of(recording: Recording<'_>) -> Script {
+fn recording_to_script(recording: Recording<'_>) -> Script {
     Script {
         trace: Some(TRACE_VERSION),
         until: Some(recording.until),
@@ -71,40 +72,56 @@ impl<S: Store> Desk<S> {
         self.store.__private_played()
     }
 
-    /// Starts a run from its starting point.
-    fn begin<M: Inspect + Default>(
+    /// Creates the cluster at `start`, without making it the current one. A new cluster runs the user's
+    /// programs, if there are any.
+    fn create_cluster<M: Inspect + Default>(
         &self,
-        begun: &Begun,
+        start: &Begun,
         host: HostKind,
     ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
-        let programs = match (begun, &self.programs) {
+        let programs = match (start, &self.programs) {
             (Begun::Fresh { nodes, .. }, Some(programs)) => {
                 programs.start(*nodes).map_err(FileError::Invalid)?
             }
             _ => BTreeMap::new(),
         };
-        begin_with(self.machine_vtable(), begun, programs, host)
+        begin_with(self.machine_vtable(), start, programs, host)
     }
 
-    /// Returns the options that name the programs of the current cluster, or `None` if it has none.
+    /// Returns the command-line options that name the user's programs, or `None` if the current
+    /// cluster runs none.
     fn program_options(&self) -> Option<String> {
         let programs = self.programs.as_ref()?;
-        matches!(self.begun, Begun::Fresh { .. }).then(|| programs.options())
+        match self.begun {
+            Begun::Fresh { .. } => Some(programs.options()),
+            Begun::Shipped(_) | Begun::Save(_) => None,
+        }
     }
 
-    /// True if the user's programs only repeat the log of another implementation.
-    fn shows_log(&self) -> bool {
+    /// True if the user's programs are servers of the current cluster.
+    fn runs_user_programs(&self) -> bool {
+        self.program_options().is_some()
+    }
+
+    /// True if the user's programs only replay the log of another implementation.
+    fn is_replaying_log(&self) -> bool {
         self.programs
             .as_ref()
             .is_some_and(|programs| programs.is_recording())
     }
 
-    /// Returns the command that starts the same cluster on the screen.
-    fn command_line(&self) -> String {
-        let (program, start) = (self.machine_vtable().program, arguments(&self.begun));
+    /// Returns the command that starts the same cluster on the screen, e.g.
+    /// `raft-play --nodes 5 --seed 1` or `raft-play --load figure-8`.
+    fn format_restart_command(&self) -> String {
+        let program = self.machine_vtable().program;
+        let arguments = format_start_arguments(&self.begun);
+
         match self.begun {
-            Begun::Fresh { .. } => format!("{program} {start}{}", self.program_options().unwrap_or_default()),
-            Begun::Shipped(_) | Begun::Save(_) => format!("{program} --load {start}"),
+            Begun::Fresh { .. } => format!(
+                "{program} {arguments}{}",
+                self.program_options().unwrap_or_default()
+            ),
+            Begun::Shipped(_) | Begun::Save(_) => format!("{program} --load {arguments}"),
         }
     }
 }

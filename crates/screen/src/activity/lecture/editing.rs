@@ -1,7 +1,7 @@
-//! Shows the changes of a lesson while its author edits it.
+//! Reloads a lesson while its author edits it.
 //!
-//! The file is read a few times per second. That also works on network drives, and with editors that replace
-//! the file.
+//! The file is polled a few times per second. Polling also works on network drives, and with
+//! editors that replace the file.
 
 use std::time::Duration;
 
@@ -15,72 +15,97 @@ use crate::state::view::Host;
 use crate::store::files::ScreenFiles;
 use crate::store::lesson::{LessonOrigin, OpenLessonFile};
 
-/// Time between two reads.
-const INTERVAL: Duration = Duration::from_millis(200);
+/// Wall time between two reads of the file.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The file of a lesson, as it was read last.
+/// The file of a lesson, with the result of its last read.
 #[derive(Clone, Debug)]
 pub(super) struct WatchedLessonFile {
     name: String,
-    /// The result of the last read.
-    seen: Result<String, String>,
-    /// True if the screen has shown it, or its error.
+    /// The text of the file, or the reason why it could not be read.
+    last_content: Result<String, String>,
+    /// True if `last_content` has been passed on to the screen.
     is_handled: bool,
-    since_read: Duration,
+    time_since_poll: Duration,
 }
 
 impl WatchedLessonFile {
-    /// Returns `None` if the lesson has no file that can change.
-    pub(super) fn of(lesson: &OpenLessonFile, host: Host) -> Option<Self> {
-        let (LessonOrigin::Name(name), Host::Terminal) = (&lesson.origin, host) else {
+    /// Starts watching the file of `lesson`. Returns `None` if it has no file that can change.
+    pub(super) fn from_lesson(lesson: &OpenLessonFile, host: Host) -> Option<Self> {
+        let LessonOrigin::Name(name) = &lesson.origin else {
             return None;
         };
+        if host != Host::Terminal {
+            return None;
+        }
+
         Some(Self {
             name: name.clone(),
-            seen: Ok(lesson.text.clone()),
+            last_content: Ok(lesson.text.clone()),
             is_handled: true,
-            since_read: Duration::ZERO,
+            time_since_poll: Duration::ZERO,
         })
     }
 
-    pub(super) fn rests_for(&self) -> Duration {
-        INTERVAL.saturating_sub(self.since_read)
+    pub(super) fn time_until_poll(&self) -> Duration {
+        POLL_INTERVAL.saturating_sub(self.time_since_poll)
     }
 
-    /// Returns a new content once it has been read twice. An editor empties the file before it writes it.
-    fn change<W>(&mut self, files: &dyn ScreenFiles<W>, wall: Duration) -> Option<Result<String, String>> {
-        self.since_read = self.since_read.saturating_add(wall);
-        if self.since_read < INTERVAL {
+    /// Reads the file if a poll is due. Returns its text or its read error once after each change.
+    fn poll_for_change<W>(
+        &mut self,
+        files: &dyn ScreenFiles<W>,
+        wall_time: Duration,
+    ) -> Option<Result<String, String>> {
+        self.time_since_poll = self.time_since_poll.saturating_add(wall_time);
+        if self.time_since_poll < POLL_INTERVAL {
+            return None;
+        }
+        self.time_since_poll = Duration::ZERO;
+
+        // An editor empties the file before it writes it, so wait until two reads agree.
+        let content = files.lesson_text(&self.name)?.map_err(String::from);
+        if content != self.last_content {
+            self.last_content = content;
+            self.is_handled = false;
             return None;
         }
 
-        self.since_read = Duration::ZERO;
-        let read = files.lesson_text(&self.name)?.map_err(String::from);
-        if read != self.seen {
-            (self.seen, self.is_handled) = (read, false);
+        if self.is_handled {
             return None;
         }
-
-        let was_handled = std::mem::replace(&mut self.is_handled, true);
-        (!was_handled).then_some(read)
+        self.is_handled = true;
+        Some(content)
     }
 }
 
 impl LectureActivity {
-    /// Shows the slide that the author has changed. After a mistake, the last good version stays.
-    pub(super) fn follow_file<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Duration) {
-        // Another cluster would close the dialog in which the user is typing.
-        let watched_file = self.watched_file.as_mut().filter(|_| cx.view.overlay.is_none());
-        let Some(text) = watched_file.and_then(|watched_file| watched_file.change(cx.files, wall)) else {
+    /// Polls the lesson file, and shows the slide that the author has changed. If the new text has a
+    /// mistake, the last good version stays.
+    pub(super) fn reload_lesson_if_edited<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        wall_time: Duration,
+    ) {
+        // Reloading replaces the cluster, which would close the dialog in which the user is typing.
+        if cx.view.overlay.is_some() {
+            return;
+        }
+        let Some(watched_file) = &mut self.watched_file else {
+            return;
+        };
+        let Some(content) = watched_file.poll_for_change(cx.files, wall_time) else {
             return;
         };
 
-        if let Err(mistakes) = text.and_then(|text| self.replace_lesson(cx, text)) {
-            let first = mistakes.lines().next().unwrap_or_default();
-            cx.doubt(format!("The last good version stays. {first}"));
+        let result = content.and_then(|text| self.replace_lesson(cx, text));
+        if let Err(mistakes) = result {
+            let first_mistake = mistakes.lines().next().unwrap_or_default();
+            cx.doubt(format!("The last good version stays. {first_mistake}"));
         }
     }
 
+    /// Compiles the edited `text` of the lesson, and jumps to the first slide that has changed.
     fn replace_lesson<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
@@ -89,94 +114,127 @@ impl LectureActivity {
         let Some(lesson) = self.lesson.clone() else {
             return Ok(());
         };
-        let prepared = cx.files.talk_of(OpenLessonFile { text, ..lesson })?;
+        let prepared = cx.files.prepare_lesson(OpenLessonFile { text, ..lesson })?;
 
+        let changed_slide = find_first_changed_slide(&self.playback.scenes, &prepared.parts);
+        let position = clamp_position(&prepared.parts, changed_slide.unwrap_or(self.playback.at));
+
+        // Work on a copy, so that the old playback stays if the new one can't be restored.
         let mut playback = self.playback.clone();
-        let change = first_change(&playback.scenes, &prepared.parts);
-        (playback.source, playback.scenes) = (prepared.lecture, prepared.parts);
-        playback.at = within(&playback.scenes, change.unwrap_or(playback.at));
+        playback.source = prepared.lecture;
+        playback.scenes = prepared.parts;
+        playback.at = SlidePosition {
+            is_played: false,
+            ..position
+        };
 
-        // After a change of a block, its result is the news.
-        let shows_result = std::mem::take(&mut playback.at.is_played);
-        let to = if shows_result {
-            playback.played()
+        // If the author has changed the commands of a slide, show their result.
+        let target = if position.is_played {
+            playback.position_after_playing()
         } else {
             playback.at
         };
-        playback.restore(cx, to)?;
+        playback.restore(cx, target)?;
 
-        (self.playback, self.lesson) = (playback, prepared.lesson);
+        self.playback = playback;
+        self.lesson = prepared.lesson;
         self.is_deck = prepared.is_deck;
-        self.chosen = None;
-        self.compose();
+        self.chosen_answer = None;
+        self.rebuild_shown_slide();
 
-        let known = std::mem::replace(&mut self.warnings, prepared.warnings);
-        let count = |all: &[AuthorFinding], like: &AuthorFinding| {
-            all.iter().filter(|it| it.text == like.text).count()
-        };
-        if let Some(new) = self
-            .warnings
-            .iter()
-            .rfind(|it| count(&self.warnings, it) > count(&known, it))
-        {
-            cx.tell(new.to_string());
+        if let Some(warning) = find_last_added_warning(&self.warnings, &prepared.warnings) {
+            cx.tell(warning.to_string());
             cx.prolong();
         }
-        self.inform_speaker(cx);
+        self.warnings = prepared.warnings;
+
+        self.send_speaker_notes(cx);
         Ok(())
     }
 }
 
-/// Returns the first slide that differs. It counts as played if only its block or its answer does.
-fn first_change(old: &[LecturePart], new: &[LecturePart]) -> Option<SlidePosition> {
-    let texts = |part: &LecturePart, note: usize| {
-        let slide = part.slides.get(note)?;
-        let blocks = slide.blocks.clone().map(|blocks| part.blocks[blocks].to_vec());
-        Some((
-            blocks,
-            slide.note.show.clone(),
-            slide.note.say.clone(),
-            slide.view.clone(),
-        ))
-    };
-    let plays = |old: &LectureSlide, new: &LectureSlide| {
-        (&old.setup, &old.run, &old.note.then) == (&new.setup, &new.run, &new.note.then)
+/// Returns the last warning whose text occurs more often in `new_warnings` than in `old_warnings`.
+fn find_last_added_warning<'a>(
+    old_warnings: &[AuthorFinding],
+    new_warnings: &'a [AuthorFinding],
+) -> Option<&'a AuthorFinding> {
+    let count_text = |warnings: &[AuthorFinding], text: &str| {
+        warnings.iter().filter(|warning| warning.text == text).count()
     };
 
-    (0..old.len().max(new.len())).find_map(|scene| {
-        let at = |note, is_played| {
-            Some(SlidePosition {
-                scene,
-                note,
-                is_played,
-            })
-        };
-        let (Some(old), Some(new)) = (old.get(scene), new.get(scene)) else {
-            return at(0, false);
-        };
-        if (&old.title, &old.setup) != (&new.title, &new.setup) {
-            return at(0, false);
-        }
-
-        // A new paragraph takes the block from the one before it, so texts are compared first.
-        let places = 0..old.slides.len().max(new.slides.len());
-        let differs = |note: &usize| texts(old, *note) != texts(new, *note);
-        match places.clone().find(differs) {
-            Some(note) => at(note, false),
-            None => at(
-                places
-                    .clone()
-                    .find(|note| !plays(&old.slides[*note], &new.slides[*note]))?,
-                true,
-            ),
-        }
-    })
+    new_warnings
+        .iter()
+        .rfind(|warning| count_text(new_warnings, &warning.text) > count_text(old_warnings, &warning.text))
 }
 
-/// Returns the nearest position that exists.
-fn within(parts: &[LecturePart], at: SlidePosition) -> SlidePosition {
-    let scene = at.scene.min(parts.len() - 1);
-    let last = parts[scene].slides.len() - 1;
-    let note = if scene < at.scene { last } else { at.note.min(last) };
-    SlidePosition { scene, note, ..at }
+/// Returns the first slide that differs between two versions of a lesson. If only its commands or
+/// its answer differ, the position is the one after the slide has been played.
+fn find_first_changed_slide(old_parts: &[LecturePart], new_parts: &[LecturePart]) -> Option<SlidePosition> {
+    for scene in 0..old_parts.len().max(new_parts.len()) {
+        let scene_start = SlidePosition {
+            scene,
+            note: 0,
+            is_played: false,
+        };
+        let (Some(old), Some(new)) = (old_parts.get(scene), new_parts.get(scene)) else {
+            return Some(scene_start);
+        };
+        if old.title != new.title || old.setup != new.setup {
+            return Some(scene_start);
+        }
+
+        // An inserted paragraph takes over the command block of the paragraph before it. So compare
+        // all texts first, or that earlier slide would count as the change.
+        let slide_count = old.slides.len().max(new.slides.len());
+        if let Some(note) = (0..slide_count).find(|&note| !has_same_slide_text(old, new, note)) {
+            return Some(SlidePosition { note, ..scene_start });
+        }
+
+        let mut slide_pairs = old.slides.iter().zip(&new.slides);
+        if let Some(note) = slide_pairs.position(|(old, new)| !has_same_run_and_answer(old, new)) {
+            return Some(SlidePosition {
+                scene,
+                note,
+                is_played: true,
+            });
+        }
+    }
+    None
+}
+
+/// True if both parts have a slide at `index`, with the same text, speaker notes and view commands.
+fn has_same_slide_text(old_part: &LecturePart, new_part: &LecturePart, index: usize) -> bool {
+    let (Some(old), Some(new)) = (old_part.slides.get(index), new_part.slides.get(index)) else {
+        return false;
+    };
+
+    let old_blocks = old.blocks.clone().map(|range| &old_part.blocks[range]);
+    let new_blocks = new.blocks.clone().map(|range| &new_part.blocks[range]);
+    old_blocks == new_blocks
+        && old.note.show == new.note.show
+        && old.note.say == new.note.say
+        && old.view == new.view
+}
+
+/// True if playing either slide has the same effect on the cluster, and shows the same answer.
+fn has_same_run_and_answer(old: &LectureSlide, new: &LectureSlide) -> bool {
+    old.setup == new.setup && old.run == new.run && old.note.then == new.note.then
+}
+
+/// Returns the nearest position that exists in `parts`.
+fn clamp_position(parts: &[LecturePart], position: SlidePosition) -> SlidePosition {
+    let scene = position.scene.min(parts.len() - 1);
+    let last_note = parts[scene].slides.len() - 1;
+
+    let is_scene_gone = scene < position.scene;
+    let note = if is_scene_gone {
+        last_note
+    } else {
+        position.note.min(last_note)
+    };
+    SlidePosition {
+        scene,
+        note,
+        ..position
+    }
 }

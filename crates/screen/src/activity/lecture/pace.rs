@@ -1,7 +1,7 @@
-//! Plays a slide for as long as its run has news.
+//! Chooses how fast a slide is played: its run speeds up while there is no news.
 //!
-//! News is a state in which the audience has not yet seen a server during this run. So heartbeats are no news, and
-//! neither is a refusal or an election that only repeats. Time speeds up until the next news.
+//! News is a state of a server that the audience has not yet seen during this run. So heartbeats
+//! are not news, and neither is a refusal or an election that only repeats.
 
 use std::collections::BTreeSet;
 use std::mem::{Discriminant, discriminant};
@@ -15,19 +15,20 @@ use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::speed::{Rate, Speed};
 use crate::describe::request;
 
-/// The wall time without news after which a run speeds up. It is long enough to watch an election timer run out.
-const PATIENCE: Duration = Duration::from_millis(1500);
-/// After that, a frame gets one more tick each time this wall time has passed.
-const ACCELERATION: Duration = Duration::from_millis(40);
+/// The wall time without news after which a run speeds up. It is long enough to watch an election
+/// timer run out.
+const SPEEDUP_DELAY: Duration = Duration::from_millis(1500);
+/// After that delay, a frame gets one more tick each time this wall time has passed.
+const TIME_PER_EXTRA_TICK: Duration = Duration::from_millis(40);
 const TICKS_PER_FRAME_MAX: u128 = 40;
 /// The rate at which an audience can follow a message.
 const MESSAGE_RATE: Rate = Rate::new(1, 100);
 
 /// The last part of a run. Its messages bring the result, even if they are only heartbeats.
-const FINALE: Duration = Duration::from_millis(15);
+const FINALE_DURATION: Duration = Duration::from_millis(15);
 
-/// The facts about a server that the audience watches. The term is left out, because each repeated election has
-/// another one.
+/// The facts about a server that the audience watches. The term is left out, so that a repeated
+/// election does not count as news.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct WatchedState {
     id: NodeId,
@@ -44,13 +45,14 @@ struct WatchedState {
 }
 
 impl WatchedState {
-    fn new(node: &NodeView) -> Self {
-        let (voters, next_indices) = match &node.role {
-            RoleView::Candidate { granted, .. } => (granted.clone(), Vec::new()),
-            RoleView::Leader { peers, .. } => {
-                (BTreeSet::new(), peers.values().map(|peer| peer.next).collect())
-            }
-            RoleView::Follower { .. } | RoleView::PreCandidate { .. } => (BTreeSet::new(), Vec::new()),
+    fn from_node(node: &NodeView) -> Self {
+        let voters = match &node.role {
+            RoleView::Candidate { granted, .. } => granted.clone(),
+            _ => BTreeSet::new(),
+        };
+        let next_indices = match &node.role {
+            RoleView::Leader { peers, .. } => peers.values().map(|peer| peer.next).collect(),
+            _ => Vec::new(),
         };
 
         Self {
@@ -67,64 +69,69 @@ impl WatchedState {
     }
 }
 
-/// The news of the run that is being played.
+/// Tracks the news of the run that is being played.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SlidePace {
     /// The end of the run, if it was rehearsed.
-    end: Option<VirtualTime>,
+    run_end: Option<VirtualTime>,
     /// The latest states that were news, the oldest first.
-    seen: Vec<WatchedState>,
+    seen_states: Vec<WatchedState>,
     /// The number of reads that were waiting for an answer.
     waiting_reads: usize,
     /// The wall time since the last news.
-    quiet_time: Duration,
+    time_without_news: Duration,
 }
 
 impl SlidePace {
     /// The number of states that are remembered, so that a frame costs the same in a long run.
     const SEEN_MAX: usize = 200;
 
-    pub(super) fn new(end: Option<VirtualTime>) -> Self {
+    pub(super) fn new(run_end: Option<VirtualTime>) -> Self {
         Self {
-            end,
+            run_end,
             ..Self::default()
         }
     }
 
-    /// Lets the time of one frame pass. A faster run takes several ticks, so that it can't jump over its next news.
+    /// Advances the cluster for one frame. The longer there has been no news, the further it goes.
     pub(super) fn play_frame<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
-        wall: Duration,
+        wall_time: Duration,
     ) -> Ticked {
-        self.quiet_time += wall;
-        let extra_ticks = self.quiet_time.saturating_sub(PATIENCE).as_millis() / ACCELERATION.as_millis();
+        self.time_without_news += wall_time;
 
-        for _ in 0..TICKS_PER_FRAME_MAX.min(1 + extra_ticks) {
-            let ticked = cx.session.tick(wall, self.choose_speed(cx));
+        // Speed up with more ticks, not with longer ones, so that the run can't jump over any news.
+        let speedup_time = self.time_without_news.saturating_sub(SPEEDUP_DELAY);
+        let extra_ticks = speedup_time.as_millis() / TIME_PER_EXTRA_TICK.as_millis();
+        let tick_count = TICKS_PER_FRAME_MAX.min(1 + extra_ticks);
+
+        for _ in 0..tick_count {
+            let ticked = cx.session.tick(wall_time, self.choose_speed(cx));
             if ticked != Ticked::RunsOn {
                 return ticked;
             }
 
-            let requests = cx.session.requests(request::SHOWN);
-            let waiting_reads = requests
-                .iter()
-                .filter(|request| request.way.is_some() && request.end == BarEnd::Waiting)
-                .count();
-            if self.record_news(cx.session.snapshot(), waiting_reads) {
-                self.quiet_time = Duration::ZERO;
+            let waiting_reads = count_waiting_reads(cx);
+            let has_news = self.record_news(cx.session.snapshot(), waiting_reads);
+            if has_news {
+                self.time_without_news = Duration::ZERO;
                 break;
             }
         }
         Ticked::RunsOn
     }
 
+    /// Returns the speed for the next tick: the view's speed, unless a message must be watched.
     fn choose_speed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> Speed {
         let cluster = cx.session.snapshot();
 
         // Heartbeats usually pass quickly. But a read waits for them, and they can carry a commit.
-        let is_finale = self.end.is_some_and(|end| end.since(cluster.now) <= FINALE);
-        if (self.waiting_reads > 0 || is_finale) && !cluster.messages.is_empty() {
+        let is_finale = self
+            .run_end
+            .is_some_and(|end| end.since(cluster.now) <= FINALE_DURATION);
+        let do_heartbeats_matter = self.waiting_reads > 0 || is_finale;
+        if do_heartbeats_matter && !cluster.messages.is_empty() {
             return MESSAGE_RATE.into();
         }
         cx.view.speed_now(cluster)
@@ -132,15 +139,31 @@ impl SlidePace {
 
     /// Remembers the state of the cluster. Returns true if any of it is news.
     fn record_news(&mut self, cluster: &ClusterView, waiting_reads: usize) -> bool {
-        let mut has_news = std::mem::replace(&mut self.waiting_reads, waiting_reads) != waiting_reads;
-        for state in cluster.nodes.iter().map(WatchedState::new) {
-            if !self.seen.contains(&state) {
-                self.seen.push(state);
+        let mut has_news = self.waiting_reads != waiting_reads;
+        self.waiting_reads = waiting_reads;
+
+        for state in cluster.nodes.iter().map(WatchedState::from_node) {
+            if !self.seen_states.contains(&state) {
+                self.seen_states.push(state);
                 has_news = true;
             }
         }
 
-        self.seen.drain(..self.seen.len().saturating_sub(Self::SEEN_MAX));
+        // Forget the oldest states.
+        let excess = self.seen_states.len().saturating_sub(Self::SEEN_MAX);
+        self.seen_states.drain(..excess);
         has_news
     }
+}
+
+/// Counts the clients' reads on the screen that are still waiting for an answer.
+fn count_waiting_reads<W: Playable>(cx: &ActivityContext<'_, W>) -> usize {
+    let requests = cx.session.requests(request::SHOWN);
+    requests
+        .iter()
+        .filter(|request| {
+            let is_read = request.way.is_some();
+            is_read && request.end == BarEnd::Waiting
+        })
+        .count()
 }

@@ -1,9 +1,9 @@
-//! Keeps the slide on the screen in step with the playback.
+//! Keeps the slide on the screen in sync with the playback.
 
 use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
 use raft_play_files::lecture::Lecture;
 
-use super::LectureActivity;
+use super::{LectureActivity, is_same_slide};
 use crate::activity::context::ActivityContext;
 use crate::activity::playback::ScenePlayback;
 use crate::cluster::session::Playable;
@@ -14,55 +14,60 @@ use crate::store::open::lecture::PreparedLecture;
 
 impl LectureActivity {
     pub(crate) const fn shown(&self) -> &ShownSlide {
-        &self.shown
+        &self.shown_slide
     }
 
-    /// Shows another part of a long slide.
+    /// Shows another part of a slide that is too long for one screen. `screenful` counts from 0.
     pub(crate) const fn scroll_to(&mut self, screenful: usize) {
-        self.shown.screenful = screenful;
+        self.shown_slide.screenful = screenful;
     }
 
-    /// Answers the open question, and plays its slide.
+    /// Answers the open question with the choice at index `choice`, and plays its slide.
     pub(crate) fn choose<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, choice: usize) {
-        self.chosen = Some(ChosenAnswer {
+        self.chosen_answer = Some(ChosenAnswer {
             at: self.playback.at,
             choice,
         });
-        self.turn(cx, Step::Forward);
+        self.turn_slide(cx, Step::Forward);
     }
 
-    /// Takes the content of the current position.
-    pub(super) fn compose(&mut self) {
-        let mut shown = self.playback.shown(self.is_deck, self.chosen);
-        let before = self.shown.at;
-        if (before.scene, before.note) == (shown.at.scene, shown.at.note) {
-            shown.screenful = self.shown.screenful;
+    /// Builds the slide for the playback's position. Keeps the scroll position on the same slide.
+    pub(super) fn rebuild_shown_slide(&mut self) {
+        let mut slide = self.playback.build_shown_slide(self.is_deck, self.chosen_answer);
+        if is_same_slide(self.shown_slide.at, slide.at) {
+            slide.screenful = self.shown_slide.screenful;
         }
-        self.shown = shown;
+        self.shown_slide = slide;
     }
 
-    pub(super) fn follow_playback<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
-        let at = self.playback.at;
-        if self.shown.at != at {
-            self.compose();
+    /// Updates the slide on the screen after the playback has moved, or the user has acted.
+    pub(super) fn sync_slide_with_playback<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
+        let position = self.playback.at;
+        if self.shown_slide.at != position {
+            self.rebuild_shown_slide();
         }
 
+        // The user has touched the cluster if it does not do what the playback has planned.
         let is_playing = self.playback.is_playing();
-        let has_stopped_time = is_playing && cx.view.pace != Pace::Running;
-        let has_acted = !is_playing && (cx.view.pace != Pace::Paused || self.playback.has_moved(cx));
-        self.shown.is_touched = has_stopped_time || has_acted;
         if is_playing {
-            self.shown.visibility = ClusterVisibility::Shown;
+            self.shown_slide.is_touched = cx.view.pace != Pace::Running;
+            self.shown_slide.visibility = ClusterVisibility::Shown;
+        } else {
+            self.shown_slide.is_touched = cx.view.pace != Pace::Paused || self.playback.has_moved(cx);
         }
 
-        let slides = self.playback.slides(self.is_deck);
-        let choices = slides.open_choices(at).filter(|_| self.is_alone() && !is_playing);
-        self.shown.choices = choices.map_or(0, <[_]>::len);
+        // Only a student can choose an answer, and not while the slide is playing.
+        let can_choose = self.is_self_study() && !is_playing;
+        let slides = self.playback.all_slides(self.is_deck);
+        self.shown_slide.choices = match slides.open_choices(position) {
+            Some(choices) if can_choose => choices.len(),
+            Some(_) | None => 0,
+        };
     }
 }
 
 impl ScenePlayback<Lecture> {
-    fn slides(&self, is_deck: bool) -> LectureSlides<'_> {
+    fn all_slides(&self, is_deck: bool) -> LectureSlides<'_> {
         LectureSlides {
             title: &self.source.title,
             parts: &self.scenes,
@@ -70,24 +75,33 @@ impl ScenePlayback<Lecture> {
         }
     }
 
-    fn shown(&self, is_deck: bool, chosen: Option<ChosenAnswer>) -> ShownSlide {
-        let slides = self.slides(is_deck);
-        let label = |position| match self.numbers_of(position) {
-            (part, _) if is_deck => part.to_string(),
-            numbers => SlideAddress::before(numbers).to_string(),
-        };
-        let in_last_part = self.scenes.last().map_or(0, |part| part.slides.len());
+    /// Builds the content of the slide at the current position.
+    fn build_shown_slide(&self, is_deck: bool, chosen_answer: Option<ChosenAnswer>) -> ShownSlide {
+        let slides = self.all_slides(is_deck);
+        let slides_in_last_part = self.scenes.last().map_or(0, |part| part.slides.len());
 
         ShownSlide {
-            label: label((self.at.scene + 1, self.at.note + 1)),
-            last_label: label((self.scenes.len(), in_last_part)),
+            label: self.format_slide_label(self.at.scene + 1, self.at.note + 1, is_deck),
+            last_label: self.format_slide_label(self.scenes.len(), slides_in_last_part, is_deck),
             neighbours: slides.captions(self.at.scene),
-            ..slides.shown(self.at, chosen)
+            ..slides.shown(self.at, chosen_answer)
+        }
+    }
+
+    /// Returns the slide number that the audience sees, e.g. `3.2`, or `3` in a deck. `part` and
+    /// `slide` count from 1.
+    fn format_slide_label(&self, part: usize, slide: usize, is_deck: bool) -> String {
+        let (scene_number, note_number) = self.link_numbers(part, slide);
+        if is_deck {
+            scene_number.to_string()
+        } else {
+            SlideAddress::before((scene_number, note_number)).to_string()
         }
     }
 }
 
-/// Goes through a lecture without an audience. The screen must show the start of its first part.
+/// Plays a whole lecture without animation, and calls `visit` at each position. The screen must show
+/// the start of the lecture's first part.
 pub(crate) fn each_slide<W: Playable>(
     cx: &mut ActivityContext<'_, W>,
     prepared: PreparedLecture,
@@ -95,18 +109,17 @@ pub(crate) fn each_slide<W: Playable>(
 ) {
     let mut playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, (0, 0));
     loop {
-        let at = playback.at;
-        visit(
-            cx,
-            playback.shown(prepared.is_deck, None),
-            playback.slide_address(),
-        );
+        let visited_position = playback.at;
+        let slide = playback.build_shown_slide(prepared.is_deck, None);
+        visit(cx, slide, playback.slide_address());
 
         playback.turn(cx, Step::Forward);
         if playback.is_playing() {
             playback.skip_to_end(cx);
         }
-        if playback.at == at {
+
+        // At the end of the lecture, the position stays the same.
+        if playback.at == visited_position {
             return;
         }
     }

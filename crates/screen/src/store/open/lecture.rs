@@ -1,4 +1,4 @@
-//! From a lecture, a lesson or a save with bookmarks to slides.
+//! Turns a lecture, a lesson or a save with bookmarks into slides.
 
 use raft_play_files::__private::slides::{
     AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, has_marks,
@@ -22,21 +22,23 @@ pub(crate) struct PreparedLecture {
     /// See [`CompiledLecture::is_deck`].
     pub(crate) is_deck: bool,
     /// The first part and slide to show, by index.
-    pub(crate) at: (usize, usize),
+    pub(crate) start_indices: (usize, usize),
     pub(crate) lesson: Option<OpenLessonFile>,
-    /// The remarks on a lesson, and its texts that do not fit.
+    /// The compiler's remarks on a lesson, and the warnings about slides that are too long.
     pub(crate) warnings: Vec<AuthorFinding>,
 }
 
-/// Opens a part, as it last began within its first `played` slides.
+/// Opens the cluster of the part at index `part`. If one of its first `played_count` slides restarts
+/// the part, the latest such start is opened.
 pub(crate) fn open_part<W: Playable>(
     source: &impl LectureClusterOpener,
     files: &mut dyn ScreenFiles<W>,
     parts: &[LecturePart],
-    (part, played): (usize, usize),
+    (part, played_count): (usize, usize),
 ) -> Result<OpenedCluster<W>, FileError> {
-    let Some(setup) = parts[part].beginning_after(played) else {
-        return source.open(files, part, played);
+    // A compiled lesson contains its clusters. For other parts, the source knows where they are.
+    let Some(setup) = parts[part].beginning_after(played_count) else {
+        return source.open_part_cluster(files, part, played_count);
     };
 
     let start = &setup.start;
@@ -46,51 +48,63 @@ pub(crate) fn open_part<W: Playable>(
 }
 
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
-    /// Opens a lecture at the numbers of a scene and a note.
+    /// Opens a lecture that is a list of scenes. `first_slide` is the scene number and the note number
+    /// to start at.
     pub(crate) fn find_lecture(
         &mut self,
         lecture: Lecture,
-        from: (usize, usize),
+        first_slide: (usize, usize),
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let parts = lecture.scenes.iter().map(|scene| self.part_of(&lecture, scene));
+        let mut parts = Vec::new();
+        for scene in &lecture.scenes {
+            parts.push(self.load_scene_as_part(&lecture, scene)?);
+        }
+
+        let opening = Opening::Lecture(lecture.name.clone(), first_slide);
         let prepared = PreparedLecture {
-            parts: parts.collect::<Result<_, _>>()?,
+            parts,
             warnings: self.check_scene_files(&lecture),
             lecture,
             is_deck: false,
-            at: (0, 0),
+            start_indices: (0, 0),
             lesson: None,
         };
-        let opening = Opening::Lecture(prepared.lecture.name.clone(), from);
-        self.find_talk(prepared, opening)
+        self.open_prepared_lecture(prepared, opening)
     }
 
-    fn part_of(&mut self, lecture: &Lecture, scene: &LectureScene) -> Result<LecturePart, FileError> {
-        let opened = self
+    /// Loads the save of a scene, and builds slides from its story, its bookmarks or its notes.
+    fn load_scene_as_part(
+        &mut self,
+        lecture: &Lecture,
+        scene: &LectureScene,
+    ) -> Result<LecturePart, FileError> {
+        // Fall back to the plain name, because an application's store may not know scene revisions.
+        let mut opened = self
             .peek(&lecture.source_of(scene))
-            .or_else(|_| self.peek(&scene.name));
-        let mut opened = opened.map_err(|reason| with_lectures(reason, lecture))?;
+            .or_else(|_| self.peek(&scene.name))
+            .map_err(|error| add_lecture_suggestions(error, lecture))?;
         let title = opened.title.unwrap_or_else(|| scene.name.clone());
 
-        // A counterexample has the same slides as in a lesson.
-        let waits = opened.notes.first().is_some_and(|note| note.until.is_some());
-        if let Some(rule) = waits.then(|| self.story_in(&scene.name)).flatten() {
-            let compiled_lecture = lesson::read_shared(&format!("```raft\nwithout {rule}\n```"));
+        // The saved story of a rule gets the same slides as `without RULE` in a lesson.
+        let first_note_waits = opened.notes.first().is_some_and(|note| note.until.is_some());
+        if first_note_waits && let Some(rule) = self.story_in(&scene.name) {
+            let compiled = lesson::read_shared(&format!("```raft\nwithout {rule}\n```"));
             return Ok(LecturePart {
                 title,
-                ..only_part(compiled_lecture)
+                ..into_first_part(compiled)
             });
         }
 
-        // A run with bookmarks is a lesson of one part.
-        if let Some(past) = opened.world.replace_past(None).filter(has_marks) {
+        // A run with bookmarks is exported as a lesson of one part.
+        let past = opened.world.replace_past(None);
+        if let Some(past) = past.filter(has_marks) {
             let labels = labels_of(&mut opened.world);
-            let written = write_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start);
-            let compiled_lecture =
-                lesson::read_written(&written?, &scene.name).map_err(FileError::Invalid)?;
-            return Ok(only_part(compiled_lecture));
+            let exported = write_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start)?;
+            let compiled = lesson::read_written(&exported, &scene.name).map_err(FileError::Invalid)?;
+            return Ok(into_first_part(compiled));
         }
 
+        // Otherwise, the notes are the slides. A scene without notes gets one slide with its title.
         let mut notes = notes_of(&opened.notes);
         if notes.is_empty() {
             notes.push(LectureNote {
@@ -101,109 +115,110 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         Ok(LecturePart::of(title, notes))
     }
 
-    pub(super) fn find_lesson(
+    /// Compiles a lesson, and opens the cluster of the slide that `opening` names.
+    pub(super) fn open_lesson(
         &mut self,
         file: OpenLessonFile,
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        let prepared = self.talk_of(file)?;
-        self.find_talk(prepared, opening)
+        let prepared = self.prepare_lesson(file)?;
+        self.open_prepared_lecture(prepared, opening)
     }
 
-    /// Rehearses a lesson.
-    pub(crate) fn talk_of(&self, file: OpenLessonFile) -> Result<PreparedLecture, FileError> {
-        let (name, lecture) = match &file.origin {
-            LessonOrigin::Name(name) => (name.clone(), self.read_lesson(name, &file.text)),
+    /// Compiles a lesson into slides, and collects its warnings. Fails if it has mistakes.
+    pub(crate) fn prepare_lesson(&self, mut file: OpenLessonFile) -> Result<PreparedLecture, FileError> {
+        let (name, compiled) = match &file.origin {
+            LessonOrigin::Name(name) => (name.clone(), self.compile_lesson(name, &file.text)),
             LessonOrigin::Code(_) => ("this lecture".to_owned(), lesson::read_shared(&file.text)),
         };
-        lesson::check(&lecture, &name)?;
+        lesson::check_for_mistakes(&compiled, &name)?;
 
-        let warnings = [lecture.findings.clone(), lesson::overflows(&lecture)].concat();
-        let CompiledLecture {
-            title,
-            is_deck,
-            parts,
-            opens_file,
-            ..
-        } = lecture;
+        let warnings = [compiled.findings.clone(), lesson::overflows(&compiled)].concat();
+        file.opens_file = compiled.opens_file;
+        // Each picture causes a warning, because a terminal shows only its description.
+        file.reads_pictures = warnings
+            .iter()
+            .any(|warning| warning.loss == Some(SlideContentProblem::Picture));
+
+        // The playback needs a `Lecture` with one scene per part.
         let scene = LectureScene {
             name: name.clone(),
             minutes: None,
         };
+        let lecture = Lecture {
+            name,
+            title: compiled.title,
+            scenes: vec![scene; compiled.parts.len()],
+        };
+
         Ok(PreparedLecture {
-            lecture: Lecture {
-                name,
-                title,
-                scenes: vec![scene; parts.len()],
-            },
-            parts,
-            is_deck,
-            at: (0, 0),
-            lesson: Some(OpenLessonFile {
-                opens_file,
-                reads_pictures: warnings
-                    .iter()
-                    .any(|it| it.loss == Some(SlideContentProblem::Picture)),
-                ..file
-            }),
+            lecture,
+            parts: compiled.parts,
+            is_deck: compiled.is_deck,
+            start_indices: (0, 0),
+            lesson: Some(file),
             warnings,
         })
     }
 
-    fn find_talk(
+    /// Opens the cluster of the slide that `opening` names, or else that of the first slide.
+    fn open_prepared_lecture(
         &mut self,
         mut prepared: PreparedLecture,
         opening: Opening,
     ) -> Result<ResolvedOpenRequest<W>, FileError> {
-        if let Opening::Lecture(_, from) = opening {
-            prepared.at = position_in(&prepared.lecture, &prepared.parts, from)?;
+        if let Opening::Lecture(_, first_slide) = opening {
+            prepared.start_indices = find_slide_indices(&prepared.lecture, &prepared.parts, first_slide)?;
         }
 
-        let opened = open_part(&prepared.lecture, self, &prepared.parts, prepared.at)?;
+        let opened = open_part(&prepared.lecture, self, &prepared.parts, prepared.start_indices)?;
         Ok(ResolvedOpenRequest {
+            opened,
+            opening,
             purpose: ActivityAfterOpen::Lecture(Box::new(prepared)),
-            ..ResolvedOpenRequest::plain(opened, opening)
         })
     }
 }
 
-/// Returns the indices of the part and the slide that have these numbers in a link.
-pub(crate) fn position_in(
+/// Converts the scene number and the note number of a link to the indices of a part and its slide.
+pub(crate) fn find_slide_indices(
     lecture: &Lecture,
     parts: &[LecturePart],
-    numbers: (usize, usize),
+    link_numbers: (usize, usize),
 ) -> Result<(usize, usize), FileError> {
-    let (scene, note) = lecture.position_of(numbers);
+    let (scene, note) = lecture.position_of(link_numbers);
 
-    // An unused number means the part after it.
-    let earlier = parts
+    // The numbers of the parts can have gaps. An unused number means the next part.
+    let part_index = parts
         .iter()
         .zip(1..)
-        .take_while(|(part, place)| part.number_at(*place) < scene);
-    let at = (earlier.count(), note.saturating_sub(1));
-
-    let Some(LecturePart { title, slides, .. }) = parts.get(at.0) else {
+        .take_while(|(part, position)| part.number_at(*position) < scene)
+        .count();
+    let Some(part) = parts.get(part_index) else {
         let count = parts.len();
         return Err(FileError::NoSuchScene { scene, count });
     };
-    if at.1 >= slides.len() {
+
+    let slide_index = note.saturating_sub(1);
+    if slide_index >= part.slides.len() {
         return Err(FileError::NoSuchNote {
             scene,
-            title: title.clone(),
+            title: part.title.clone(),
             note,
-            count: slides.len(),
+            count: part.slides.len(),
         });
     }
-    Ok(at)
+    Ok((part_index, slide_index))
 }
 
-fn only_part(lecture: CompiledLecture) -> LecturePart {
-    let first = lecture.parts.into_iter().next();
-    first.expect("a lesson without mistakes has a part")
+fn into_first_part(lecture: CompiledLecture) -> LecturePart {
+    let first_part = lecture.parts.into_iter().next();
+    first_part.expect("a lesson without mistakes has a part")
 }
 
-/// A name that is no scene can be a mistyped lecture.
-fn with_lectures(error: FileError, lecture: &Lecture) -> FileError {
+/// Improves the error for a scene that can't be opened. If the user typed only that one name, it may
+/// be a mistyped lecture, so the error suggests the nearest included lecture, or lists them all.
+fn add_lecture_suggestions(error: FileError, lecture: &Lecture) -> FileError {
     let [scene] = &lecture.scenes[..] else {
         return error;
     };
@@ -211,12 +226,12 @@ fn with_lectures(error: FileError, lecture: &Lecture) -> FileError {
         return error;
     }
 
-    let known: Vec<&str> = lecture_names().collect();
-    match raft_play_syntax::nearest::nearest(&scene.name, known.iter().copied()) {
-        Some(near) => FileError::MistypedLecture(near.to_owned()),
+    let included_names: Vec<&str> = lecture_names().collect();
+    match raft_play_syntax::nearest::nearest(&scene.name, included_names.iter().copied()) {
+        Some(nearest_name) => FileError::MistypedLecture(nearest_name.to_owned()),
         None => FileError::UnknownLecture {
             cause: Box::new(error),
-            known,
+            lecture_names: included_names,
         },
     }
 }

@@ -14,54 +14,61 @@ use raft_play_files::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
 use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
-use super::{Desk, Store, script_of};
+use super::{Desk, Store, recording_to_script};
 use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, Session};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
 use crate::store::error::{FileError, UnsupportedError};
 use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
-use crate::store::host::{Overwrite, write_new};
+use crate::store::host::{Overwrite, write_new_export};
 
 impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
-        if self.program_options().is_some() {
+        if self.runs_user_programs() {
             return None;
         }
-        let mut run = self.run_of(world).ok()?;
+
+        let mut run = self.build_saved_run(world).ok()?;
         run.pose = pose;
         if let Ok(code) = run.code() {
             return Some(code);
         }
 
-        // The state is too large, so the code has only its fingerprint. The receiver must repeat the run.
-        let past = run.past.filter(|_| run.save.image.next_ordinal <= REPLAY_MOST)?;
+        // The state is too large, so the code gets only the commands and the state's fingerprint. The
+        // receiver must replay the run, which limits its length.
+        if run.save.image.next_ordinal > REPLAY_MOST {
+            return None;
+        }
+        let past = run.past?;
         let script = past.script().reaching(Fingerprint::of(&world.snapshot()));
         let begun = past.start?;
         Shared { begun, script }.code().ok()
     }
 
     fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError> {
-        if self.program_options().is_some() {
+        if self.runs_user_programs() {
             return Err(UnsupportedError::SharingPrograms.into());
         }
+
+        // A task is shared as its start, with the solution so far.
         if let Some(homework) = &self.task {
-            return code_of(Save {
+            return encode_save_as_share_code(Save {
                 title: Some(homework.task.title.clone()),
-                solution: Some(Box::new(homework.solution())),
+                solution: Some(Box::new(homework.build_solution())),
                 ..homework.task.start.clone()
             });
         }
 
         let shared = Shared {
             begun: self.begun.clone(),
-            script: script_of(recording),
+            script: recording_to_script(recording),
         };
         Ok(shared.code()?)
     }
 
     fn share_state(&mut self, world: &mut NarratedWorld<M>) -> Result<String, FileError> {
-        code_of(self.save_of(world)?)
+        encode_save_as_share_code(self.build_save(world)?)
     }
 
     fn script(
@@ -74,56 +81,59 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         ExportKind::Text.check(&path)?;
 
         let Some(homework) = &mut self.task else {
-            let text = self.script_text(recording, &path)?;
+            let text = self.format_plain_script(recording, &path)?;
             return Ok(self.store.write(&path, &text, Overwrite::No)?);
         };
-        let mut script = homework.script(script_of(recording));
+
+        let mut solution = homework.attach_task_and_answers(recording_to_script(recording));
         if let Some(state) = state {
-            script = script.reaching(state);
+            solution = solution.reaching(state);
         }
 
         // The user can correct a solution and save it again. Other files are never replaced.
         let mut overwrite = Overwrite::No;
-        if let Some(earlier) = self
-            .store
-            .script(&path)
-            .filter(|earlier| homework.replaces(earlier))
+        if let Some(stored_script) = self.store.script(&path)
+            && homework.has_same_task_and_student(&stored_script)
         {
-            homework.confirm_replacing(&earlier, &script)?;
+            homework.confirm_replacing(&stored_script, &solution)?;
             overwrite = Overwrite::Yes;
         }
 
-        let text = Solution::of(&homework.task, script).text(&homework.comment(&path));
-        Ok(self
-            .store
-            .write(&path, &text.map_err(FileError::Script)?, overwrite)?)
+        let comment = homework.format_solution_comment(&path);
+        let text = Solution::of(&homework.task, solution)
+            .text(&comment)
+            .map_err(FileError::Script)?;
+        Ok(self.store.write(&path, &text, overwrite)?)
     }
 
     fn text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
-        write_new(&mut self.store, name, ExportKind::Text, text)
+        write_new_export(&mut self.store, name, ExportKind::Text, text)
     }
 
     fn lesson(
         &mut self,
         name: &str,
-        written: &ExportedLecture,
+        exported: &ExportedLecture,
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "md");
-        let saved = self.store.write(&path, &written.text, overwrite)?;
+        let written_path = self.store.write(&path, &exported.text, overwrite)?;
 
-        if let Some((name, start)) = &written.start {
+        // If the lesson starts from a save, that save must be next to it.
+        if let Some((save_name, start)) = &exported.start {
+            let save_text = start.text(BYTES_MAX)?;
             self.store
-                .write(&path.with_file_name(name), &start.text(BYTES_MAX)?, overwrite)?;
+                .write(&path.with_file_name(save_name), &save_text, overwrite)?;
         }
-        Ok(saved)
+        Ok(written_path)
     }
 
     fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
+        // The browser converts the SVG to a PNG file, so the name is used as it is.
         if screenshot.becomes_png {
             return Ok(self.store.write(Path::new(name), screenshot.svg, Overwrite::No)?);
         }
-        write_new(&mut self.store, name, ExportKind::Picture, screenshot.svg)
+        write_new_export(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
 
     fn diagram(
@@ -132,35 +142,38 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
         run: RunToReplay<'_>,
         (from, to): (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
-        let OpenedCluster { world, title, .. } = self.begin_again::<M>(run)?;
+        // The diagram is collected while a second cluster replays the run.
+        let OpenedCluster { world, title, .. } = self.create_replay_cluster::<M>(run)?;
         let mut session = Session::new(world.drawn(from, to));
         session.watch(self.watcher.clone());
 
         let commands = run.recording.commands;
-        let before = commands.partition_point(|timed| timed.at <= to);
+        let command_count = commands.partition_point(|timed| timed.at <= to);
         session
-            .replay(&commands[..before], to, u32::MAX)
+            .replay(&commands[..command_count], to, u32::MAX)
             .map_err(FileError::Replay)?;
 
-        let title = title.unwrap_or_else(|| self.command_line());
+        let title = title.unwrap_or_else(|| self.format_restart_command());
         let diagram = session.world_mut().take_diagram();
         let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
-        write_new(&mut self.store, name, ExportKind::Picture, &svg)
+        write_new_export(&mut self.store, name, ExportKind::Picture, &svg)
     }
 
     fn animation(&mut self, name: &str, run: RunToReplay<'_>, shot: Shot) -> Result<PathBuf, FileError> {
-        if self.program_options().is_some() {
+        if self.runs_user_programs() {
             return Err(UnsupportedError::RecordingPrograms.into());
         }
+
         let path = self.store.path(name, "svg");
         let format = animation::Format::of(&path).map_err(FileError::Invalid)?;
 
-        let world = self.begin_again::<M>(run)?.world;
+        // The frames are recorded while a second cluster replays the run.
+        let world = self.create_replay_cluster::<M>(run)?.world;
         let mut session = Session::new(world.repeating(run.recording.commands));
         session.watch(self.watcher.clone());
 
-        let film = animation::record_on(run.slide, session, &shot, format).map_err(FileError::Replay)?;
-        Ok(self.store.write(&path, &film, Overwrite::No)?)
+        let text = animation::record_on(run.slide, session, &shot, format).map_err(FileError::Replay)?;
+        Ok(self.store.write(&path, &text, Overwrite::No)?)
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), FileError> {
@@ -169,29 +182,37 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
 }
 
 impl<S: Store> Desk<S> {
-    /// Returns a second cluster at the start of the current run.
-    fn begin_again<M: Inspect + Default>(
+    /// Creates a second cluster at the start of the current run, in which `run` can be replayed.
+    fn create_replay_cluster<M: Inspect + Default>(
         &self,
         run: RunToReplay<'_>,
     ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
-        let mut opened = self.begin(&self.begun, HostKind::Inline)?;
+        let mut opened = self.create_cluster(&self.begun, HostKind::Inline)?;
         opened.world.label(run.labels.cloned());
         Ok(opened)
     }
 
-    /// Returns a script that is no solution. Its comment says how to run it.
-    fn script_text(&self, recording: Recording<'_>, path: &Path) -> Result<String, FileError> {
-        let mut script = script_of(recording);
+    /// Returns the text of a script that does not belong to a task. It starts with a comment such as
+    /// `To run it again: raft-play run figure-8 --for 3s --commands demo.ron`.
+    fn format_plain_script(&self, recording: Recording<'_>, path: &Path) -> Result<String, FileError> {
+        const NANOS_PER_SECOND: u64 = 1_000_000_000;
+
+        let mut script = recording_to_script(recording);
         if let Begun::Shipped(scene) = &self.begun {
-            script.revision = Some(SCENES.split(scene).1).filter(|number| *number != revision::SECOND);
+            // Files don't name the second revision, with which new scenes begin.
+            let (_, scene_revision) = SCENES.split(scene);
+            if scene_revision != revision::SECOND {
+                script.revision = Some(scene_revision);
+            }
         }
 
-        let last = recording
+        // Run until the next full second after the last command.
+        let last_command_time = recording
             .commands
             .last()
             .map(|timed| timed.at)
             .unwrap_or_default();
-        let seconds = last.nanos() / 1_000_000_000 + 1;
+        let seconds = last_command_time.nanos() / NANOS_PER_SECOND + 1;
         let comment = format!(
             "To run it again: {} --for {seconds}s --commands {}",
             self.headless,
@@ -204,7 +225,7 @@ impl<S: Store> Desk<S> {
 }
 
 /// Returns the share code of a state without commands.
-fn code_of(save: Save) -> Result<String, FileError> {
+fn encode_save_as_share_code(save: Save) -> Result<String, FileError> {
     let shared = Shared {
         begun: Begun::Save(Box::new(save)),
         script: Script::default(),

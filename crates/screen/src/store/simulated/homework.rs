@@ -11,7 +11,7 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::{DocumentError, Save, UNFINISHED};
 use raft_simulator::playground::ImageError;
 
-use super::{Store, script_of};
+use super::{Store, recording_to_script};
 use crate::cluster::progress::{Watcher, Work};
 use crate::cluster::session::Recording;
 use crate::state::assignment::{Asked, Assignment};
@@ -31,13 +31,30 @@ pub struct Homework {
     /// The run so far.
     pub(super) run: Script,
     /// The solution that was saved last. The next save replaces it.
-    pub(super) saved: Option<Script>,
-    /// The run of an earlier session, until the screen repeats it.
-    pub(super) to_repeat: Option<Repeat>,
-    /// The name of another solution that the user has not finished.
-    earlier: Option<String>,
+    pub(super) saved_solution: Option<Script>,
+    /// The run of an earlier session, until the screen replays it.
+    pub(super) run_to_repeat: Option<Repeat>,
+    /// The name of the save with another attempt that the user has not finished.
+    unfinished_save_name: Option<String>,
     /// The size of the solution that was last refused, because it would replace a larger one.
-    doubted: Option<(usize, usize)>,
+    refused_size: Option<SolutionSize>,
+}
+
+/// How much work a solution contains.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct SolutionSize {
+    commands: usize,
+    /// The number of questions that have an answer.
+    answers: usize,
+}
+
+impl SolutionSize {
+    fn from_script(script: &Script) -> Self {
+        Self {
+            commands: script.commands.len(),
+            answers: script.answers.iter().filter(|answer| !answer.is_empty()).count(),
+        }
+    }
 }
 
 impl Homework {
@@ -46,48 +63,53 @@ impl Homework {
         Self::new(TaskText::named(name)?, student)
     }
 
+    /// Starts the task in `text`, in the variant for `student`.
     pub(super) fn new(text: TaskText, student: Option<&str>) -> Result<Self, DocumentError> {
         let task = text.task(student)?;
-        Ok(Self::of(text, task))
+        Ok(Self::with_empty_solution(text, task))
     }
 
-    fn of(text: TaskText, task: Task) -> Self {
+    fn with_empty_solution(text: TaskText, task: Task) -> Self {
         Self {
             answers: vec![String::new(); task.questions.len()],
             text,
             task,
             run: Script::default(),
-            saved: None,
-            to_repeat: None,
-            earlier: None,
-            doubted: None,
+            saved_solution: None,
+            run_to_repeat: None,
+            unfinished_save_name: None,
+            refused_size: None,
         }
     }
 
-    /// Continues a solution, with the task as the student got it.
-    pub(super) fn continuing(solution: &Script) -> Result<Self, String> {
-        let name = solution.task.as_deref().unwrap_or_default();
+    /// Continues a saved solution, in the variant of the task that the student got.
+    pub(super) fn from_solution(solution: &Script) -> Result<Self, String> {
+        // A solution contains the text of its task, unless that is an included one.
+        let task_name = solution.task.as_deref().unwrap_or_default();
         let text = match &solution.task_text {
-            Some(text) => TaskText::of(text.clone(), name),
-            None => TaskText::included(name).ok_or_else(|| {
-                let name = neutralised(name);
+            Some(text) => TaskText::of(text.clone(), task_name),
+            None => TaskText::included(task_name).ok_or_else(|| {
+                let name = neutralised(task_name);
                 format!("This save is a solution of the task `{name}`, which this program does not have")
             })?,
         };
         let task = text.task_of(solution).map_err(|error| error.to_string())?;
+
         let mut answers = solution.answers.clone();
         answers.resize(task.questions.len(), String::new());
+
         Ok(Self {
             answers,
             run: solution.clone(),
-            saved: Some(solution.clone()),
-            ..Self::of(text, task)
+            saved_solution: Some(solution.clone()),
+            ..Self::with_empty_solution(text, task)
         })
     }
 
-    /// Returns the number of notes before those of the task.
-    pub(super) fn reminders(&self) -> usize {
-        usize::from(self.earlier.is_some())
+    /// Returns the number of notes that precede the task's notes: 1 if there is a reminder of an
+    /// unfinished attempt, and otherwise 0.
+    pub(super) fn reminder_count(&self) -> usize {
+        usize::from(self.unfinished_save_name.is_some())
     }
 
     /// Continues the task in a save. Returns `None` if the save is not a task.
@@ -99,33 +121,40 @@ impl Homework {
         let Some(solution) = save.solution.as_deref() else {
             return Ok(None);
         };
-        let new = Self::continuing(solution)?;
-        if new.task.is_start_of(solution) == Some(false) {
+
+        let mut homework = Self::from_solution(solution)?;
+        let has_task_changed = homework.task.is_start_of(solution) == Some(false);
+        if has_task_changed {
             return Err(format!(
                 "This save is a solution of another version of `{}`. Delete its `solution` to open only the cluster",
-                new.task.name
+                homework.task.name
             ));
         }
-        let until = solution.until.unwrap_or_default();
-        let start = new.task.start.image.now;
-        Ok(Some(Self {
-            to_repeat: Some(Repeat {
-                commands: solution.commands.clone(),
-                until,
-                events: solution.after.unwrap_or(u32::MAX),
-                // A share code contains the state at the start of the task.
-                back_to: Some(save.image.now).filter(|now| *now > start && *now < until),
-            }),
-            ..new
-        }))
+
+        // After the replay, go back to the saved moment if it is in the middle of the run. A share code
+        // contains the state at the start of the task, and opens at the end of the run.
+        let start_time = homework.task.start.image.now;
+        let end_time = solution.until.unwrap_or_default();
+        let saved_time = save.image.now;
+        let is_saved_midway = start_time < saved_time && saved_time < end_time;
+
+        homework.run_to_repeat = Some(Repeat {
+            commands: solution.commands.clone(),
+            until: end_time,
+            events: solution.after.unwrap_or(u32::MAX),
+            back_to: is_saved_midway.then_some(saved_time),
+        });
+        Ok(Some(homework))
     }
 
     /// Looks for an unfinished solution of this task. The notes tell the user how to continue it.
     #[must_use]
     pub fn with_reminder(self, store: &impl Store) -> Self {
-        let earlier = self.names().find(|name| store.load(name).is_ok());
-        let earlier = earlier.map(|name| unambiguous_save_name(store, name));
-        Self { earlier, ..self }
+        let existing_name = self.autosave_names().find(|name| store.load(name).is_ok());
+        Self {
+            unfinished_save_name: existing_name.map(|name| unambiguous_save_name(store, name)),
+            ..self
+        }
     }
 
     /// Returns the path of the task file, or the name of an included task.
@@ -140,19 +169,23 @@ impl Homework {
 
     /// Returns the save that the task starts from, with the task's title and notes.
     pub fn start(&self) -> Save {
-        let reminder = self.earlier.as_ref().map(|name| {
-            let text = format!("You have begun this task before. To continue that solution: `:open {name}`");
-            Step::from(text)
-        });
+        let mut notes = build_task_notes(&self.task);
+        if let Some(name) = &self.unfinished_save_name {
+            let reminder =
+                format!("You have begun this task before. To continue that solution: `:open {name}`");
+            notes.insert(0, Step::from(reminder));
+        }
+
         Save {
             title: Some(self.task.title.clone()),
-            notes: reminder.into_iter().chain(briefing(&self.task)).collect(),
+            notes,
             ..self.task.start.clone()
         }
     }
 
-    /// Returns the script that the user hands in.
-    pub(super) fn script(&self, run: Script) -> Script {
+    /// Turns `run` into the script that the user hands in, by adding the answers, the task and the
+    /// student.
+    pub(super) fn attach_task_and_answers(&self, run: Script) -> Script {
         Script {
             answers: self.answers.clone(),
             task: Some(self.task.name.clone()),
@@ -164,11 +197,12 @@ impl Homework {
         }
     }
 
-    /// Returns the solution so far, for a save. It contains the task if the program does not.
-    pub(super) fn solution(&self) -> Script {
+    /// Returns the solution so far, for a save. It contains the task's text, unless that is an included
+    /// task.
+    pub(super) fn build_solution(&self) -> Script {
         Script {
             task_text: self.text.own_text().map(str::to_owned),
-            ..self.script(self.run.clone())
+            ..self.attach_task_and_answers(self.run.clone())
         }
     }
 
@@ -176,59 +210,79 @@ impl Homework {
         self.answers.iter().any(|answer| !answer.is_empty())
     }
 
-    /// Returns the names under which solutions of this task are saved automatically.
-    pub(super) fn names(&self) -> impl Iterator<Item = String> + use<> {
+    /// Returns the names under which attempts at this task are saved automatically, e.g.
+    /// `unfinished-two-down`, `unfinished-two-down-2` and so on.
+    pub(super) fn autosave_names(&self) -> impl Iterator<Item = String> + use<> {
         let name = match self.student() {
             Some(student) => homework::file_name(&[&self.task.name, student]),
             None => homework::file_name(&[&self.task.name]),
         };
+
         (1..=ATTEMPTS_MOST).map(move |attempt| match attempt {
             1 => format!("{UNFINISHED}{name}"),
             _ => format!("{UNFINISHED}{name}-{attempt}"),
         })
     }
 
-    /// Returns true if a script is an earlier solution of this task by the same student.
-    pub(super) fn replaces(&self, earlier: &Script) -> bool {
-        let whose = earlier.student.as_deref().map(homework::plain_name);
-        earlier.task.as_ref() == Some(&self.task.name) && whose == self.student().map(homework::plain_name)
+    /// True if `script` is a solution of this task by the same student.
+    pub(super) fn has_same_task_and_student(&self, script: &Script) -> bool {
+        let script_student = script.student.as_deref().map(homework::plain_name);
+        let current_student = self.student().map(homework::plain_name);
+        script.task.as_ref() == Some(&self.task.name) && script_student == current_student
     }
 
-    /// Refuses once to replace a solution by one with fewer commands or answers.
+    /// Checks that a stored solution may be replaced. If the new one has fewer commands or answers, the
+    /// first attempt is refused, and the user confirms by trying again.
     pub(super) fn confirm_replacing(
         &mut self,
-        earlier: &Script,
-        new: &Script,
+        stored_solution: &Script,
+        new_solution: &Script,
     ) -> Result<(), TaskActionError> {
-        let size = |script: &Script| {
-            let answers = script.answers.iter().filter(|answer| !answer.is_empty());
-            (script.commands.len(), answers.count())
-        };
-        let (had, has) = (size(earlier), size(new));
-        if (has.0 >= had.0 && has.1 >= had.1) || self.doubted.replace(has) == Some(has) {
-            self.doubted = None;
+        let stored_size = SolutionSize::from_script(stored_solution);
+        let new_size = SolutionSize::from_script(new_solution);
+        let loses_commands = new_size.commands < stored_size.commands;
+        let loses_answers = new_size.answers < stored_size.answers;
+
+        let loses_work = loses_commands || loses_answers;
+        let is_confirmed = self.refused_size == Some(new_size);
+        if !loses_work || is_confirmed {
+            self.refused_size = None;
             return Ok(());
         }
-        let ((what, had), has) = if has.0 < had.0 {
-            (("commands", had.0), has.0)
+
+        self.refused_size = Some(new_size);
+        if loses_commands {
+            Err(TaskActionError::SmallerSolution {
+                items: "commands",
+                stored_count: stored_size.commands,
+                new_count: new_size.commands,
+            })
         } else {
-            (("answers", had.1), has.1)
-        };
-        Err(TaskActionError::SmallerSolution { what, had, has })
+            Err(TaskActionError::SmallerSolution {
+                items: "answers",
+                stored_count: stored_size.answers,
+                new_count: new_size.answers,
+            })
+        }
     }
 
-    /// Grades the solution.
-    pub(super) fn assignment(
+    /// Grades the recorded run, and returns the content of the task's panel. `watcher` can cancel the
+    /// grading.
+    pub(super) fn grade_recording(
         &self,
         recording: Recording<'_>,
         watcher: &Watcher,
     ) -> Result<Assignment, ImageError> {
         let mut work = Work::new(watcher, "grading", recording.until);
-        let script = self.script(script_of(recording));
-        let grade = homework::grade_while(&self.task, &script, &mut |now| work.goes_on(now))?;
-        let questions = self.task.questions.iter().zip(&self.answers);
-        let goals = self.task.goals.iter().zip(&grade.goals);
-        let names = labels_of_task(&self.task).shown_names();
+        let solution = self.attach_task_and_answers(recording_to_script(recording));
+        let grade = homework::grade_while(&self.task, &solution, &mut |now| work.goes_on(now))?;
+
+        let server_names = labels_of_task(&self.task).shown_names();
+        let mut goals = Vec::new();
+        for (goal, goal_grade) in self.task.goals.iter().zip(&grade.goals) {
+            goals.push((goal_with_names(goal, &server_names), goal_grade.is_met));
+        }
+
         Ok(Assignment {
             student: self.student().map(str::to_owned),
             used: format!(
@@ -236,49 +290,61 @@ impl Homework {
                 grade.end, grade.commands, self.task.most
             ),
             problems: grade.faults,
-            goals: goals
-                .map(|(goal, graded)| (goal_with_names(goal, &names), graded.is_met))
-                .collect(),
-            questions: questions
-                .map(|(question, answer)| Asked {
-                    text: question.text.clone(),
-                    expects: question.expects(),
-                    choices: question.choices.clone(),
-                    answer: answer.trim().to_owned(),
-                    is_number: raft_play_files::__private::asks_for_number(question),
-                    has_letters: raft_play_files::__private::offers_letters(question),
-                    question: question.clone(),
-                })
-                .collect(),
+            goals,
+            questions: self.list_questions_with_answers(),
             file: self.task.solution_file(),
         })
     }
 
-    /// Starts the same task in the variant for a student. The answers that were written without a name stay.
-    pub(super) fn for_student(&self, student: &str) -> Result<Self, DocumentError> {
+    /// Returns the task's questions for its panel, each with the user's answer.
+    fn list_questions_with_answers(&self) -> Vec<Asked> {
+        let questions = self.task.questions.iter().zip(&self.answers);
+        questions
+            .map(|(question, answer)| Asked {
+                text: question.text.clone(),
+                expects: question.expects(),
+                choices: question.choices.clone(),
+                answer: answer.trim().to_owned(),
+                is_number: raft_play_files::__private::asks_for_number(question),
+                has_letters: raft_play_files::__private::offers_letters(question),
+                question: question.clone(),
+            })
+            .collect()
+    }
+
+    /// Starts the same task in the variant for `student`.
+    pub(super) fn variant_for_student(&self, student: &str) -> Result<Self, DocumentError> {
         let mut homework = Self::new(self.text.clone(), Some(student))?;
+
+        // Keep the answers that were given before the user entered a name.
         if self.student().is_none() {
-            for (answer, written) in homework.answers.iter_mut().zip(&self.answers) {
-                answer.clone_from(written);
+            for (new_answer, old_answer) in homework.answers.iter_mut().zip(&self.answers) {
+                new_answer.clone_from(old_answer);
             }
         }
         Ok(homework)
     }
 
-    /// Returns the comment at the top of the script: how to grade it, and the questions.
-    pub(super) fn comment(&self, path: &Path) -> String {
-        let file = path.file_name().unwrap_or_default().to_string_lossy();
+    /// Returns the comment at the top of the solution file at `path`. Its first line is e.g.
+    /// `TITLE: raft-play grade two-down two-down-anna.ron`, and the numbered questions follow.
+    pub(super) fn format_solution_comment(&self, path: &Path) -> String {
+        let file_name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut lines = vec![format!(
-            "{}: raft-play grade {} {file}",
+            "{}: raft-play grade {} {file_name}",
             self.task.title, self.task.name
         )];
-        let questions = self.task.questions.iter().zip(1..);
-        lines.extend(questions.map(|(question, number)| format!("{number}. {}", question.text)));
+
+        for (question, number) in self.task.questions.iter().zip(1..) {
+            lines.push(format!("{number}. {}", question.text));
+        }
         lines.join("\n")
     }
 }
 
-/// Returns the notes of a task. Its goals and questions are in the panel.
-pub(super) fn briefing(task: &Task) -> Vec<Step> {
-    task.notes.iter().cloned().chain([task.limits().into()]).collect()
+/// Returns the notes of a task, followed by a note with its limits. Its goals and questions are in the
+/// panel instead.
+pub(super) fn build_task_notes(task: &Task) -> Vec<Step> {
+    let mut notes = task.notes.clone();
+    notes.push(Step::from(task.limits()));
+    notes
 }

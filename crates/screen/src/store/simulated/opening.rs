@@ -1,4 +1,4 @@
-//! Makes a cluster the current one of a [`Desk`].
+//! How a [`Desk`] opens a cluster and makes it the current one.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::TASK;
-use crate::store::begin::{ClusterDataFolder, headless_of, opened};
+use crate::store::begin::{ClusterDataFolder, headless_of, restore_cluster};
 use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::OpenedCluster;
 use crate::store::open::{NODES, OpenError};
@@ -27,34 +27,44 @@ use crate::store::open::{NODES, OpenError};
 type OpenClusterResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
 
 impl<S: Store> Desk<S> {
-    pub(super) fn open_start<M: Inspect + Default>(&mut self, begun: Begun) -> OpenClusterResult<M> {
-        let opened = self.begin(&begun, self.host)?;
-        self.adopt_start(begun, &opened);
+    /// Opens a new cluster, an included scene or a save as the start of a run.
+    pub(super) fn open_start<M: Inspect + Default>(&mut self, start: Begun) -> OpenClusterResult<M> {
+        let opened = self.create_cluster(&start, self.host)?;
+        self.set_current_start(start, &opened);
         Ok(opened)
     }
 
-    fn adopt_start<W>(&mut self, begun: Begun, opened: &OpenedCluster<W>) {
-        self.headless = headless_of(self.machine_vtable(), &begun);
-        self.begun = begun;
+    /// Records that the current run begins at `start`, with the title and notes of `opened` and no task.
+    fn set_current_start<W>(&mut self, start: Begun, opened: &OpenedCluster<W>) {
+        self.headless = headless_of(self.machine_vtable(), &start);
+        self.begun = start;
+        // The options depend on `self.begun`.
         self.headless += &self.program_options().unwrap_or_default();
-        (self.title, self.notes, self.task) = (opened.title.clone(), opened.notes.clone(), None);
+
+        self.title.clone_from(&opened.title);
+        self.notes.clone_from(&opened.notes);
+        self.task = None;
     }
 
-    /// Opens a row of the list of saves, or a file with a save or a task.
+    /// Opens a row of the list of saves, such as `figure-8` or `task grow`, or a file with a save or
+    /// a task.
     pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenClusterResult<M> {
         let included_task = name.strip_prefix(TASK);
-        let ready = self.store.check_ready(included_task.unwrap_or(name));
-        ready.map_err(FileError::Host)?;
+        self.store
+            .check_ready(included_task.unwrap_or(name))
+            .map_err(FileError::Host)?;
 
-        if let Some(task) = included_task {
-            let text = TaskText::included(task).ok_or_else(|| FileError::UnknownTask {
-                name: neutralised(task),
-                known: tasks::shipped_names().collect(),
-            });
-            return self.open_text(text?);
+        if let Some(task_name) = included_task {
+            let Some(text) = TaskText::included(task_name) else {
+                return Err(FileError::UnknownTask {
+                    name: neutralised(task_name),
+                    task_names: tasks::shipped_names().collect(),
+                });
+            };
+            return self.open_task_text(text);
         }
         if let Some(text) = self.store.task(name) {
-            return self.open_text(text);
+            return self.open_task_text(text);
         }
 
         let run = self
@@ -65,45 +75,60 @@ impl<S: Store> Desk<S> {
         self.continue_run(run, name)
     }
 
-    /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the user
-    /// continues it.
+    /// Opens a run that was loaded under `name`. If it is a solution, the user continues its task.
     pub(crate) fn continue_run<M: Inspect + Default>(
         &mut self,
         run: SavedRun,
         name: &str,
     ) -> OpenClusterResult<M> {
         let labels = labels_in(&run).cloned();
-        let pose = run.past.is_some().then(|| run.pose.clone());
-        let (SavedRun { save, past, .. }, task) = continued(run).map_err(FileError::Invalid)?;
+        let pose = if run.past.is_some() {
+            Some(run.pose.clone())
+        } else {
+            None
+        };
+        let (run, homework) = continued(run).map_err(FileError::Invalid)?;
 
-        let mut opened = if let Some(homework) = task {
-            self.open_task(save, homework)?
+        let mut opened = if let Some(homework) = homework {
+            self.open_homework(run.save, homework)?
         } else {
             let headless = format!("{} run {name}", self.machine_vtable().program);
-            let mut opened = self.open_described(save, name, headless, None)?;
+            let mut opened = self.restore_as_current(run.save, name, headless, None)?;
             opened.world.label(labels);
             opened
         };
 
-        opened.world.replace_past(past);
+        // Attach the past, so that the screen can recover it.
+        opened.world.replace_past(run.past);
         Ok(OpenedCluster { pose, ..opened })
     }
 
-    pub(super) fn open_text<M: Inspect + Default>(&mut self, text: TaskText) -> OpenClusterResult<M> {
+    /// Starts a task from its beginning, in the variant of the current student.
+    pub(super) fn open_task_text<M: Inspect + Default>(&mut self, text: TaskText) -> OpenClusterResult<M> {
         let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&self.store);
-        self.open_task(homework.start(), homework)
+        self.open_homework(homework.start(), homework)
     }
 
-    /// Begins the current task again, in the variant for a student.
-    pub(super) fn open_variant<M: Inspect + Default>(&mut self, student: &str) -> OpenClusterResult<M> {
+    /// Starts the current task again, in the variant for `student`.
+    pub(super) fn restart_task_for_student<M: Inspect + Default>(
+        &mut self,
+        student: &str,
+    ) -> OpenClusterResult<M> {
         let current = self.task.as_ref().ok_or(TaskActionError::NeedsNoName)?;
         check_student(student)?;
 
-        let homework = current.for_student(student.trim())?.with_reminder(&self.store);
-        self.open_task(homework.start(), homework)
+        let homework = current
+            .variant_for_student(student.trim())?
+            .with_reminder(&self.store);
+        self.open_homework(homework.start(), homework)
     }
 
-    fn open_task<M: Inspect + Default>(&mut self, save: Save, homework: Homework) -> OpenClusterResult<M> {
+    /// Opens the cluster in `save`, and makes `homework` the current task.
+    fn open_homework<M: Inspect + Default>(
+        &mut self,
+        save: Save,
+        homework: Homework,
+    ) -> OpenClusterResult<M> {
         let headless = format!(
             "raft-play grade {} {}",
             homework.source(),
@@ -112,38 +137,47 @@ impl<S: Store> Desk<S> {
         let student = homework.student().map(str::to_owned);
         let labels = labels_of_task(&homework.task).for_run();
 
-        let mut opened = self.open_described(save, "", headless, Some(homework))?;
+        let mut opened = self.restore_as_current(save, "", headless, Some(homework))?;
         opened.world.label(labels);
-        self.student = student.or(self.student.take());
+
+        // Tasks that are opened later get this student's variant, too.
+        if student.is_some() {
+            self.student = student;
+        }
         Ok(opened)
     }
 
-    /// Opens a save. The desk changes only if that works.
-    fn open_described<M: Inspect + Default>(
+    /// Restores the cluster in `save`, and records it as the current one. After a failure, the desk is
+    /// unchanged. `headless` is the command that runs the cluster without a screen.
+    fn restore_as_current<M: Inspect + Default>(
         &mut self,
         save: Save,
         name: &str,
         headless: String,
         task: Option<Homework>,
     ) -> OpenClusterResult<M> {
-        let begun = Begun::of(name, &save);
-        let opened = opened(self.machine_vtable(), save, self.host)?;
+        let start = Begun::of(name, &save);
+        let opened = restore_cluster(self.machine_vtable(), save, self.host)?;
 
-        (self.begun, self.headless, self.task) = (begun, headless, task);
-        (self.title, self.notes) = (opened.title.clone(), opened.notes.clone());
+        self.begun = start;
+        self.headless = headless;
+        self.task = task;
+        self.title.clone_from(&opened.title);
+        self.notes.clone_from(&opened.notes);
         Ok(opened)
     }
 
-    /// Opens the cluster in a data folder, or founds one there.
+    /// Opens the cluster in a data folder, or creates one there.
     pub(crate) fn open_folder<M: Inspect + Default>(
         &mut self,
-        ClusterDataFolder { path, rules, labels }: ClusterDataFolder,
-        nodes: Option<u64>,
+        folder: ClusterDataFolder,
+        node_count: Option<u64>,
         seed: u64,
     ) -> Result<OpenedCluster<NarratedWorld<M>>, OpenError> {
-        let stored = stored_nodes_of(self.machine_vtable(), &path).map_err(WorldError::from)?;
+        let ClusterDataFolder { path, rules, labels } = folder;
+        let stored_node_count = stored_nodes_of(self.machine_vtable(), &path).map_err(WorldError::from)?;
         let options = WorldOptions {
-            nodes: nodes.or(stored).unwrap_or(NODES),
+            nodes: node_count.or(stored_node_count).unwrap_or(NODES),
             seed,
             settings: Settings {
                 rules,
@@ -152,14 +186,18 @@ impl<S: Store> Desk<S> {
             host: self.host,
             data_dir: Some(path),
         };
+
         let world = begin_world(self.machine_vtable(), options, BTreeMap::new())?;
         let mut opened = OpenedCluster::bare(NarratedWorld::from_the_start(world).in_data_folder());
         opened.world.label(labels);
 
-        // Saves and share codes can't refer to a folder, so the run begins at this state.
-        (self.title, self.notes, self.task) = (None, Vec::new(), None);
-        let start = self.save_of(&mut opened.world)?;
-        self.adopt_start(Begun::Save(Box::new(start)), &opened);
+        // Saves and share codes can't refer to a folder, so the run starts from a save of this state.
+        // That save must not get the title, notes or task of the previous cluster.
+        self.title = None;
+        self.notes = Vec::new();
+        self.task = None;
+        let start = self.build_save(&mut opened.world)?;
+        self.set_current_start(Begun::Save(Box::new(start)), &opened);
         Ok(opened)
     }
 }

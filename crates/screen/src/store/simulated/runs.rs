@@ -12,70 +12,90 @@ use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::error::FileError;
 
-/// Returns the run to show, with its title and notes, and the task that it continues.
+/// Prepares a saved run for the screen. Returns the run with its title and notes, and the task that it
+/// continues, if it is a solution.
 pub fn continued(run: SavedRun) -> Result<(SavedRun, Option<Homework>), String> {
     let SavedRun { mut save, past, .. } = run;
     let Some(Past { start, .. }) = &past else {
-        // Without a past, the screen repeats a solution from the start of its task.
-        let task = Homework::saved_in(&save)?;
-        let save = task.as_ref().map_or(save, Homework::start);
-        return Ok((SavedRun::new(save, past), task));
+        // Without a past, the screen replays a solution from the start of its task.
+        let homework = Homework::saved_in(&save)?;
+        if let Some(homework) = &homework {
+            save = homework.start();
+        }
+        return Ok((SavedRun::new(save, past), homework));
     };
-    // If the task is missing, the recovery of the past says so.
-    let task = save
-        .solution
-        .take()
-        .and_then(|solution| Homework::continuing(&solution).ok());
-    let described = match (start, &task) {
-        (_, Some(task)) => Some(task.start()),
-        // Only a share code leaves them out.
-        _ if save.title.is_some() || !save.notes.is_empty() => None,
-        (Some(Begun::Shipped(name)), None) => save::shipped(name).and_then(Result::ok),
-        (Some(Begun::Save(start)), None) => Some((**start).clone()),
-        (Some(Begun::Fresh { .. }) | None, None) => None,
+
+    // A missing task is no error here, because the recovery of the past reports it.
+    let solution = save.solution.take();
+    let homework = solution.and_then(|solution| Homework::from_solution(&solution).ok());
+
+    // A task defines the title and the notes. A share code leaves them out, but its start has them.
+    let has_texts = save.title.is_some() || !save.notes.is_empty();
+    let source_of_texts = match &homework {
+        Some(homework) => Some(homework.start()),
+        None if has_texts => None,
+        None => start.as_ref().and_then(load_start_save),
     };
-    if let Some(Save { title, notes, .. }) = described {
-        (save.title, save.notes) = (title, notes);
+    if let Some(source) = source_of_texts {
+        save.title = source.title;
+        save.notes = source.notes;
     }
-    Ok((SavedRun::new(save, past), task))
+
+    Ok((SavedRun::new(save, past), homework))
+}
+
+/// Returns the save that a run starts from. A new cluster has none.
+fn load_start_save(start: &Begun) -> Option<Save> {
+    match start {
+        Begun::Shipped(name) => save::shipped(name)?.ok(),
+        Begun::Save(save) => Some((**save).clone()),
+        Begun::Fresh { .. } => None,
+    }
 }
 
 impl<S: Store> Desk<S> {
     /// Returns the state of the cluster, with its title, and with its notes or its solution.
-    pub(super) fn save_of<M: Inspect + Default>(
+    pub(super) fn build_save<M: Inspect + Default>(
         &self,
         world: &mut NarratedWorld<M>,
     ) -> Result<Save, FileError> {
-        let solution = self.task.as_ref().map(|homework| Box::new(homework.solution()));
-        // The notes of a task follow from the task.
-        let notes = solution.is_none().then(|| self.notes.clone());
+        let solution = self
+            .task
+            .as_ref()
+            .map(|homework| Box::new(homework.build_solution()));
+
+        // A task defines its notes, so they are not saved.
+        let notes = if solution.is_some() {
+            Vec::new()
+        } else {
+            self.notes.clone()
+        };
+
         Ok(Save {
             title: self.title.clone(),
-            notes: notes.unwrap_or_default(),
+            notes,
             image: world.world_mut().image()?,
             then: world.agenda().cloned().collect(),
             solution,
         })
     }
 
-    /// Returns the cluster, with the past that the screen has attached to it.
-    pub(super) fn run_of<M: Inspect + Default>(
+    /// Returns the state of the cluster, and takes the past that the screen has attached to it.
+    pub(super) fn build_saved_run<M: Inspect + Default>(
         &self,
         world: &mut NarratedWorld<M>,
     ) -> Result<SavedRun, FileError> {
-        let (mut save, mut past) = (self.save_of(world)?, world.replace_past(None));
+        let mut save = self.build_save(world)?;
+        let mut past = world.replace_past(None);
+
         match (&mut past, &self.task) {
             (Some(past), None) => {
                 past.start.get_or_insert_with(|| self.begun.clone());
             }
             (Some(past), Some(homework)) => {
-                past.note = past.note.saturating_sub(homework.reminders());
-                let branch = &past.branches[past.shown.branch];
-                let is_at_end = past.is_undone || past.shown.moment == branch.end;
-                if let Some(state) = is_at_end
-                    .then(|| Fingerprint::of(&world.snapshot()))
-                    .or(branch.reached)
-                {
+                // The reminder is not among the notes when the save is opened.
+                past.note = past.note.saturating_sub(homework.reminder_count());
+                if let Some(state) = find_final_state(past, world) {
                     save.solution = save.solution.map(|solution| Box::new(solution.reaching(state)));
                 }
             }
@@ -84,5 +104,16 @@ impl<S: Store> Desk<S> {
 
         let run = with_machine(SavedRun::new(save, past), self.machine_vtable());
         Ok(labelled(run, world.labels().cloned()))
+    }
+}
+
+/// Returns the fingerprint of the state in which the shown branch ends, if it is known.
+fn find_final_state<M: Inspect + Default>(past: &Past, world: &mut NarratedWorld<M>) -> Option<Fingerprint> {
+    let branch = &past.branches[past.shown.branch];
+    let is_at_end = past.is_undone || past.shown.moment == branch.end;
+    if is_at_end {
+        Some(Fingerprint::of(&world.snapshot()))
+    } else {
+        branch.reached
     }
 }

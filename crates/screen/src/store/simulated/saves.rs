@@ -18,8 +18,8 @@ use raft_server::machine::Inspect;
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::HostKind;
 
-use super::homework::briefing;
-use super::{Desk, Homework, Store, script_of};
+use super::homework::build_task_notes;
+use super::{Desk, Homework, Store, recording_to_script};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
@@ -31,7 +31,7 @@ use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave
 use crate::store::host::Overwrite;
 use crate::store::lesson;
 use crate::store::lookup::{resolve_name, unambiguous_save_name};
-use crate::store::preview::preview_of;
+use crate::store::preview::format_preview;
 
 impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     fn played(&self) -> &'static MachineVtable {
@@ -39,21 +39,34 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn list(&self) -> Vec<OpenRow> {
-        let tasks = tasks::shipped_names().filter(|_| !self.machine_vtable().is_custom_machine());
-        let tasks = tasks.map(|name| OpenRow {
-            name: format!("{TASK}{name}"),
-            title: tasks::named(name).map_or_else(|error| error.to_string(), |task| task.title),
-            origin: "exercise".to_owned(),
-        });
-        self.store.list().into_iter().chain(tasks).collect()
+        let mut rows = self.store.list();
+
+        // The included tasks only work with the key-value store.
+        if self.machine_vtable().is_custom_machine() {
+            return rows;
+        }
+
+        for name in tasks::shipped_names() {
+            let title = match tasks::named(name) {
+                Ok(task) => task.title,
+                Err(error) => error.to_string(),
+            };
+            rows.push(OpenRow {
+                name: format!("{TASK}{name}"),
+                title,
+                origin: "exercise".to_owned(),
+            });
+        }
+        rows
     }
 
     fn preview(&self, name: &str) -> Vec<String> {
         if !name.starts_with(TASK) && self.store.is_large(name) {
             return vec!["a large save, without a preview".to_owned()];
         }
-        match self.run_to_preview(name) {
-            Ok(run) => preview_of::<M>(run),
+
+        match self.load_run_for_preview(name) {
+            Ok(run) => format_preview::<M>(run),
             Err(error) => vec![error.to_string()],
         }
     }
@@ -67,32 +80,40 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
             ClusterSource::Start(begun) => self.open_start(begun),
             ClusterSource::Name(name) => self.open_by_name(&name),
             ClusterSource::Run(run) => self.continue_run(*run, "SAVE"),
-            ClusterSource::Task(text) => self.open_text(text),
-            ClusterSource::Student(name) => self.open_variant(&name),
+            ClusterSource::Task(text) => self.open_task_text(text),
+            ClusterSource::Student(name) => self.restart_task_for_student(&name),
         }
     }
 
     fn peek(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
-        let start = (self.begun.clone(), self.headless.clone());
-        let texts = (self.title.clone(), self.notes.clone());
-        let homework = (self.task.take(), self.student.clone());
+        // Opening overwrites the description of the current cluster, so restore it afterwards.
+        let begun = self.begun.clone();
+        let headless = self.headless.clone();
+        let title = self.title.clone();
+        let notes = self.notes.clone();
+        let task = self.task.take();
+        let student = self.student.clone();
 
         let opened = self.open_by_name(name);
 
-        (self.begun, self.headless) = start;
-        (self.title, self.notes) = texts;
-        (self.task, self.student) = homework;
+        self.begun = begun;
+        self.headless = headless;
+        self.title = title;
+        self.notes = notes;
+        self.task = task;
+        self.student = student;
         opened
     }
 
     fn begin_past(&self, past: &Past) -> Result<NarratedWorld<M>, FileError> {
-        let start = self.start_of(past).ok_or(TaskActionError::Missing)?;
-        Ok(begin_with(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline)?.world)
+        let start = self.find_start_of_past(past).ok_or(TaskActionError::Missing)?;
+        let opened = begin_with(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline)?;
+        Ok(opened.world)
     }
 
     fn adopt_past(&mut self, past: Option<&Past>) {
-        let Some(start) = past.and_then(|past| self.start_of(past)) else {
-            // Grading repeats a solution from the start, so it can't continue from a stored state.
+        let Some(start) = past.and_then(|past| self.find_start_of_past(past)) else {
+            // Grading replays a solution from its start, so a task can't continue without the past.
             self.task = None;
             return;
         };
@@ -100,39 +121,40 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
             self.headless = headless_of(self.machine_vtable(), &start);
         }
 
-        // The user's programs run in every new cluster. This run had none, so its start must become a save.
-        self.begun = match (&start, &self.programs) {
-            (Begun::Fresh { .. }, Some(_)) => {
-                let opened =
-                    begin_with::<M>(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline);
-                let save = opened.and_then(|mut opened| self.save_of(&mut opened.world));
-                save.map_or(start, |save| Begun::Save(Box::new(save)))
-            }
-            _ => start,
-        };
+        // The user's programs run in every new cluster. This run had none, so its start must be stored
+        // as a save instead.
+        let would_run_programs = matches!(start, Begun::Fresh { .. }) && self.programs.is_some();
+        if would_run_programs && let Ok(save) = self.start_to_save::<M>(&start) {
+            self.begun = Begun::Save(Box::new(save));
+        } else {
+            self.begun = start;
+        }
     }
 
     fn replace_notes(&mut self, notes: &[Step]) {
         self.notes = notes.to_vec();
     }
 
-    fn update_progress(&mut self, recording: Recording<'_>, note: usize) {
-        for (place, step) in self.notes.iter_mut().enumerate() {
-            step.is_current = place == note && note > 0;
+    fn update_progress(&mut self, recording: Recording<'_>, current_note: usize) {
+        // The first note needs no mark, because a save without one opens there.
+        for (index, note) in self.notes.iter_mut().enumerate() {
+            note.is_current = index == current_note && current_note > 0;
         }
+
         if let Some(homework) = &mut self.task {
-            homework.run = script_of(recording);
+            homework.run = recording_to_script(recording);
         }
     }
 
     fn current_run(&mut self, world: &mut NarratedWorld<M>) -> Option<SavedRun> {
-        if self.program_options().is_some() {
+        if self.runs_user_programs() {
             return None;
         }
 
-        let run = self.run_of(world).ok()?;
-        // A failure loses nothing, because the run contains the task, too.
-        let _ = self.store_unfinished(&run);
+        let run = self.build_saved_run(world).ok()?;
+
+        // Ignore a failure: nothing is lost, because the returned run also contains the solution.
+        let _ = self.store_unfinished_task(&run);
         Some(run)
     }
 
@@ -143,7 +165,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         name: &str,
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
-        let mut run = self.run_of(world)?;
+        let mut run = self.build_saved_run(world)?;
         run.pose = pose;
         Ok(self.store.save_run(name, &run, overwrite)?)
     }
@@ -157,7 +179,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn saves_last(&self) -> bool {
-        self.program_options().is_none()
+        !self.runs_user_programs()
     }
 
     fn has_last(&self) -> bool {
@@ -165,15 +187,15 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn save_last(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Result<PathBuf, FileError> {
-        if self.shows_log() {
+        if self.is_replaying_log() {
             return Err(UnsupportedError::SavingLog.into());
         }
-        if self.program_options().is_some() {
-            let again = self.command_line();
-            return Err(UnsupportedError::SavingPrograms { again }.into());
+        if self.runs_user_programs() {
+            let restart_command = self.format_restart_command();
+            return Err(UnsupportedError::SavingPrograms { restart_command }.into());
         }
 
-        let mut run = self.run_of(world)?;
+        let mut run = self.build_saved_run(world)?;
         run.pose = pose;
         self.store_last(&run)
     }
@@ -183,12 +205,12 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn farewell(&self) -> String {
-        if let Some(name) = self.name_of_saved_task() {
+        if let Some(name) = self.find_saved_task_name() {
             return format!("To continue your task: raft-play --load {name}");
         }
 
         let program = self.machine_vtable().program;
-        match self.last() {
+        match self.load_last_slot() {
             Ok((name, _)) if name != LAST => {
                 format!("`last` can't be read, and stays as it is. To continue: {program} --load {name}")
             }
@@ -212,19 +234,22 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, FileError>> {
-        Some(self.store.lecture(name)?.map_err(FileError::from))
+        let lecture = self.store.lecture(name)?;
+        Some(lecture.map_err(FileError::from))
     }
 
     fn lesson_text(&self, name: &str) -> Option<Result<String, FileError>> {
-        Some(lesson::text_of(&self.store, name)?.map_err(FileError::Host))
+        let text = lesson::text_of(&self.store, name)?;
+        Some(text.map_err(FileError::Host))
     }
 
-    fn read_lesson(&self, name: &str, text: &str) -> CompiledLecture {
+    fn compile_lesson(&self, name: &str, text: &str) -> CompiledLecture {
         lesson::read_file(&self.store, name, text)
     }
 
     fn story_in(&self, name: &str) -> Option<AnyRule> {
-        story_in(&self.store.load_run(name, &self.watcher).ok()?.save)
+        let run = self.store.load_run(name, &self.watcher).ok()?;
+        story_in(&run.save)
     }
 
     fn watch(&mut self, watcher: &Watcher) {
@@ -233,11 +258,11 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
 }
 
 impl<S: Store> Desk<S> {
-    /// Returns a save, or the start of a task. The notes of a task are those that the user will see.
-    fn run_to_preview(&self, name: &str) -> Result<SavedRun, FileError> {
-        if let Some(task) = name.strip_prefix(TASK) {
-            let task = tasks::named(task)?;
-            let notes = briefing(&task);
+    /// Loads a save, or the start of an included task. A task gets the notes that the user will see.
+    fn load_run_for_preview(&self, name: &str) -> Result<SavedRun, FileError> {
+        if let Some(task_name) = name.strip_prefix(TASK) {
+            let task = tasks::named(task_name)?;
+            let notes = build_task_notes(&task);
             return Ok(Save { notes, ..task.start }.into());
         }
 
@@ -246,29 +271,38 @@ impl<S: Store> Desk<S> {
             .load_run(name, &self.watcher)
             .map_err(FileError::Host)?;
         if let Some(homework) = Homework::saved_in(&run.save).map_err(FileError::Invalid)? {
-            run.save.notes = briefing(&homework.task);
+            run.save.notes = build_task_notes(&homework.task);
         }
         Ok(run)
     }
 
-    /// Returns the start of a past. That of a task follows from the task.
-    fn start_of(&self, past: &Past) -> Option<Begun> {
+    /// Returns the initial cluster of a saved run. For homework, the task defines it.
+    fn find_start_of_past(&self, past: &Past) -> Option<Begun> {
         match &self.task {
             Some(homework) => Some(Begun::Save(Box::new(homework.start()))),
             None => past.start.clone(),
         }
     }
 
-    /// Returns the save that continues the current task, or `None` if no solution was saved.
-    fn name_of_saved_task(&self) -> Option<String> {
-        let homework = self.task.as_ref()?;
-        let solution = homework.saved.as_ref()?;
+    /// Creates the cluster at `start` without the user's programs, and returns it as a save.
+    fn start_to_save<M: Inspect + Default>(&self, start: &Begun) -> Result<Save, FileError> {
+        let mut opened = begin_with::<M>(self.machine_vtable(), start, BTreeMap::new(), HostKind::Inline)?;
+        self.build_save(&mut opened.world)
+    }
 
-        let has_it = |name: &String| {
+    /// Returns the name of the save that continues the current task, or `None` if no solution was saved.
+    fn find_saved_task_name(&self) -> Option<String> {
+        let homework = self.task.as_ref()?;
+        let solution = homework.saved_solution.as_ref()?;
+
+        let contains_solution = |name: &String| {
             let save = self.store.load(name);
             save.is_ok_and(|save| save.solution.as_deref() == Some(solution))
         };
-        let name = homework.names().find(has_it).unwrap_or_else(|| LAST.to_owned());
+        let name = homework
+            .autosave_names()
+            .find(contains_solution)
+            .unwrap_or_else(|| LAST.to_owned());
         Some(unambiguous_save_name(&self.store, name))
     }
 }

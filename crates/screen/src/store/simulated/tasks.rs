@@ -15,71 +15,90 @@ use crate::store::files::{Repeat, TaskFiles};
 impl<S: Store> TaskFiles for Desk<S> {
     fn ends_at(&self) -> Option<VirtualTime> {
         let task = &self.task.as_ref()?.task;
-        Some(task.start.image.now.after(task.time))
+        let start_time = task.start.image.now;
+        Some(start_time.after(task.time))
     }
 
     fn take_run(&mut self) -> Option<Repeat> {
-        self.task.as_mut()?.to_repeat.take()
+        self.task.as_mut()?.run_to_repeat.take()
     }
 
     fn permitted(&self) -> Option<Vec<CommandKind>> {
-        // A log has happened already, so no command can change it.
-        if self.shows_log() && self.program_options().is_some() {
+        // A log describes a run that has already happened, so no command can change it.
+        if self.is_replaying_log() && self.runs_user_programs() {
             return Some(Vec::new());
         }
-        Some(self.task.as_ref()?.task.permit.clone())
+
+        let homework = self.task.as_ref()?;
+        Some(homework.task.permit.clone())
     }
 
-    fn permits(&self, attempt: AttemptedCommands<'_>, given: usize) -> Result<(), FileError> {
+    fn permits(&self, attempt: AttemptedCommands<'_>, used_count: usize) -> Result<(), FileError> {
         let Some(Homework { task, .. }) = &self.task else {
             return Ok(());
         };
-        if given >= task.most {
-            return Err(TaskActionError::NoCommandsLeft { most: task.most }.into());
+
+        let limit = task.most;
+        if used_count >= limit {
+            return Err(TaskActionError::NoCommandsLeft { limit }.into());
         }
-        let refusal = attempt.refusal(task).or_else(|| attempt.excess(task, given));
-        refusal.map_or(Ok(()), |sentence| Err(FileError::Invalid(sentence)))
+        if let Some(reason) = attempt.refusal(task) {
+            return Err(FileError::Invalid(reason));
+        }
+
+        // One line can stand for several commands, and so exceed the limit.
+        if let Some(reason) = attempt.excess(task, used_count) {
+            return Err(FileError::Invalid(reason));
+        }
+        Ok(())
     }
 
     fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
-        self.task.as_ref()?.assignment(recording, &self.watcher).ok()
+        let homework = self.task.as_ref()?;
+        homework.grade_recording(recording, &self.watcher).ok()
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
         let homework = self.task.as_ref().ok_or(TaskActionError::NothingToGrade)?;
-        Ok(homework.assignment(recording, &self.watcher)?.progress())
+        let assignment = homework.grade_recording(recording, &self.watcher)?;
+        Ok(assignment.progress())
     }
 
     fn answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
         let homework = self.task.as_mut().ok_or(TaskActionError::NothingToAnswer)?;
-        let place = match homework.answers.len() {
-            0 => return Err(TaskActionError::NoQuestions.into()),
-            count if (1..=count).contains(&number) => number - 1,
-            count => return Err(TaskActionError::NoSuchQuestion { number, count }.into()),
-        };
+        let count = homework.answers.len();
+        if count == 0 {
+            return Err(TaskActionError::NoQuestions.into());
+        }
+        if !(1..=count).contains(&number) {
+            return Err(TaskActionError::NoSuchQuestion { number, count }.into());
+        }
+        let index = number - 1;
 
         // An answer that no solution can contain must fail now, and not when the user hands it in.
-        let given = Script {
+        let script_with_answer = Script {
             answer: text.to_owned(),
             ..Script::default()
         };
-        given.check()?;
-        let question = &homework.task.questions[place];
+        script_with_answer.check()?;
+        let question = &homework.task.questions[index];
         question.check(text).map_err(FileError::Invalid)?;
 
+        // A letter can select a choice by its position, even if the question shows no letters.
         if let Some(choice) = raft_play_files::__private::find_choice_by_hidden_letter(question, text) {
-            choice.clone_into(&mut homework.answers[place]);
+            choice.clone_into(&mut homework.answers[index]);
             return Ok(format!(
                 "`{text}` is no choice, so it counts as a position in the list. Answer {number} is stored as `{choice}`"
             ));
         }
 
-        text.clone_into(&mut homework.answers[place]);
+        text.clone_into(&mut homework.answers[index]);
         Ok(format!("Answer {number} is stored"))
     }
 
     fn course_progress(&self) -> Option<Result<String, FileError>> {
-        Some(self.store.course_progress()?.map_err(FileError::Host))
+        let text = self.store.course_progress()?;
+        Some(text.map_err(FileError::Host))
     }
 
     fn keep_course_progress(&mut self, text: &str) -> Result<(), FileError> {

@@ -10,7 +10,7 @@ use raft_play_files::save::{Shelf, UNFINISHED};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::Command;
 
-use super::homework::briefing;
+use super::homework::build_task_notes;
 use super::*;
 use crate::app::{App, Start};
 use crate::cluster::speed::Speed;
@@ -42,7 +42,7 @@ impl Home {
     }
 
     /// Starts a screen without a history of work, so that the desk makes the automatic saves.
-    fn starts(&self, opening: Opening, student: Option<&str>) -> Screen {
+    fn start_screen(&self, opening: Opening, student: Option<&str>) -> Screen {
         let desk = Desk {
             student: student.map(str::to_owned),
             ..blank_desk(self.shelf(), HostKind::Inline)
@@ -61,18 +61,18 @@ impl Home {
     }
 
     /// Starts the program like `raft-play --task NAME`.
-    fn begins(&self, task: &str, student: Option<&str>) -> Screen {
-        self.starts(Opening::Task(TaskText::named(task).unwrap()), student)
+    fn start_task(&self, task: &str, student: Option<&str>) -> Screen {
+        self.start_screen(Opening::Task(TaskText::named(task).unwrap()), student)
     }
 
     /// Starts the program like `raft-play --load NAME`.
-    fn loads(&self, name: &str) -> Screen {
-        self.starts(Opening::Name(name.to_owned()), None)
+    fn load_save(&self, name: &str) -> Screen {
+        self.start_screen(Opening::Name(name.to_owned()), None)
     }
 }
 
 /// Lets time run, until something pauses it.
-fn run(app: &mut Screen, seconds: u64) {
+fn run_for_seconds(app: &mut Screen, seconds: u64) {
     app.update(Action::Run);
     for _ in 0..seconds * 10 {
         app.tick(Duration::from_millis(100));
@@ -80,37 +80,38 @@ fn run(app: &mut Screen, seconds: u64) {
     app.update(Action::Pause);
 }
 
-fn hash(app: &Screen) -> u128 {
+fn trace_hash(app: &Screen) -> u128 {
     app.scene().snapshot.trace_hash
 }
 
-fn toast(app: &Screen) -> String {
+fn toast_text(app: &Screen) -> String {
     let toast = app.scene().view.toast.as_ref();
     toast.map_or_else(String::new, |toast| toast.text.clone())
 }
 
-fn progress(app: &mut Screen) -> TaskProgress {
+/// Asks for the grade, and returns the content of the task's dialog.
+fn request_grade(app: &mut Screen) -> TaskProgress {
     app.update(Action::Grade);
     match &app.scene().view.overlay {
         Some(Overlay::Task(progress)) => (**progress).clone(),
-        _ => panic!("{}", toast(app)),
+        _ => panic!("{}", toast_text(app)),
     }
 }
 
-/// Two commands of the task `two-down`, with time between them, and an answer.
-fn work(app: &mut Screen) {
-    run(app, 1);
+/// Gives two commands of the task `two-down`, with time between them, and answers its question.
+fn work_on_two_down(app: &mut Screen) {
+    run_for_seconds(app, 1);
     app.update(Action::Do(Command::Crash(NodeId::new(1))));
-    run(app, 1);
+    run_for_seconds(app, 1);
     app.update(Action::Do(Command::Crash(NodeId::new(4))));
-    run(app, 1);
+    run_for_seconds(app, 1);
     app.update(Action::Answer(1, "four".to_owned()));
 }
 
 /// Checks that the user continues the task where it was left, and can go back to its start.
-fn check_continued(app: &mut Screen, left: u128) {
-    assert_eq!(hash(app), left);
-    let progress = progress(app);
+fn assert_task_continues(app: &mut Screen, saved_hash: u128) {
+    assert_eq!(trace_hash(app), saved_hash);
+    let progress = request_grade(app);
     assert!(progress.title.contains("2 of 8 commands"), "{}", progress.title);
     assert!(
         progress
@@ -119,124 +120,135 @@ fn check_continued(app: &mut Screen, left: u128) {
             .any(|row| row.detail == "Your answer, not checked here: four"),
         "{progress:?}"
     );
+
     app.update(Action::Back);
     app.update(Action::Home);
     assert_eq!(app.scene().snapshot.now, VirtualTime::default());
     app.update(Action::End);
-    assert_eq!(hash(app), left);
+    assert_eq!(trace_hash(app), saved_hash);
 }
 
 #[test]
-fn a_task_survives_a_break_and_other_clusters() {
+fn unfinished_task_survives_quitting_and_other_clusters() {
     let home = Home::new();
-    let mut app = home.begins("two-down", None);
-    work(&mut app);
-    let left = hash(&app);
+    let mut app = home.start_task("two-down", None);
+    work_on_two_down(&mut app);
+    let saved_hash = trace_hash(&app);
     app.save_last().unwrap();
     assert!(
         app.farewell().ends_with("--load unfinished-two-down"),
         "{}",
         app.farewell()
     );
-    check_continued(&mut home.loads("last"), left);
+    assert_task_continues(&mut home.load_save("last"), saved_hash);
 
-    let mut other = home.starts(Opening::New(Some(3), Some(1)), None);
-    run(&mut other, 1);
+    let mut other = home.start_screen(Opening::New(Some(3), Some(1)), None);
+    run_for_seconds(&mut other, 1);
     other.save_last().unwrap();
-    assert!(home.loads("last").scene().snapshot.nodes.len() == 3);
-    check_continued(&mut home.loads("unfinished-two-down"), left);
+    assert!(home.load_save("last").scene().snapshot.nodes.len() == 3);
+    assert_task_continues(&mut home.load_save("unfinished-two-down"), saved_hash);
 
     // Another attempt does not replace the first one. Continuing it does.
-    let mut again = home.begins("two-down", None);
-    run(&mut again, 2);
-    again.update(Action::Do(Command::Crash(NodeId::new(2))));
-    again.save_last().unwrap();
+    let mut second_attempt = home.start_task("two-down", None);
+    run_for_seconds(&mut second_attempt, 2);
+    second_attempt.update(Action::Do(Command::Crash(NodeId::new(2))));
+    second_attempt.save_last().unwrap();
     assert!(
-        again.farewell().ends_with("--load unfinished-two-down-2"),
+        second_attempt
+            .farewell()
+            .ends_with("--load unfinished-two-down-2"),
         "{}",
-        again.farewell()
+        second_attempt.farewell()
     );
-    let mut first = home.loads("unfinished-two-down");
-    assert_eq!(hash(&first), left);
+
+    let mut first = home.load_save("unfinished-two-down");
+    assert_eq!(trace_hash(&first), saved_hash);
     first.update(Action::Do(Command::Restart(NodeId::new(1))));
     first.save_last().unwrap();
-    assert_eq!(hash(&home.loads("unfinished-two-down")), hash(&first));
-    assert_eq!(hash(&home.loads("unfinished-two-down-2")), hash(&again));
-    let listed = home.shelf().list();
     assert_eq!(
-        listed
-            .iter()
-            .filter(|save| save.name.starts_with(UNFINISHED))
-            .count(),
-        2
+        trace_hash(&home.load_save("unfinished-two-down")),
+        trace_hash(&first)
     );
+    assert_eq!(
+        trace_hash(&home.load_save("unfinished-two-down-2")),
+        trace_hash(&second_attempt)
+    );
+
+    let rows = home.shelf().list();
+    let unfinished_rows = rows.iter().filter(|row| row.name.starts_with(UNFINISHED));
+    assert_eq!(unfinished_rows.count(), 2);
 }
 
 #[test]
-fn every_save_of_a_task_is_a_task() {
+fn every_kind_of_save_continues_the_task() {
     let home = Home::new();
-    let mut app = home.begins("two-down", None);
-    work(&mut app);
-    let left = hash(&app);
+    let mut app = home.start_task("two-down", None);
+    work_on_two_down(&mut app);
+    let saved_hash = trace_hash(&app);
     app.update(Action::Save("pause".to_owned()));
-    check_continued(&mut home.loads("pause"), left);
+    assert_task_continues(&mut home.load_save("pause"), saved_hash);
 
     app.update(Action::Open("figure-8".to_owned()));
     app.update(Action::Grade);
-    assert!(toast(&app).contains("not a task"), "{}", toast(&app));
+    assert!(toast_text(&app).contains("not a task"), "{}", toast_text(&app));
     app.update(Action::Open("previous".to_owned()));
-    check_continued(&mut app, left);
+    assert_task_continues(&mut app, saved_hash);
+
     app.update(Action::NewCluster(3));
     app.update(Action::Open("pause".to_owned()));
-    check_continued(&mut app, left);
+    assert_task_continues(&mut app, saved_hash);
+
     app.update(Action::Open("task two-down".to_owned()));
     let note = &app.scene().view.notes.steps[0].text;
     assert!(note.contains("`:open unfinished-two-down`"), "{note}");
     app.update(Action::Open("unfinished-two-down".to_owned()));
-    check_continued(&mut app, left);
+    assert_task_continues(&mut app, saved_hash);
 
     // A save of an earlier moment opens at that moment, and its future is still there.
     app.update(Action::GoTo(VirtualTime::from_nanos(1_500_000_000)));
-    let middle = hash(&app);
-    assert_ne!(middle, left);
+    let middle = trace_hash(&app);
+    assert_ne!(middle, saved_hash);
     app.update(Action::Save("middle".to_owned()));
-    let mut middle_again = home.loads("middle");
-    assert_eq!(hash(&middle_again), middle);
+    let mut middle_again = home.load_save("middle");
+    assert_eq!(trace_hash(&middle_again), middle);
     middle_again.update(Action::End);
-    assert_eq!(hash(&middle_again), left);
+    assert_eq!(trace_hash(&middle_again), saved_hash);
 }
 
 #[test]
 fn a_save_opens_at_the_note_at_which_it_was_made() {
     let home = Home::new();
-    let mut app = home.begins("two-down", None);
+    let mut app = home.start_task("two-down", None);
     app.update(Action::Open("figure-8".to_owned()));
-    let shown = |app: &Screen| app.scene().view.notes.current;
-    let count = app.scene().view.notes.steps.len();
-    for note in [0, 1, count - 1] {
-        while shown(&app) < note {
+    let current_note = |app: &Screen| app.scene().view.notes.current;
+    let note_count = app.scene().view.notes.steps.len();
+
+    for note in [0, 1, note_count - 1] {
+        while current_note(&app) < note {
             app.update(Action::TurnNotes(crate::cluster::story::Step::Forward));
         }
         app.update(Action::Save(format!("note-{note}")));
-        assert_eq!(shown(&home.loads(&format!("note-{note}"))), note);
+        assert_eq!(current_note(&home.load_save(&format!("note-{note}"))), note);
     }
+
     app.update(Action::Open("note-1".to_owned()));
-    assert_eq!(shown(&app), 1);
+    assert_eq!(current_note(&app), 1);
 }
 
-/// A task that only the teacher has is part of the save. So it can be moved.
+/// A task from a teacher's file is stored in the save, so the save opens without that file.
 #[test]
 fn a_save_contains_the_task_of_a_teacher() {
     let home = Home::new();
     let task = "(title: \"Mine\", start: (nodes: 3), goals: [\"S2 is down\"])";
     std::fs::write(home.path("mine.ron"), task).unwrap();
-    let mut app = home.begins(&home.path("mine.ron"), Some("anna"));
+    let mut app = home.start_task(&home.path("mine.ron"), Some("anna"));
     app.update(Action::Do(Command::Crash(NodeId::new(2))));
     app.update(Action::Save("pause".to_owned()));
+
     std::fs::remove_file(home.path("mine.ron")).unwrap();
-    let mut app = home.loads("pause");
+    let mut app = home.load_save("pause");
     assert!(
-        progress(&mut app)
+        request_grade(&mut app)
             .summary
             .starts_with("1 of 1 goals met. :hand-in saves your solution as mine-anna.ron")
     );
@@ -246,23 +258,27 @@ fn a_save_contains_the_task_of_a_teacher() {
     let Begun::Save(save) = Shared::parse(&code).unwrap().begun else {
         panic!("a save")
     };
-    let task = Homework::saved_in(&save).unwrap().expect("a task");
-    assert_eq!((task.student(), task.task.title.as_str()), (Some("anna"), "Mine"));
-    assert_eq!(hash(&home.starts(Opening::Code(code), None)), hash(&app));
+    let homework = Homework::saved_in(&save).unwrap().expect("a task");
+    assert_eq!(homework.student(), Some("anna"));
+    assert_eq!(homework.task.title, "Mine");
+    assert_eq!(
+        trace_hash(&home.start_screen(Opening::Code(code), None)),
+        trace_hash(&app)
+    );
 }
 
 #[test]
 fn a_solution_can_be_corrected_under_the_same_name() {
     let home = Home::new();
-    let mut app = home.begins("two-down", Some("anna"));
+    let mut app = home.start_task("two-down", Some("anna"));
     let path = home.path("two-down-anna.ron");
     app.update(Action::Script(path.clone()));
     app.update(Action::Answer(1, "4".to_owned()));
     app.update(Action::Script(path.clone()));
     assert!(
-        toast(&app).starts_with("Your commands are saved"),
+        toast_text(&app).starts_with("Your commands are saved"),
         "{}",
-        toast(&app)
+        toast_text(&app)
     );
     let script = Script::read(Path::new(&path)).unwrap();
     assert_eq!(script.answers[0], "4");
@@ -273,14 +289,14 @@ fn a_solution_can_be_corrected_under_the_same_name() {
     );
 
     // A new attempt replaces it only if the user insists.
-    let mut again = home.begins("two-down", Some("anna"));
+    let mut second_attempt = home.start_task("two-down", Some("anna"));
     for is_replaced in [false, true] {
-        again.update(Action::Script(path.clone()));
+        second_attempt.update(Action::Script(path.clone()));
         assert_eq!(
             std::fs::read_to_string(&path).unwrap() != text,
             is_replaced,
             "{}",
-            toast(&again)
+            toast_text(&second_attempt)
         );
     }
 
@@ -292,75 +308,95 @@ fn a_solution_can_be_corrected_under_the_same_name() {
     ] {
         std::fs::write(&path, &other).unwrap();
         app.update(Action::Script(path.clone()));
-        assert!(toast(&app).contains("already exists"), "{}", toast(&app));
+        assert!(
+            toast_text(&app).contains("already exists"),
+            "{}",
+            toast_text(&app)
+        );
         assert_eq!(std::fs::read_to_string(&path).unwrap(), other);
     }
 }
 
 #[test]
-fn every_task_that_a_student_opens_is_the_own_variant() {
+fn opens_further_tasks_in_the_variant_of_the_student() {
     let home = Home::new();
-    let mut app = home.begins("two-down", Some("anna"));
+    let mut app = home.start_task("two-down", Some("anna"));
     app.update(Action::Open("task grow".to_owned()));
-    let own = TaskText::named("grow").unwrap().task(Some("anna")).unwrap();
-    assert_eq!(app.scene().view.notes.steps, briefing(&own));
+
+    let annas_variant = TaskText::named("grow").unwrap().task(Some("anna")).unwrap();
+    assert_eq!(app.scene().view.notes.steps, build_task_notes(&annas_variant));
     assert_eq!(
         app.scene().snapshot.trace_hash,
-        hash(&home.begins("grow", Some("anna")))
+        trace_hash(&home.start_task("grow", Some("anna")))
     );
 }
 
 #[test]
 fn time_stops_when_the_task_is_over() {
     let home = Home::new();
-    let mut app = home.begins("choose-leader", None);
+    let mut app = home.start_task("choose-leader", None);
     app.update(Action::Run);
     for _ in 0..200 {
         app.tick(Duration::from_millis(100));
     }
     assert_eq!(app.scene().snapshot.now, VirtualTime::from_nanos(10_000_000_000));
     assert_eq!(app.scene().view.pace, Pace::Paused);
+
     app.update(Action::Run);
     assert!(
-        toast(&app).contains("time of this task is over"),
+        toast_text(&app).contains("time of this task is over"),
         "{}",
-        toast(&app)
+        toast_text(&app)
     );
     app.update(Action::NextLine);
     assert_eq!(app.scene().snapshot.now, VirtualTime::from_nanos(10_000_000_000));
     app.update(Action::PreviousLine);
     assert!(app.scene().snapshot.now < VirtualTime::from_nanos(10_000_000_000));
+
     // Another cluster has no such limit.
     app.update(Action::NewCluster(3));
-    run(&mut app, 11);
+    run_for_seconds(&mut app, 11);
     assert!(app.scene().snapshot.now > VirtualTime::from_nanos(10_000_000_000));
 }
 
 #[test]
-fn no_command_is_given_in_vain() {
+fn refuses_commands_beyond_the_limit_until_undo() {
     let home = Home::new();
-    let mut app = home.begins("choose-leader", None);
+    let mut app = home.start_task("choose-leader", None);
     for _ in 0..4 {
         app.update(Action::Do(Command::SpreadTimers));
     }
-    assert_eq!(progress(&mut app).title, "Your task at 0.000 s · 4 of 4 commands");
+    assert_eq!(
+        request_grade(&mut app).title,
+        "Your task at 0.000 s · 4 of 4 commands"
+    );
+
     app.update(Action::Do(Command::SpreadTimers));
-    assert!(toast(&app).contains("allows 4 commands"), "{}", toast(&app));
+    assert!(
+        toast_text(&app).contains("allows 4 commands"),
+        "{}",
+        toast_text(&app)
+    );
+
     app.update(Action::Undo);
     app.update(Action::Do(Command::SpreadTimers));
-    assert!(!toast(&app).contains("allows 4 commands"), "{}", toast(&app));
+    assert!(
+        !toast_text(&app).contains("allows 4 commands"),
+        "{}",
+        toast_text(&app)
+    );
 }
 
 #[test]
 fn the_panel_returns_after_a_stored_or_refused_answer() {
     let home = Home::new();
-    let mut app = home.begins("two-down", Some("anna"));
-    for (answer, shown) in [("9 servers, so 4", "A number"), ("4", "here: 4")] {
+    let mut app = home.start_task("two-down", Some("anna"));
+    for (answer, expected_detail) in [("9 servers, so 4", "A number"), ("4", "here: 4")] {
         app.update(Action::EditAnswer(1));
         app.update(Action::Answer(1, answer.to_owned()));
         let Some(Overlay::Task(panel)) = &app.scene().view.overlay else {
             panic!("the panel is closed after `{answer}`");
         };
-        assert!(panel.rows[3].detail.contains(shown), "{panel:?}");
+        assert!(panel.rows[3].detail.contains(expected_detail), "{panel:?}");
     }
 }
