@@ -1,6 +1,7 @@
-//! The course, the quiz and the stories: the learner predicts and acts, where a lecturer presses `PgDn`.
+//! The course, the quiz and the stories. They use the playback of a lecture, but the learner
+//! predicts and acts where a lecturer would press `PgDn`.
 //!
-//! The playback restores the planned state before each step. So the learner can try anything.
+//! The playback restores the planned state before each step, so the learner can try anything.
 
 mod attack;
 mod drill;
@@ -41,42 +42,42 @@ use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::{Pace, Selection};
 
-/// The learner in the course, a quiz or a story.
+/// The learner's state in the course, a quiz or a story.
 #[derive(Clone, Debug)]
 pub(crate) struct CourseActivity {
     pub(super) playback: ScenePlayback<Course>,
-    subject: CourseActivityKind,
-    /// The lecture that goes on after this story.
+    kind: CourseActivityKind,
+    /// The lecture that resumes after this story.
     pub(crate) lecture: Option<Box<LectureActivity>>,
-    /// The chapter that a search has opened, by index. The learner's place in the course stays until they go
-    /// beyond it, or use the map.
+    /// Index of the chapter that a search has opened. The learner's stored position does not change
+    /// until they go beyond that chapter, or use the map.
     pub(crate) looked_up: Option<usize>,
-    /// The chapter and the step that the following fields are about, by index.
-    seen: Option<(usize, usize)>,
-    /// The learner's prediction, by index.
+    /// Indices of the chapter and the step that the following fields belong to.
+    tracked_step: Option<(usize, usize)>,
+    /// Index of the choice that the learner has predicted.
     prediction: Option<usize>,
     shows_hint: bool,
-    /// The win that the last hint of this level has led towards.
-    advised: Option<Vec<LevelMove>>,
-    /// True if the learner has not chosen the moves of the attack.
-    is_shown: bool,
-    /// The state of the step's puzzle.
+    /// The winning moves that the last hint of this level leads towards.
+    hinted_win: Option<Vec<LevelMove>>,
+    /// True if the moves of the attempt come from “Show me”, not from the learner.
+    is_solution_shown: bool,
+    /// The current attempt, if the step is a level.
     attempt: Option<LevelAttempt>,
-    /// The last chapter whose puzzle was solved, by index, and the moves.
-    solution: Option<(usize, Vec<LevelMove>)>,
-    /// The position for which the server of the step was selected.
-    pointed: Option<SlidePosition>,
+    /// Chapter index and moves of the level that was won last.
+    last_win: Option<(usize, Vec<LevelMove>)>,
+    /// The last position at which the step's server was selected for the learner.
+    auto_selected_at: Option<SlidePosition>,
     /// The open list, and its selected row.
-    list: Option<(CourseListKind, usize)>,
+    open_list: Option<(CourseListKind, usize)>,
     progress: Progress,
-    /// In a quiz: for each answered question, true if the first answer was right.
-    score: BTreeMap<usize, bool>,
-    /// False outside the course, and after the progress could not be read or written. A file that can't be read
-    /// must stay.
-    stores: bool,
+    /// Whether the first answer was right, for each chapter index whose question is answered.
+    first_answer_results: BTreeMap<usize, bool>,
+    /// False outside the course, and after the progress could not be read or written. An unreadable
+    /// file must not be overwritten.
+    should_store_progress: bool,
 }
 
-/// A request of the learner to the application.
+/// A learner's request that the application must handle.
 pub(crate) enum CourseAppRequest {
     Pick(NodeId),
     Open(Opening),
@@ -86,7 +87,7 @@ pub(crate) enum CourseAppRequest {
 
 type CourseResult = Result<Option<CourseAppRequest>, String>;
 
-/// The subject of the chapters.
+/// Where the chapters come from.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CourseActivityKind {
     Course,
@@ -97,11 +98,11 @@ pub(crate) enum CourseActivityKind {
 /// The part of a step that the learner is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CourseStepPhase {
-    /// The learner reads, and then goes on.
+    /// The learner reads the text, and then continues.
     Reading,
     /// The learner must choose a prediction.
     Predicting,
-    /// The learner must use a tool, at a server if it has one.
+    /// The learner must use this tool, on this server if the step names one.
     Acting(Tool, Option<NodeId>),
     /// The learner must start something for which there is no tool.
     Starting,
@@ -111,49 +112,54 @@ enum CourseStepPhase {
     Done,
 }
 
-/// Returns the tool with which the learner does a step, and its server.
-fn tool_of(step: &CourseStep) -> Option<(Tool, Option<NodeId>)> {
-    let first = step
-        .commands
-        .first()
-        .filter(|_| step.task.is_some() && !step.switches);
-    first.and_then(Tool::of)
+/// Returns the tool that the step's task asks for, and the server to use it on.
+fn required_tool(step: &CourseStep) -> Option<(Tool, Option<NodeId>)> {
+    // No tool switches a rule on.
+    if step.task.is_none() || step.switches {
+        return None;
+    }
+    Tool::of(step.commands.first()?)
 }
 
 impl CourseActivity {
-    /// Begins at a chapter and a step, by index. The screen must show the start of that chapter.
+    /// Starts the activity at `start`, the indices of a chapter and a step. The screen must already
+    /// show the initial cluster of that chapter.
     pub(crate) fn begin<W: Playable>(
         cx: &mut ActivityContext<'_, W>,
-        subject: CourseActivityKind,
+        kind: CourseActivityKind,
         course: Course,
-        at: (usize, usize),
+        start: (usize, usize),
         progress: Result<Progress, String>,
     ) -> Self {
-        let part = |chapter: &Chapter| {
+        let to_lecture_part = |chapter: &Chapter| {
             LecturePart::of(chapter.title.clone(), chapter.steps.iter().map(CourseStep::note))
         };
-        let parts = course.chapters.iter().map(part).collect();
+        let parts = course.chapters.iter().map(to_lecture_part).collect();
+
         if let Err(reason) = &progress {
-            cx.complain(format!("Your progress can't be read: {reason}. None is stored until you upgrade, or delete course.ron"));
+            cx.complain(format!(
+                "Your progress can't be read: {reason}. None is stored until you upgrade, or delete course.ron"
+            ));
         }
         cx.view.presents = false;
+
         Self {
-            stores: matches!(subject, CourseActivityKind::Course) && progress.is_ok(),
-            playback: ScenePlayback::begin(cx, course, parts, at),
-            subject,
+            should_store_progress: matches!(kind, CourseActivityKind::Course) && progress.is_ok(),
+            playback: ScenePlayback::begin(cx, course, parts, start),
+            kind,
             lecture: None,
             looked_up: None,
-            advised: None,
-            is_shown: false,
-            seen: None,
+            hinted_win: None,
+            is_solution_shown: false,
+            tracked_step: None,
             prediction: None,
             shows_hint: false,
             attempt: None,
-            solution: None,
-            pointed: None,
-            list: None,
+            last_win: None,
+            auto_selected_at: None,
+            open_list: None,
             progress: progress.unwrap_or_default(),
-            score: BTreeMap::new(),
+            first_answer_results: BTreeMap::new(),
         }
     }
 
@@ -161,34 +167,34 @@ impl CourseActivity {
         &self.playback.source
     }
 
-    fn chapter(&self) -> &Chapter {
+    fn current_chapter(&self) -> &Chapter {
         &self.course().chapters[self.playback.at.scene]
     }
 
-    fn step(&self) -> &CourseStep {
-        &self.chapter().steps[self.playback.at.note]
+    fn current_step(&self) -> &CourseStep {
+        &self.current_chapter().steps[self.playback.at.note]
     }
 
+    /// Returns the [`Opening`] that reopens this story or quiz, or the course at the current step.
     pub(super) fn position(&self) -> Opening {
-        match self.subject {
+        match self.kind {
             CourseActivityKind::Story(rule) => Opening::Story(rule.to_string()),
             CourseActivityKind::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
             CourseActivityKind::Course => {
-                Opening::Course(Some(format!("{}.{}", self.chapter().name, self.step().name)))
+                let step_path = format!("{}.{}", self.current_chapter().name, self.current_step().name);
+                Opening::Course(Some(step_path))
             }
         }
     }
 
-    /// True in a result of the search, unless the learner has made a move there.
+    /// True if a search has opened this chapter, and the learner has made no move in it.
     pub(crate) fn only_looks(&self) -> bool {
-        self.looked_up.is_some()
-            && self
-                .attempt
-                .as_ref()
-                .is_none_or(|attempt| attempt.made().is_empty())
+        let has_moves = |attempt: &LevelAttempt| !attempt.played_moves().is_empty();
+        self.looked_up.is_some() && !self.attempt.as_ref().is_some_and(has_moves)
     }
 
-    /// Goes to the end of the step that is playing. It could not go on after a look at another cluster.
+    /// Skips to the end of the step that is playing. Playback could not resume in the middle of a
+    /// step after another cluster was shown.
     pub(crate) fn finish_step<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         if self.playback.is_playing() {
             self.playback.skip_to_end(cx);
@@ -196,37 +202,44 @@ impl CourseActivity {
     }
 
     fn is_course(&self) -> bool {
-        matches!(self.subject, CourseActivityKind::Course)
+        matches!(self.kind, CourseActivityKind::Course)
     }
 
-    /// True while the course waits for its first command. Its cluster runs meanwhile.
-    fn is_opening(&self) -> bool {
-        let at = self.playback.at;
-        let first = self
-            .chapter()
-            .steps
-            .iter()
-            .position(|step| !step.commands.is_empty());
-        let is_before_first = at.scene == 0 && first == Some(at.note) && !at.is_played;
-        self.is_course() && is_before_first && !self.playback.is_playing()
+    /// True in a quiz, but not in the story that can follow one of its exercises.
+    fn is_quiz_question(&self) -> bool {
+        self.course().quiz.is_some() && !self.is_story()
     }
 
-    /// True if the learner has made the right prediction.
-    fn is_right(&self) -> bool {
-        let choice = self.prediction.and_then(|place| self.step().choices.get(place));
-        choice.is_some_and(|choice| choice.mistake().is_none())
+    /// True while the course waits for its very first command. Its cluster runs meanwhile.
+    fn is_awaiting_first_command(&self) -> bool {
+        let position = self.playback.at;
+        let steps = &self.current_chapter().steps;
+        let first_step_with_commands = steps.iter().position(|step| !step.commands.is_empty());
+        let is_at_that_step = position.scene == 0 && first_step_with_commands == Some(position.note);
+        let has_started = position.is_played || self.playback.is_playing();
+
+        self.is_course() && is_at_that_step && !has_started
     }
 
-    /// True if the next chapter follows. In a quiz, a right answer needs no run to refute it.
-    fn ends_chapter(&self) -> bool {
-        self.playback.at.note + 1 == self.chapter().steps.len()
-            || self.course().quiz.is_some()
-                && !self.is_story()
-                && (self.is_right() || self.exercise().is_some())
+    fn is_prediction_right(&self) -> bool {
+        let choices = &self.current_step().choices;
+        let predicted_choice = self.prediction.and_then(|index| choices.get(index));
+        predicted_choice.is_some_and(|choice| choice.mistake().is_none())
     }
 
-    fn phase(&self) -> CourseStepPhase {
-        let step = self.step();
+    /// True if the next chapter follows the current step.
+    fn is_final_step(&self) -> bool {
+        if self.playback.at.note + 1 == self.current_chapter().steps.len() {
+            return true;
+        }
+
+        // A quiz can end a chapter early. Its further steps refute a wrong answer, or tell the
+        // optional story of an exercise.
+        self.is_quiz_question() && (self.is_prediction_right() || self.current_exercise().is_some())
+    }
+
+    fn step_phase(&self) -> CourseStepPhase {
+        let step = self.current_step();
         if self.playback.is_playing() {
             CourseStepPhase::Playing
         } else if self.playback.at.is_played {
@@ -235,31 +248,34 @@ impl CourseActivity {
             CourseStepPhase::Predicting
         } else if step.task.is_none() {
             CourseStepPhase::Reading
+        } else if let Some((tool, server)) = required_tool(step) {
+            CourseStepPhase::Acting(tool, server)
         } else {
-            tool_of(step).map_or(CourseStepPhase::Starting, |(tool, id)| {
-                CourseStepPhase::Acting(tool, id)
-            })
+            CourseStepPhase::Starting
         }
     }
 
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
-        let was_to_play = self.playback.is_to_play();
-        self.playback.turn(cx, step);
-        if step == Step::Back || !self.is_story() {
+    /// Moves the playback one position forward or back.
+    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, direction: Step) {
+        let was_at_unplayed_step = self.playback.is_to_play();
+        self.playback.turn(cx, direction);
+        if direction == Step::Back || !self.is_story() {
             return;
         }
 
-        // The text of a story tells what happens, so it happens at once.
-        if !was_to_play && self.playback.is_to_play() && self.step().choices.is_empty() {
-            self.playback.turn(cx, step);
+        // A story's text narrates what happens, so its step plays as soon as the text appears.
+        let has_reached_unplayed_step = !was_at_unplayed_step && self.playback.is_to_play();
+        if has_reached_unplayed_step && self.current_step().choices.is_empty() {
+            self.playback.turn(cx, direction);
         }
-        // The learner has watched these actions before.
+
+        // Skip actions that the learner has already watched.
         if self.playback.is_playing() && self.playback.note().again {
             self.playback.skip_to_end(cx);
         }
     }
 
-    /// Executes an action of the learner.
+    /// Handles an action of the learner. An open list gets the action before the step does.
     pub(crate) fn act<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
@@ -268,26 +284,32 @@ impl CourseActivity {
         let Some(panel) = cx.view.course.clone() else {
             return Ok(None);
         };
-        let (Some((kind, mut row)), Some(list)) = (self.list.take(), &panel.list) else {
-            return self.do_step(cx, action, &panel);
+
+        // Every action closes the list, unless its arm below opens a list again.
+        let open_list = self.open_list.take();
+        let (Some((list_kind, mut row)), Some(list)) = (open_list, &panel.list) else {
+            return self.handle_step_action(cx, action, &panel);
         };
-        match (action, kind) {
-            (Learn::Move(step), CourseListKind::Words | CourseListKind::Map | CourseListKind::Rules) => {
-                prompt::choose(&mut row, list.rows.len(), step);
-                self.list = Some((kind, row));
+
+        match (action, list_kind) {
+            (Learn::Move(direction), CourseListKind::Words | CourseListKind::Map | CourseListKind::Rules) => {
+                prompt::choose(&mut row, list.rows.len(), direction);
+                self.open_list = Some((list_kind, row));
             }
             (Learn::Next, CourseListKind::Map) => {
                 self.looked_up = None;
-                self.go_to_chapter(cx, self.chapter_of(row))?;
+                self.go_to_chapter(cx, self.chapter_for_map_row(row))?;
             }
-            (Learn::Reset, CourseListKind::Map) => self.list = Some((CourseListKind::Reset, row)),
-            (Learn::Reset, CourseListKind::Reset) => self.reset_progress(cx)?,
-            (_, CourseListKind::Reset) => self.list = Some((CourseListKind::Map, row)),
+            (Learn::Reset, CourseListKind::Map) => self.open_list = Some((CourseListKind::ConfirmReset, row)),
+            (Learn::Reset, CourseListKind::ConfirmReset) => self.reset_progress(cx)?,
+            // Any other action cancels the reset.
+            (_, CourseListKind::ConfirmReset) => self.open_list = Some((CourseListKind::Map, row)),
+            // These only close the list.
             (Learn::Next | Learn::Back | Learn::Number(_), _)
             | (Learn::Words, CourseListKind::Words)
             | (Learn::Rules, CourseListKind::Rules)
             | (Learn::Chapters, CourseListKind::Map) => {}
-            _ => return self.do_step(cx, action, &panel),
+            _ => return self.handle_step_action(cx, action, &panel),
         }
         Ok(None)
     }
@@ -295,162 +317,251 @@ impl CourseActivity {
     fn go_to_chapter<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
-        scene: usize,
+        chapter_index: usize,
     ) -> Result<(), String> {
-        // The current chapter begins again, too.
-        self.seen = None;
-        self.playback.restore(
-            cx,
-            SlidePosition {
-                scene,
-                ..SlidePosition::default()
-            },
-        )
+        // Reset the step's state even if the learner is already at the start of this chapter.
+        self.tracked_step = None;
+
+        let chapter_start = SlidePosition {
+            scene: chapter_index,
+            ..SlidePosition::default()
+        };
+        self.playback.restore(cx, chapter_start)
     }
 
-    fn do_step<W: Playable>(
+    /// Dispatches an action that no open list has consumed.
+    fn handle_step_action<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         action: Learn,
         panel: &Panel,
     ) -> CourseResult {
-        let (at, phase, selected) = (
-            self.playback.at,
-            self.phase(),
-            cx.view.selected(cx.session.snapshot()),
-        );
-        let is_disturbed = self.is_disturbed(cx);
-        // A hint stays while the learner selects the server that it names, or asks for the next one.
-        self.shows_hint &= self.attempt.is_some() && matches!(action, Learn::Number(_) | Learn::Hint);
-        if let Some(done) = self.do_in_level(cx, action) {
-            return done.map(|()| None);
+        // A level's hint stays while the learner selects a server, or asks for the next hint.
+        let keeps_hint = self.attempt.is_some() && matches!(action, Learn::Number(_) | Learn::Hint);
+        if !keeps_hint {
+            self.shows_hint = false;
         }
-        match (action, phase) {
-            (Learn::Show, CourseStepPhase::Predicting) if self.exercise().is_some() => self.shows_hint = true,
-            (Learn::Next, _) if is_disturbed => self.playback.restore(cx, at)?,
-            // A clicker has no digits.
-            (Learn::Next, CourseStepPhase::Predicting) if self.lecture.is_some() => {
-                self.turn(cx, Step::Forward);
+
+        let level_result = self.handle_level_action(cx, action);
+        if let Some(result) = level_result {
+            result?;
+            return Ok(None);
+        }
+
+        match action {
+            Learn::Next => return self.handle_next(cx, panel),
+            Learn::Back => self.handle_back(cx)?,
+            Learn::Show => self.handle_show_me(cx, panel)?,
+            Learn::Hint => self.shows_hint = true,
+            Learn::Number(number) if self.step_phase() == CourseStepPhase::Predicting => {
+                self.choose_prediction(cx, number, panel);
             }
-            (Learn::Next, _) if panel.next.is_none() => self.shows_hint = true,
-            (Learn::Next, CourseStepPhase::Done | CourseStepPhase::Reading) if self.is_at_end() => {
-                return self.end_chapter(cx);
+            Learn::Number(number) => return Ok(Some(CourseAppRequest::Pick(NodeId::new(number as u64)))),
+            Learn::Use(tool) => self.use_tool_in_step(cx, tool, panel)?,
+
+            Learn::Pause | Learn::Step if !self.is_playing() => cx.tell("Nothing is being played."),
+            Learn::Pause if cx.view.pace == Pace::Paused => cx.view.pace = Pace::Running,
+            Learn::Pause => cx.pause(),
+            Learn::Step => cx.view.pace = Pace::ToNextLine,
+
+            Learn::Words => self.open_list = Some((CourseListKind::Words, 0)),
+            Learn::Chapters if self.is_course() => {
+                self.open_list = Some((CourseListKind::Map, self.current_map_row()));
             }
-            (Learn::Show, CourseStepPhase::Done) if panel.quiz.is_none() || panel.step.0 >= panel.step.1 => {
-                self.playback.restore(
-                    cx,
-                    SlidePosition {
-                        is_played: false,
-                        ..at
-                    },
-                )?;
-                self.turn(cx, Step::Forward);
+            Learn::Rules if self.is_course() => self.open_list = Some((CourseListKind::Rules, 0)),
+
+            // Leaving a story within a quiz only skips that story.
+            Learn::Leave | Learn::Close if self.is_story() && panel.quiz.is_some() => {
+                return self.finish_chapter(cx);
             }
-            (Learn::Next | Learn::Show, _) => self.turn(cx, Step::Forward),
-            // The playback would only undo the time that has passed on this screen.
-            (Learn::Back, _) if self.is_opening() && !is_disturbed => self.go_to_chapter(cx, 0)?,
-            (Learn::Back, _)
-                if at == SlidePosition::default() && phase != CourseStepPhase::Playing && !is_disturbed => {}
-            (Learn::Back, _) => {
-                let takes_prediction_back = self.prediction.take().is_some()
-                    && matches!(phase, CourseStepPhase::Acting(..) | CourseStepPhase::Starting);
-                if !takes_prediction_back || is_disturbed {
-                    self.turn(cx, Step::Back);
-                }
-            }
-            (Learn::Number(number), CourseStepPhase::Predicting)
-                if (1..=panel.choices.len()).contains(&number) =>
-            {
-                self.prediction = Some(number - 1);
-                let is_right = self.is_right();
-                self.score.entry(at.scene).or_insert(is_right);
-                if self.step().task.is_none() {
-                    self.turn(cx, Step::Forward);
-                }
-            }
-            (Learn::Hint, _) | (Learn::Number(_), CourseStepPhase::Predicting) => self.shows_hint = true,
-            (Learn::Number(number), _) => {
-                return Ok(Some(CourseAppRequest::Pick(NodeId::new(number as u64))));
-            }
-            (Learn::Use(tool), _) if !panel.tools.contains(&tool.button()) => self.shows_hint = true,
-            (Learn::Use(tool), CourseStepPhase::Acting(wanted, id))
-                if tool == wanted && id.is_none_or(|id| Some(id) == selected) =>
-            {
-                self.turn(cx, Step::Forward);
-            }
-            (Learn::Use(_), CourseStepPhase::Predicting) => cx.tell("Choose your prediction first."),
-            (Learn::Use(tool), _) => {
-                if phase == CourseStepPhase::Playing {
-                    self.playback.skip_to_end(cx);
-                }
-                selected.map_or(Ok(()), |id| tools::try_tool(cx, tool, id))?;
-            }
-            (Learn::Pause, _) if self.is_playing() && cx.view.pace == Pace::Paused => {
-                cx.view.pace = Pace::Running;
-            }
-            (Learn::Pause, _) if self.is_playing() => cx.pause(),
-            (Learn::Step, _) if self.is_playing() => cx.view.pace = Pace::ToNextLine,
-            (Learn::Pause | Learn::Step, _) => cx.tell("Nothing is being played."),
-            (Learn::Words, _) => self.list = Some((CourseListKind::Words, 0)),
-            (Learn::Chapters, _) if self.is_course() => {
-                self.list = Some((CourseListKind::Map, self.current_row()));
-            }
-            (Learn::Rules, _) if self.is_course() => self.list = Some((CourseListKind::Rules, 0)),
-            (Learn::Leave | Learn::Close, _) if self.is_story() && panel.quiz.is_some() => {
-                return self.end_chapter(cx);
-            }
-            (Learn::Leave, _) => return Ok(Some(CourseAppRequest::Leave)),
-            (
-                Learn::Chapters
-                | Learn::Rules
-                | Learn::Begin(_)
-                | Learn::Quiz(_)
-                | Learn::Drill
-                | Learn::Reset
-                | Learn::Move(_)
-                | Learn::Close,
-                _,
-            ) => {}
+            Learn::Leave => return Ok(Some(CourseAppRequest::Leave)),
+
+            Learn::Chapters
+            | Learn::Rules
+            | Learn::Begin(_)
+            | Learn::Quiz(_)
+            | Learn::Drill
+            | Learn::Reset
+            | Learn::Move(_)
+            | Learn::Close => {}
         }
         Ok(None)
+    }
+
+    /// Handles `Enter`: returns to the planned state, or continues. Shows a hint if the step needs
+    /// another action first.
+    fn handle_next<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, panel: &Panel) -> CourseResult {
+        if self.has_deviated_from_step(cx) {
+            self.playback.restore(cx, self.playback.at)?;
+            return Ok(None);
+        }
+
+        match self.step_phase() {
+            // A lecturer's clicker has no digit keys for choosing a prediction.
+            CourseStepPhase::Predicting if self.lecture.is_some() => self.turn(cx, Step::Forward),
+            _ if panel.next.is_none() => self.shows_hint = true,
+            CourseStepPhase::Done | CourseStepPhase::Reading if self.is_at_chapter_end() => {
+                return self.finish_chapter(cx);
+            }
+            _ => self.turn(cx, Step::Forward),
+        }
+        Ok(None)
+    }
+
+    /// Handles “Back”: withdraws a prediction whose task is still to be done, or else goes back one
+    /// position.
+    fn handle_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+        let phase = self.step_phase();
+        let has_deviated = self.has_deviated_from_step(cx);
+
+        // The cluster runs here, so the playback would only undo the time that has passed.
+        if self.is_awaiting_first_command() && !has_deviated {
+            return self.go_to_chapter(cx, 0);
+        }
+
+        let is_at_start = self.playback.at == SlidePosition::default() && phase != CourseStepPhase::Playing;
+        if is_at_start && !has_deviated {
+            return Ok(());
+        }
+
+        let is_task_pending = matches!(phase, CourseStepPhase::Acting(..) | CourseStepPhase::Starting);
+        let only_withdraws_prediction = self.prediction.is_some() && is_task_pending && !has_deviated;
+        self.prediction = None;
+        if !only_withdraws_prediction {
+            self.turn(cx, Step::Back);
+        }
+        Ok(())
+    }
+
+    /// Handles “Show me”: plays the step for the learner, or replays it if it is done.
+    fn handle_show_me<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        panel: &Panel,
+    ) -> Result<(), String> {
+        let phase = self.step_phase();
+        if phase == CourseStepPhase::Predicting && self.current_exercise().is_some() {
+            self.shows_hint = true;
+            return Ok(());
+        }
+
+        // A quiz continues with its next step instead of replaying this one.
+        let (step_number, step_count) = panel.step;
+        let has_next_quiz_step = panel.quiz.is_some() && step_number < step_count;
+        if phase == CourseStepPhase::Done && !has_next_quiz_step {
+            let step_start = SlidePosition {
+                is_played: false,
+                ..self.playback.at
+            };
+            self.playback.restore(cx, step_start)?;
+        }
+
+        self.turn(cx, Step::Forward);
+        Ok(())
+    }
+
+    /// Records the choice with this number, from 1. Shows a hint if there is no such choice.
+    fn choose_prediction<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        number: usize,
+        panel: &Panel,
+    ) {
+        if !(1..=panel.choices.len()).contains(&number) {
+            self.shows_hint = true;
+            return;
+        }
+
+        self.prediction = Some(number - 1);
+        let is_right = self.is_prediction_right();
+        let chapter_index = self.playback.at.scene;
+        self.first_answer_results.entry(chapter_index).or_insert(is_right);
+
+        // A step with a task waits for the learner to do it.
+        if self.current_step().task.is_none() {
+            self.turn(cx, Step::Forward);
+        }
+    }
+
+    /// Plays the step if its task asks for this tool on the selected server. Otherwise lets the
+    /// learner experiment with the tool.
+    fn use_tool_in_step<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        tool: Tool,
+        panel: &Panel,
+    ) -> Result<(), String> {
+        let is_introduced = panel.tools.contains(&tool.button());
+        if !is_introduced {
+            self.shows_hint = true;
+            return Ok(());
+        }
+
+        let selected = cx.view.selected(cx.session.snapshot());
+        match self.step_phase() {
+            CourseStepPhase::Acting(task_tool, task_server)
+                if tool == task_tool && (task_server.is_none() || task_server == selected) =>
+            {
+                self.turn(cx, Step::Forward);
+            }
+            CourseStepPhase::Predicting => cx.tell("Choose your prediction first."),
+            _ => {
+                self.finish_step(cx);
+                if let Some(server) = selected {
+                    tools::experiment_with_tool(cx, tool, server)?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// True if nothing of the chapter is left to play.
-    fn is_at_end(&self) -> bool {
-        self.ends_chapter() && !self.playback.is_to_play()
+    fn is_at_chapter_end(&self) -> bool {
+        self.is_final_step() && !self.playback.is_to_play()
     }
 
-    fn end_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
-        let next = self.playback.at.scene + 1;
-        let count = self.course().chapters.len();
-        match self.subject {
-            CourseActivityKind::Story(_) if self.lecture.is_some() => {
-                return Ok(Some(CourseAppRequest::Leave));
-            }
+    /// Continues with what follows the chapter: the next chapter, the map, a new quiz, the
+    /// playground or the lecture.
+    fn finish_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
+        let next_chapter = self.playback.at.scene + 1;
+        let chapter_count = self.course().chapters.len();
+
+        match self.kind {
+            CourseActivityKind::Story(_) if self.lecture.is_some() => Ok(Some(CourseAppRequest::Leave)),
             CourseActivityKind::Story(rule) => {
                 let scene = story_of(rule).scene()?;
-                return Ok(Some(CourseAppRequest::Open(Opening::Run(Box::new(scene)))));
+                Ok(Some(CourseAppRequest::Open(Opening::Run(Box::new(scene)))))
             }
-            CourseActivityKind::Quiz(plan) if next == count => {
-                let next = self
-                    .next_drill(plan)
-                    .unwrap_or(Opening::Quiz(Some(plan.next()), count));
-                return Ok(Some(CourseAppRequest::Open(next)));
+            CourseActivityKind::Quiz(plan) if next_chapter == chapter_count => {
+                let next_quiz = Opening::Quiz(Some(plan.next()), chapter_count);
+                let next_round = self.next_drill_round(plan).unwrap_or(next_quiz);
+                Ok(Some(CourseAppRequest::Open(next_round)))
             }
-            CourseActivityKind::Course if self.is_last_chapter() => self.open_map_at_next(),
-            CourseActivityKind::Course | CourseActivityKind::Quiz(_) => self.go_to_chapter(cx, next)?,
+            CourseActivityKind::Course if self.is_last_chapter() => {
+                self.open_map_at_suggested_row();
+                Ok(None)
+            }
+            CourseActivityKind::Course | CourseActivityKind::Quiz(_) => {
+                self.go_to_chapter(cx, next_chapter)?;
+                Ok(None)
+            }
         }
-        Ok(None)
     }
 
-    /// Ends a try at its goal, and lets time go on after a violation. Returns false for everything else.
+    /// Handles a tick that has reached its goal or found a violation. Returns false if the screen
+    /// must handle the tick instead.
     pub(super) fn handles<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
+        if self.playback.is_playing() {
+            return self.playback.handles(cx, ticked);
+        }
+
         match (ticked, &mut self.attempt) {
-            _ if self.playback.is_playing() => return self.playback.handles(cx, ticked),
+            // A turn of a level has ended.
             (Ticked::Goal, Some(attempt)) => {
-                attempt.end_turn(cx.session);
-                self.show_attack(cx);
+                attempt.advance_to_next_turn(cx.session);
+                self.sync_with_attempt(cx);
             }
+            // The learner's experiment has ended.
             (Ticked::Goal, None) => {
                 cx.session.forget_goal();
                 cx.pause();
@@ -461,92 +572,116 @@ impl CourseActivity {
         true
     }
 
-    /// Updates the panel, and stores the progress if the learner sees another step.
+    /// Rebuilds the panel. Stores the progress if the learner has reached another step.
     pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        let SlidePosition { scene, note, .. } = self.playback.at;
-        if self.seen.replace((scene, note)) != Some((scene, note)) {
-            self.prediction = None;
-            self.shows_hint = false;
-            self.advised = None;
-            self.attempt = None;
-            if CourseLevel::of(self.chapter()).is_some()
-                && let Err(sentence) = self.begin_level(cx)
-            {
-                cx.complain(sentence);
-            }
-
-            self.looked_up.take_if(|chapter| *chapter < scene);
-            if self.looked_up.is_none() {
-                self.progress
-                    .reach(&self.playback.source.chapters[scene], note + 1);
-                self.store_progress(cx);
-            }
+        let current_step = Some((self.playback.at.scene, self.playback.at.note));
+        if self.tracked_step != current_step {
+            self.tracked_step = current_step;
+            self.enter_step(cx);
         }
 
-        let is_disturbed = self.is_disturbed(cx);
-        if self.is_opening() && !is_disturbed {
+        let has_deviated = self.has_deviated_from_step(cx);
+        if self.is_awaiting_first_command() && !has_deviated {
             cx.view.pace = Pace::Running;
         }
-        if let CourseStepPhase::Acting(_, Some(id)) = self.phase() {
-            let is_new = self.pointed.replace(self.playback.at) != Some(self.playback.at);
-            if is_new || cx.view.selection == Selection::Leader {
-                cx.view.selection = Selection::Node(id);
-            }
-        }
-        let mut panel = panel::of(
-            self,
-            cx.view.selected(cx.session.snapshot()),
-            is_disturbed,
-            cx.view.pace == Pace::Paused,
-        );
-        if self.attempt.is_none() && !is_disturbed {
-            panel.marks = self.marks(cx.session.snapshot(), cx.session.story());
+        self.select_task_server(cx);
+
+        let selected = cx.view.selected(cx.session.snapshot());
+        let is_paused = cx.view.pace == Pace::Paused;
+        let mut panel = panel::build_panel(self, selected, has_deviated, is_paused);
+        if self.attempt.is_none() && !has_deviated {
+            panel.marks = self.build_log_annotations(cx.session.snapshot(), cx.session.story());
         }
         cx.view.course = Some(Box::new(panel));
     }
 
+    /// Clears the state of the previous step, starts the level if there is one, and stores the
+    /// learner's new position.
+    fn enter_step<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        let chapter_index = self.playback.at.scene;
+        let step_number = self.playback.at.note + 1;
+
+        self.prediction = None;
+        self.shows_hint = false;
+        self.hinted_win = None;
+        self.attempt = None;
+
+        if CourseLevel::of(self.current_chapter()).is_some() {
+            let result = self.start_level(cx);
+            if let Err(error) = result {
+                cx.complain(error);
+            }
+        }
+
+        // A search result counts as progress only once the learner has gone beyond its chapter.
+        if self.looked_up.is_some_and(|searched| searched < chapter_index) {
+            self.looked_up = None;
+        }
+        if self.looked_up.is_none() {
+            let chapter = &self.playback.source.chapters[chapter_index];
+            self.progress.reach(chapter, step_number);
+            self.store_progress(cx);
+        }
+    }
+
+    /// Selects the server that the step's task names. If the learner then selects another server,
+    /// that selection stays.
+    fn select_task_server<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        let CourseStepPhase::Acting(_, Some(server)) = self.step_phase() else {
+            return;
+        };
+
+        let is_new_position = self.auto_selected_at != Some(self.playback.at);
+        self.auto_selected_at = Some(self.playback.at);
+        if is_new_position || cx.view.selection == Selection::Leader {
+            cx.view.selection = Selection::Node(server);
+        }
+    }
+
+    /// True while a step, or a turn of a level, is playing.
     fn is_playing(&self) -> bool {
-        self.playback.is_playing()
-            || self
-                .attempt
-                .as_ref()
-                .is_some_and(|attempt| attempt.state == AttemptState::Running)
+        let is_turn_running = |attempt: &LevelAttempt| attempt.state == AttemptState::Running;
+        self.playback.is_playing() || self.attempt.as_ref().is_some_and(is_turn_running)
     }
 
     /// True if the learner has tried something that the step did not ask for.
-    fn is_disturbed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
-        if self.is_opening() {
+    fn has_deviated_from_step<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+        // The cluster runs by itself here, so only the learner's commands count.
+        if self.is_awaiting_first_command() {
             return cx.session.work_done() > 0;
         }
         self.attempt.is_none() && !self.playback.is_playing() && self.playback.is_disturbed(cx)
     }
 
-    /// Forgets what the learner has finished, and begins the course again.
+    /// Forgets what the learner has finished, and restarts the course.
     fn reset_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         self.progress = Progress::default();
         self.looked_up = None;
-        if self.stores {
-            let kept = cx.files.keep_course_progress(&self.progress.text());
-            kept.map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
+
+        if self.should_store_progress {
+            cx.files
+                .keep_course_progress(&self.progress.text())
+                .map_err(|reason| format!("Your stored progress is not reset: {reason}"))?;
         }
         self.go_to_chapter(cx, 0)
     }
 
     fn store_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        if !self.stores {
+        if !self.should_store_progress {
             return;
         }
-        // Another window may have finished other chapters.
-        let stored = cx
-            .files
-            .course_progress()
-            .and_then(|text| Progress::parse(&text.ok()?).ok());
-        if let Some(stored) = stored {
+
+        // Another window may have finished other chapters, so merge with the stored progress.
+        if let Some(Ok(stored_text)) = cx.files.course_progress()
+            && let Ok(stored) = Progress::parse(&stored_text)
+        {
             self.progress.finished.extend(stored.finished);
             self.progress.solved.extend(stored.solved);
         }
-        if let Err(reason) = cx.files.keep_course_progress(&self.progress.text()) {
-            self.stores = false;
+
+        let result = cx.files.keep_course_progress(&self.progress.text());
+        if let Err(reason) = result {
+            self.should_store_progress = false;
             cx.complain(format!("Your progress is not stored: {reason}"));
         }
     }

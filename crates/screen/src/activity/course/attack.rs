@@ -1,4 +1,4 @@
-//! The learner's try in a level. It shows the turns of the [game](super::game) on the screen.
+//! The learner's attempt at a level. It shows the turns of the [game](super::game) on the screen.
 
 #[cfg(test)]
 pub(super) mod tests;
@@ -15,130 +15,155 @@ use crate::state::course::Tool;
 #[derive(Clone, Debug)]
 pub(super) struct LevelAttempt {
     pub(super) setup: LevelSetup,
-    /// The turns that the screen has begun to show. The first one comes before the first move.
-    turns: Vec<LevelTurn>,
-    /// The turns that follow by themselves.
-    planned: VecDeque<LevelTurn>,
+    /// The turns that the screen has started to show. The first turn comes before the first move.
+    started_turns: Vec<LevelTurn>,
+    /// The turns that follow without input from the learner.
+    queued_turns: VecDeque<LevelTurn>,
     pub(super) state: AttemptState,
     /// The number of lines in the Story before the first move.
-    pub(super) prepared: usize,
-    /// The last answer to a request for a hint.
-    pub(super) advice: Option<HintReply>,
+    pub(super) initial_story_len: usize,
+    /// The last reply to a request for a hint.
+    pub(super) last_hint: Option<HintReply>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum AttemptState {
-    /// The learner must act.
-    Open,
-    /// A turn runs.
+    /// The learner must make a move.
+    AwaitingMove,
+    /// A turn is playing.
     Running,
-    /// The promise is broken.
+    /// The level's guarantee is broken.
     Won,
-    /// The try has too many moves.
+    /// The attempt has used up its moves.
     Lost,
 }
 
 impl LevelAttempt {
-    /// Begins to play these moves. The session must have just opened the cluster of the level. The turn before
-    /// the first move is skipped, unless `shows_first`.
-    pub(super) fn begin<W: Playable>(
+    /// Starts to play `moves`. The session must have just opened the level's cluster. The turn
+    /// before the first move is skipped, unless `shows_initial_turn` is true.
+    pub(super) fn start<W: Playable>(
         session: &mut Session<W>,
         setup: LevelSetup,
         moves: &[LevelMove],
-        shows_first: bool,
+        shows_initial_turn: bool,
     ) -> Self {
         let mut attempt = Self {
-            planned: setup.play(moves).into(),
+            queued_turns: setup.simulate_moves(moves).into(),
             setup,
-            turns: Vec::new(),
+            started_turns: Vec::new(),
             state: AttemptState::Running,
-            prepared: 0,
-            advice: None,
+            initial_story_len: 0,
+            last_hint: None,
         };
-        attempt.end_turn(session);
+        attempt.advance_to_next_turn(session);
 
-        if !shows_first {
-            session.finish_goal(attempt.last().end.until);
-        }
-        attempt.prepared = session.story().len();
-        if !shows_first {
-            attempt.end_turn(session);
+        if shows_initial_turn {
+            attempt.initial_story_len = session.story().len();
+        } else {
+            session.finish_goal(attempt.current_turn().end.until);
+            attempt.initial_story_len = session.story().len();
+            attempt.advance_to_next_turn(session);
         }
         attempt
     }
 
-    /// Returns the turn that runs, or else the one that has ended last.
-    pub(super) fn last(&self) -> &LevelTurn {
-        self.turns.last().expect("a try begins with a turn")
+    /// Returns the turn that is playing, or else the one that ended last.
+    pub(super) fn current_turn(&self) -> &LevelTurn {
+        self.started_turns.last().expect("a try begins with a turn")
     }
 
-    pub(super) fn made(&self) -> Vec<LevelMove> {
-        self.turns.iter().filter_map(|turn| turn.made).collect()
+    /// Returns the moves of all turns that have started, oldest first.
+    pub(super) fn played_moves(&self) -> Vec<LevelMove> {
+        self.started_turns
+            .iter()
+            .filter_map(|turn| turn.played_move)
+            .collect()
     }
 
-    /// Returns the move for a tool and the selected server. During a turn, its end counts, so that it does not
-    /// matter when the learner acts.
+    /// Returns the move that uses `tool` on the selected server, if that move is legal.
+    ///
+    /// During a turn, the move is checked against the end of that turn. So it does not matter when
+    /// the learner acts.
     ///
     /// # Errors
     ///
     /// Says why the move is impossible.
-    pub(super) fn choose(&self, tool: Tool, selected: NodeId) -> Result<LevelMove, String> {
-        let chosen = LevelMove::new(tool, selected);
-        self.setup.refusal(chosen, self.last()).map_or(Ok(chosen), Err)
-    }
-
-    /// Makes a move, and begins its turn.
-    pub(super) fn make<W: Playable>(&mut self, session: &mut Session<W>, next: LevelMove) {
-        let moves = [self.made(), vec![next]].concat();
-        self.planned.extend(self.setup.play(&moves).pop());
-        self.end_turn(session);
-    }
-
-    /// Goes to the end of all moves that are made or planned.
-    pub(super) fn skip<W: Playable>(&mut self, session: &mut Session<W>) {
-        while self.state == AttemptState::Running {
-            session.finish_goal(self.last().end.until);
-            self.end_turn(session);
+    pub(super) fn validate_move(&self, tool: Tool, selected: NodeId) -> Result<LevelMove, String> {
+        let level_move = LevelMove::new(tool, selected);
+        match self.setup.refusal_reason(level_move, self.current_turn()) {
+            Some(reason) => Err(reason),
+            None => Ok(level_move),
         }
     }
 
-    /// Begins the next planned turn, or else waits for the learner. Must be called at the end of a turn.
-    pub(super) fn end_turn<W: Playable>(&mut self, session: &mut Session<W>) {
+    /// Makes a move, and starts its turn.
+    pub(super) fn make_move<W: Playable>(&mut self, session: &mut Session<W>, next_move: LevelMove) {
+        let mut moves = self.played_moves();
+        moves.push(next_move);
+
+        // The simulation starts from the beginning, but only its last turn is new.
+        let new_turn = self.setup.simulate_moves(&moves).pop();
+        if let Some(turn) = new_turn {
+            self.queued_turns.push_back(turn);
+        }
+        self.advance_to_next_turn(session);
+    }
+
+    /// Skips to the end of the current turn and of all queued turns.
+    pub(super) fn skip_remaining_turns<W: Playable>(&mut self, session: &mut Session<W>) {
+        while self.state == AttemptState::Running {
+            session.finish_goal(self.current_turn().end.until);
+            self.advance_to_next_turn(session);
+        }
+    }
+
+    /// Starts the next queued turn. If there is none, the attempt is won, is lost, or waits for the
+    /// learner. Must be called at the end of a turn.
+    pub(super) fn advance_to_next_turn<W: Playable>(&mut self, session: &mut Session<W>) {
         session.forget_goal();
-        let Some(turn) = self.planned.pop_front() else {
-            self.state = match self.last().harm {
+        let Some(turn) = self.queued_turns.pop_front() else {
+            self.state = match self.current_turn().harm {
                 Some(_) => AttemptState::Won,
-                None if self.made().len() >= MOVES_MAX => AttemptState::Lost,
-                None => AttemptState::Open,
+                None if self.played_moves().len() >= MOVES_MAX => AttemptState::Lost,
+                None => AttemptState::AwaitingMove,
             };
             return;
         };
 
         for command in turn.commands.iter().cloned() {
             session.go_on();
-            // With the rule, a move of the attack can be impossible.
-            drop(match turn.made {
+            let result = match turn.played_move {
                 Some(_) => session.execute_and_record(command),
                 None => session.scripted_command(command),
-            });
+            };
+            // Errors are expected: with the rule on, a move of the attack can be impossible.
+            drop(result);
         }
+
+        // Let the session run up to the moment at which the simulated turn ended.
         session.go_on();
         session.take_left();
         session.aim_along(&turn.end);
 
-        self.turns.push(turn);
+        self.started_turns.push(turn);
         self.state = AttemptState::Running;
     }
 
-    /// For a replay: tells the moves that went to another server or had no effect, oldest first.
-    pub(super) fn asides(&self) -> impl DoubleEndedIterator<Item = Option<String>> {
-        let moves = self
-            .turns
-            .windows(2)
-            .filter_map(|pair| Some((pair[1].made?, pair[1].meant, &pair[0].seen)));
-        moves.map(|(LevelMove { tool, id }, meant, before)| match meant {
-            Some(meant) => Some(format!("{meant} does not lead now, so your write goes to {id}.")),
-            None => tool.obstacle(id, before),
+    /// Returns an item for each move of a replay, oldest first. The item is a sentence if the move
+    /// went to another server or had no effect, e.g. `S2 is down.`, and otherwise `None`.
+    pub(super) fn describe_replay_deviations(&self) -> impl DoubleEndedIterator<Item = Option<String>> {
+        self.started_turns.windows(2).filter_map(|pair| {
+            let previous_turn = &pair[0];
+            let turn = &pair[1];
+            let LevelMove { tool, server } = turn.played_move?;
+
+            let deviation = match turn.intended_server {
+                Some(intended) => Some(format!(
+                    "{intended} does not lead now, so your write goes to {server}."
+                )),
+                None => tool.obstacle(server, &previous_turn.cluster),
+            };
+            Some(deviation)
         })
     }
 }

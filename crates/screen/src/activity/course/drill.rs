@@ -1,4 +1,5 @@
-//! Questions about one server and one message. The story of the tempting mistake can follow each.
+//! The drill: exercises about one server and one message. After each exercise, the learner can
+//! watch a story about the harm of its most tempting mistake.
 
 use raft_play_files::__private::drill::{DrillExercise, DrillGlossaryEntry, ExerciseKind, of_step};
 use raft_play_files::__private::drill_plan;
@@ -9,95 +10,124 @@ use crate::state::course::{Button, DrillPanel, Panel, ParagraphKind};
 use crate::state::opening::Opening;
 
 impl CourseActivity {
-    pub(super) fn exercise(&self) -> Option<&DrillExercise> {
-        of_step(self.step())
+    pub(super) fn current_exercise(&self) -> Option<&DrillExercise> {
+        of_step(self.current_step())
     }
 
-    /// True in a story, also in one that follows an exercise.
+    /// True in a story, including one that follows an exercise.
     pub(super) fn is_story(&self) -> bool {
-        let follows_exercise = self.playback.at.note > 0 && of_step(&self.chapter().steps[0]).is_some();
-        follows_exercise || matches!(self.subject, CourseActivityKind::Story(_))
+        let follows_exercise =
+            self.playback.at.note > 0 && of_step(&self.current_chapter().steps[0]).is_some();
+        follows_exercise || matches!(self.kind, CourseActivityKind::Story(_))
     }
 
-    /// Returns the names of Figure 2 in the first questions, in the order in which they appear.
-    pub(super) fn meanings(&self, questions: usize) -> Vec<DrillGlossaryEntry> {
-        let chapters = self.course().chapters.iter().take(questions);
+    /// Returns the names from Figure 2 that the first `question_count` questions use, with their
+    /// meanings, in order of first appearance.
+    pub(super) fn collect_drill_glossary(&self, question_count: usize) -> Vec<DrillGlossaryEntry> {
+        let chapters = self.course().chapters.iter().take(question_count);
         let exercises = chapters.filter_map(|chapter| of_step(&chapter.steps[0]));
 
-        let mut meanings = Vec::new();
-        for meaning in exercises.flat_map(|exercise| exercise.case.definitions()) {
-            if !meanings.contains(&meaning) {
-                meanings.push(meaning);
+        let mut glossary = Vec::new();
+        for entry in exercises.flat_map(|exercise| exercise.case.definitions()) {
+            if !glossary.contains(&entry) {
+                glossary.push(entry);
             }
         }
-        meanings
+        glossary
     }
 
-    /// Returns the kinds whose first answer was wrong, or `None` if the quiz has other forms, too.
-    fn missed(&self) -> Option<Vec<ExerciseKind>> {
-        let mut missed = Vec::new();
-        for (place, chapter) in self.course().chapters.iter().enumerate() {
-            let kind = of_step(&chapter.steps[0])?.kind;
-            if self.score.get(&place) != Some(&true) {
-                missed.push(kind);
+    /// Returns the kinds of the exercises that were not answered correctly at the first try.
+    /// Returns `None` if the quiz also has questions that are not exercises.
+    fn missed_exercise_kinds(&self) -> Option<Vec<ExerciseKind>> {
+        let mut missed_kinds = Vec::new();
+        for (chapter_index, chapter) in self.course().chapters.iter().enumerate() {
+            let exercise = of_step(&chapter.steps[0])?;
+            let was_right = self.first_answer_results.get(&chapter_index) == Some(&true);
+            if !was_right {
+                missed_kinds.push(exercise.kind);
             }
         }
-        Some(missed)
+        Some(missed_kinds)
     }
 
-    /// Returns the round after a drill: the missed kinds with other values, or else all kinds.
-    pub(super) fn next_drill(&self, plan: Plan) -> Option<Opening> {
-        Some(Opening::quiz(drill_plan(plan.next(), &self.missed()?)))
+    /// Returns the next round of a drill: the missed kinds with new values, or all kinds if none
+    /// was missed. Returns `None` if the quiz is not a drill.
+    pub(super) fn next_drill_round(&self, plan: Plan) -> Option<Opening> {
+        let missed_kinds = self.missed_exercise_kinds()?;
+        Some(Opening::quiz(drill_plan(plan.next(), &missed_kinds)))
     }
 
-    pub(super) fn drill_panel(&self, exercise: &DrillExercise, mut panel: Panel) -> Panel {
-        let choices = &exercise.choices;
-        let is_answered = self.phase() != CourseStepPhase::Predicting;
-        let (number, count) = panel.chapter;
-        panel.title = format!("Question {number} of {count}");
+    /// Turns the ordinary panel of a step into the panel of its exercise.
+    pub(super) fn add_exercise_to_panel(&self, exercise: &DrillExercise, mut panel: Panel) -> Panel {
+        let (question_number, question_count) = panel.chapter;
+        let is_answered = self.step_phase() != CourseStepPhase::Predicting;
+        panel.title = format!("Question {question_number} of {question_count}");
         panel.buttons = vec![Button::new("w", "Words"), Button::new("x", "Leave")];
 
-        let names = self.meanings(number).split_off(self.meanings(number - 1).len());
-        panel.drill = Some(DrillPanel {
+        let first_answer_result = |index| self.first_answer_results.get(&index).copied();
+        let mut drill = DrillPanel {
             cards: exercise.case.cards(),
             question: exercise.text.clone(),
-            choices: choices.iter().map(|choice| choice.value.clone()).collect(),
-            right: choices
+            choices: exercise
+                .choices
                 .iter()
-                .position(|choice| is_answered && choice.mistake.is_none()),
+                .map(|choice| choice.value.clone())
+                .collect(),
+            right: None,
             chosen: self.prediction,
-            steps: if is_answered {
-                exercise.steps.clone()
-            } else {
-                Vec::new()
-            },
-            names: if is_answered { Vec::new() } else { names },
-            results: (0..count).map(|place| self.score.get(&place).copied()).collect(),
-        });
-        if !is_answered {
-            let hint = self.step().hint.iter().filter(|_| self.shows_hint || number == 1);
-            panel.paragraphs = hint.map(|hint| ParagraphKind::Hint.with(hint)).collect();
-            return panel;
+            steps: Vec::new(),
+            names: Vec::new(),
+            results: (0..question_count).map(first_answer_result).collect(),
+        };
+
+        if is_answered {
+            drill.right = exercise
+                .choices
+                .iter()
+                .position(|choice| choice.mistake.is_none());
+            drill.steps.clone_from(&exercise.steps);
+            self.add_exercise_feedback(exercise, &mut panel);
+        } else {
+            // Explain only the names that no earlier question has used.
+            let earlier_name_count = self.collect_drill_glossary(question_number - 1).len();
+            drill.names = self
+                .collect_drill_glossary(question_number)
+                .split_off(earlier_name_count);
+
+            // The first question shows its hint without being asked.
+            let shows_hint = self.shows_hint || question_number == 1;
+            panel.paragraphs = match &self.current_step().hint {
+                Some(hint) if shows_hint => vec![ParagraphKind::Hint.with(hint)],
+                _ => Vec::new(),
+            };
         }
 
-        let mistake = self.prediction.and_then(|place| choices[place].mistake);
-        panel.paragraphs = vec![ParagraphKind::Text.with(mistake.unwrap_or(exercise.lesson))];
-        if exercise.story.is_some() && mistake.is_none_or(|mistake| mistake == exercise.lesson) {
+        panel.drill = Some(drill);
+        panel
+    }
+
+    /// Explains the learner's answer. After the last question, also says what to do next.
+    fn add_exercise_feedback(&self, exercise: &DrillExercise, panel: &mut Panel) {
+        let mistake = self.prediction.and_then(|index| exercise.choices[index].mistake);
+        let explanation = mistake.unwrap_or(exercise.lesson);
+        panel.paragraphs = vec![ParagraphKind::Text.with(explanation)];
+
+        // The story shows the harm of the most tempting mistake, so it fits no other explanation.
+        if exercise.story.is_some() && explanation == exercise.lesson {
             panel.buttons.insert(0, Button::new("s", "See the harm"));
         }
 
-        match self.missed().filter(|_| number == count).as_deref() {
-            None => {}
-            Some([]) => panel
-                .paragraphs
-                .push(ParagraphKind::Right.with("All right. Now write a server of your own: raft-play lab")),
-            Some(missed) => {
-                panel.next = Some(Button::new(
-                    "Enter",
-                    &format!("Practise the {} that you missed", missed.len()),
-                ));
+        let (question_number, question_count) = panel.chapter;
+        if question_number == question_count
+            && let Some(missed_kinds) = self.missed_exercise_kinds()
+        {
+            if missed_kinds.is_empty() {
+                let praise = "All right. Now write a server of your own: raft-play lab";
+                panel.paragraphs.push(ParagraphKind::Right.with(praise));
+            } else {
+                let label = format!("Practise the {} that you missed", missed_kinds.len());
+                panel.next = Some(Button::new("Enter", &label));
             }
         }
-        panel
     }
 }

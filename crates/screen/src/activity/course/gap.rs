@@ -1,37 +1,42 @@
-//! Says what still separates a cluster from the goal of its level, and which earlier move decided that.
+//! Explains what still separates a cluster from the goal of its level, and which earlier move
+//! caused that.
 //!
-//! Each function here is the counterpart of one in [`harm`], and is asked only while that finds nothing.
+//! Each explanation is the counterpart of a detector in [`harm`], and is used only while that
+//! detector finds nothing.
 
 use std::slice::from_ref;
 use std::time::Duration;
 
-use raft_consensus::types::NodeId;
+use raft_consensus::types::{NodeId, Term};
 use raft_play_files::__private::RaftGuarantee;
 use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, UnreachableReason};
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Place};
 
 use super::game::{LevelMove, LevelTurn};
-use super::harm::{self, connected_majority, is_majority};
+use super::harm::{self, find_connected_majority, is_leader, is_majority};
 use super::report::SentenceWithLogMarks;
+use super::tools::has_stuck_message;
 use super::turn_events::{
     EntryArrivalKind, LevelEventJournal, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome,
 };
-use super::wording::{CourseLogEntry, list, with_verb};
-use crate::describe::request;
+use super::wording::{CourseLogEntry, join_with_and, join_with_verb, node_ids};
 use crate::state::course::Tool;
 
-/// Returns the reason why a turn has not won.
-pub(super) fn of(guarantee: RaftGuarantee, turn: &LevelTurn) -> SentenceWithLogMarks {
+/// An election timeout above this is far longer than any turn, so it never expires by itself.
+const LONG_ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Says why a turn has not won the level, e.g. `Not yet: no server has won an election.`
+pub(super) fn explain_why_not_won(guarantee: RaftGuarantee, turn: &LevelTurn) -> SentenceWithLogMarks {
     let reason = match guarantee {
-        RaftGuarantee::KeepsWrites => kept_write(turn),
-        RaftGuarantee::OneLeader => SentenceWithLogMarks::new(single_leader(turn)),
-        RaftGuarantee::CompleteLeader => complete_leader(turn),
-        RaftGuarantee::SameEntries => same_entries(turn),
-        RaftGuarantee::FreshReads => fresh_read(turn),
-        RaftGuarantee::Once => single_write(turn),
-        RaftGuarantee::Elects => SentenceWithLogMarks::new(no_tie(turn)),
-        RaftGuarantee::Answers => SentenceWithLogMarks::new(no_stall(turn)),
-        RaftGuarantee::HasRoom => SentenceWithLogMarks::new(no_full_disk(turn)),
+        RaftGuarantee::KeepsWrites => explain_no_lost_write(turn),
+        RaftGuarantee::OneLeader => SentenceWithLogMarks::new(explain_no_second_leader(turn)),
+        RaftGuarantee::CompleteLeader => explain_no_incomplete_leader(turn),
+        RaftGuarantee::SameEntries => explain_no_conflicting_commits(turn),
+        RaftGuarantee::FreshReads => explain_no_stale_read(turn),
+        RaftGuarantee::Once => explain_no_write_applied_twice(turn),
+        RaftGuarantee::Elects => SentenceWithLogMarks::new(explain_no_split_vote(turn)),
+        RaftGuarantee::Answers => SentenceWithLogMarks::new(explain_no_stalled_write(turn)),
+        RaftGuarantee::HasRoom => SentenceWithLogMarks::new(explain_no_write_blocked_by_disk(turn)),
     };
     SentenceWithLogMarks {
         text: format!("Not yet: {}", reason.text),
@@ -39,508 +44,670 @@ pub(super) fn of(guarantee: RaftGuarantee, turn: &LevelTurn) -> SentenceWithLogM
     }
 }
 
-fn ids<'n>(nodes: impl IntoIterator<Item = &'n NodeView>) -> Vec<NodeId> {
-    nodes.into_iter().map(|node| node.id).collect()
+fn find_last_write(turn: &LevelTurn) -> Option<&ClientBar> {
+    turn.requests.iter().rfind(|request| !harm::is_read(request))
 }
 
-fn last_write(turn: &LevelTurn) -> Option<&ClientBar> {
-    turn.requests.iter().rfind(|bar| bar.way.is_none())
-}
-
-fn nothing_confirmed(turn: &LevelTurn) -> SentenceWithLogMarks {
-    SentenceWithLogMarks::new(match last_write(turn) {
+/// Returns e.g. `x=2 has not got “ok”, so nothing is promised.`
+fn explain_no_confirmed_write(turn: &LevelTurn) -> SentenceWithLogMarks {
+    SentenceWithLogMarks::new(match find_last_write(turn) {
         Some(write) => format!("{} has not got “ok”, so nothing is promised.", write.words),
         None => "you have not written anything, so nothing is promised.".to_owned(),
     })
 }
 
-fn kept_write(turn: &LevelTurn) -> SentenceWithLogMarks {
-    let seen = &turn.seen;
-    let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let holders = |entry: &CourseLogEntry| ids(running.iter().copied().filter(|node| entry.is_in(node)));
-    let writes: Vec<CourseLogEntry> = harm::confirmed_entries(&turn.journal).cloned().collect();
-    let Some(write) = writes.iter().rev().min_by_key(|entry| holders(entry).len()) else {
-        return nothing_confirmed(turn);
+/// Says which servers still have a confirmed write, e.g. `S1 is still up, and has x=2.` A second
+/// sentence can say why.
+fn explain_no_lost_write(turn: &LevelTurn) -> SentenceWithLogMarks {
+    let cluster = &turn.cluster;
+    let running_servers_with = |entry: &CourseLogEntry| {
+        node_ids(
+            cluster
+                .nodes
+                .iter()
+                .filter(|node| node.is_up() && entry.is_in_log_of(node)),
+        )
     };
 
-    let (keepers, lacking): (Vec<&NodeView>, Vec<&NodeView>) =
-        seen.nodes.iter().partition(|node| write.is_in(node));
-    let (holders, state) = match holders(write) {
-        none if none.is_empty() && is_majority(&lacking, seen) => {
-            let down = ids(lacking.iter().copied().filter(|node| !node.is_up()));
-            return SentenceWithLogMarks::new(format!(
-                "{} lack {write} and are a majority, but {} down.",
-                list(ids(lacking)),
-                with_verb(&down, "is", "are")
-            ));
-        }
-        none if none.is_empty() => {
-            let down = ids(keepers);
-            let state = format!(
-                "{} {write} on disk.",
-                with_verb(&down, "is down, but still has", "are down, but still have")
-            );
-            (down, state)
-        }
-        running => {
-            let state = format!(
-                "{} {write}.",
-                with_verb(&running, "is still up, and has", "are still up, and have")
-            );
-            (running, state)
-        }
+    // Talk about the write that is closest to being lost. Of several, choose the newest.
+    let newest_first = harm::confirmed_entries(&turn.journal).rev();
+    let Some(write) = newest_first.min_by_key(|entry| running_servers_with(entry).len()) else {
+        return explain_no_confirmed_write(turn);
+    };
+    let running_holders = running_servers_with(write);
+    let (all_holders, lacking): (Vec<&NodeView>, Vec<&NodeView>) =
+        cluster.nodes.iter().partition(|node| write.is_in_log_of(node));
+
+    // The learner only has to restart servers.
+    if running_holders.is_empty() && is_majority(&lacking, cluster) {
+        let down_servers = node_ids(lacking.iter().copied().filter(|node| !node.is_up()));
+        return SentenceWithLogMarks::new(format!(
+            "{} lack {write} and are a majority, but {} down.",
+            join_with_and(node_ids(lacking)),
+            join_with_verb(&down_servers, "is", "are")
+        ));
+    }
+
+    let (holders, mut text) = if running_holders.is_empty() {
+        let down_holders = node_ids(all_holders);
+        let holders_have = join_with_verb(
+            &down_holders,
+            "is down, but still has",
+            "are down, but still have",
+        );
+        (down_holders, format!("{holders_have} {write} on disk."))
+    } else {
+        let holders_have = join_with_verb(&running_holders, "is still up, and has", "are still up, and have");
+        (running_holders, format!("{holders_have} {write}."))
     };
 
-    let origin = holders.iter().find_map(|id| origin(*id, write, &turn.journal));
-    let more = origin
-        .or_else(|| stuck_message(write, turn))
-        .or_else(|| harmless_candidate(write, turn).filter(|_| !lacking.is_empty()))
-        .or_else(|| outsiders(&holders, &lacking, seen))
-        .or_else(|| last_copy(write, turn));
-    let more = more.map(|text| format!(" {text}")).unwrap_or_default();
-    SentenceWithLogMarks::new(state + &more).marking(&holders, from_ref(write))
+    if let Some(cause) = explain_why_write_survives(write, &holders, &lacking, turn) {
+        text = format!("{text} {cause}");
+    }
+    SentenceWithLogMarks::new(text).with_log_marks(&holders, from_ref(write))
 }
 
-/// Says so if the last move has made a server campaign that has the write.
-fn harmless_candidate(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
-    let id = turn.made.filter(|made| made.tool == Tool::Timer)?.id;
-    let mut elections = turn.journal.elections();
-    let has_campaigned = elections.any(|(number, own)| number == turn.journal.moves() && own.candidate == id);
-    (has_campaigned && write.is_in(turn.seen.node(id)?))
-        .then(|| format!("A win of {id} can't lose it: that needs a leader without it."))
+/// Returns the first of several explanations that applies. `holders` have the write, and the
+/// servers in `lacking` don't.
+fn explain_why_write_survives(
+    write: &CourseLogEntry,
+    holders: &[NodeId],
+    lacking: &[&NodeView],
+    turn: &LevelTurn,
+) -> Option<String> {
+    for &holder in holders {
+        if let Some(cause) = explain_why_server_has_write(holder, write, &turn.journal) {
+            return Some(cause);
+        }
+    }
+    if let Some(cause) = explain_harmless_stuck_message(write, turn) {
+        return Some(cause);
+    }
+    if !lacking.is_empty()
+        && let Some(cause) = explain_harmless_candidate(write, turn)
+    {
+        return Some(cause);
+    }
+    if let Some(cause) = explain_harmless_lacking_servers(holders, lacking, &turn.cluster) {
+        return Some(cause);
+    }
+    explain_last_replication(write, turn)
 }
 
-/// Says why the servers that lack a write do not endanger it. It suggests nothing that needs a learner to
-/// lead.
-fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &ClusterView) -> Option<String> {
-    let can_lead = |id: &NodeId| {
-        seen.node(*id)
-            .is_some_and(|node| seen.place_in(*id, node) != Place::Learner)
-    };
-    let can_win = lacking
-        .iter()
-        .any(|node| !ClusterOutlook::of(seen).is_too_old(node));
-    let mut lacking = ids(lacking.iter().copied());
-    if seen.leaders().iter().any(|leader| lacking.contains(&leader.id)) {
+/// If the last move has made a server campaign that has the write, returns e.g.
+/// `A win of S2 can't lose it: that needs a leader without it.`
+fn explain_harmless_candidate(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
+    let LevelMove { tool, server } = turn.played_move?;
+    if tool != Tool::Timer {
         return None;
     }
 
-    if let [only] = holders
-        && can_lead(only)
-        && !lacking.is_empty()
-        && lacking
-            .iter()
-            .all(|id| ClusterOutlook::of(seen).faults().is_cut(*only, *id))
-    {
-        return Some(format!("A cut erases nothing, and {only} can pass it on later."));
+    let has_campaigned = turn
+        .journal
+        .last_move_elections()
+        .any(|election| election.candidate == server);
+    if !has_campaigned || !write.is_in_log_of(turn.cluster.node(server)?) {
+        return None;
+    }
+    Some(format!(
+        "A win of {server} can't lose it: that needs a leader without it."
+    ))
+}
+
+/// Says why the servers that lack a write do not endanger it, e.g.
+/// `S3 lacks it, but does not lead.`
+///
+/// It never suggests that a non-voting server could lead.
+fn explain_harmless_lacking_servers(
+    holders: &[NodeId],
+    lacking: &[&NodeView],
+    cluster: &ClusterView,
+) -> Option<String> {
+    if lacking.is_empty() || lacking.iter().any(|node| is_leader(node.id, cluster)) {
+        return None;
     }
 
-    lacking.retain(can_lead);
-    let (one, several) = if can_win {
-        ("lacks it, but does not lead.", "lack it, but do not lead.")
+    let outlook = ClusterOutlook::of(cluster);
+    let may_lead = |node: &NodeView| cluster.place_in(node.id, node) != Place::Learner;
+
+    // The learner may think that isolating the only copy loses it.
+    if let [holder] = *holders
+        && cluster.node(holder).is_some_and(may_lead)
+        && lacking
+            .iter()
+            .all(|node| outlook.faults().is_cut(holder, node.id))
+    {
+        return Some(format!(
+            "A cut erases nothing, and {holder} can pass it on later."
+        ));
+    }
+
+    let possible_leaders = node_ids(lacking.iter().copied().filter(|node| may_lead(node)));
+    if possible_leaders.is_empty() {
+        return None;
+    }
+
+    let can_any_win = lacking.iter().any(|node| !outlook.is_too_old(node));
+    Some(if can_any_win {
+        join_with_verb(
+            &possible_leaders,
+            "lacks it, but does not lead.",
+            "lack it, but do not lead.",
+        )
     } else {
-        (
+        join_with_verb(
+            &possible_leaders,
             "lacks it, but can't win: the other logs are more up-to-date.",
             "lack it, but can't win: the other logs are more up-to-date.",
         )
-    };
-    (!lacking.is_empty()).then(|| with_verb(&lacking, one, several))
+    })
 }
 
-/// Says why nothing has kept a write from the followers that got it last. The report tells the last move.
-fn last_copy(write: &CourseLogEntry, LevelTurn { journal, seen, .. }: &LevelTurn) -> Option<String> {
-    let (number, leader, followers) = journal.all().rev().find_map(|(number, event)| match event {
+/// Says when followers last got a write, and why nothing prevented that. Returns e.g.
+/// `S1 sent it to S2 in move 2, because only S3 was cut off.`
+fn explain_last_replication(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
+    let LevelTurn { journal, cluster, .. } = turn;
+    let mut newest_first = journal.events_with_move_numbers().rev();
+    let (move_number, leader, followers) = newest_first.find_map(|(move_number, event)| match event {
         TurnEvent::Copied {
             leader,
             followers,
             entries,
             ..
-        } if entries.contains(write) => Some((number, leader, followers)),
+        } if entries.contains(write) => Some((move_number, leader, followers)),
         _ => None,
     })?;
-    let missed = journal.all().find_map(|(own, event)| match event {
-        TurnEvent::Missed { entry, servers } if own == number && entry == write => Some(&servers[..]),
-        _ => None,
-    });
 
-    let cause = match missed {
-        Some([(id, UnreachableReason::Cut)]) => format!(", because only {id} was cut off"),
-        Some([(id, UnreachableReason::Down)]) => format!(", because only {id} was down"),
-        None if followers.len() + 1 == seen.nodes.len() && !seen.cut.is_empty() => {
-            ", before the cut".to_owned()
-        }
+    // The report already describes the last move.
+    if move_number == journal.move_count() {
+        return None;
+    }
+
+    let unreached_servers = journal
+        .events_with_move_numbers()
+        .find_map(|(number, event)| match event {
+            TurnEvent::Missed { entry, servers } if number == move_number && entry == write => {
+                Some(&servers[..])
+            }
+            _ => None,
+        });
+    let has_reached_all = followers.len() + 1 == cluster.nodes.len();
+    let cause = match unreached_servers {
+        Some([(server, UnreachableReason::Cut)]) => format!(", because only {server} was cut off"),
+        Some([(server, UnreachableReason::Down)]) => format!(", because only {server} was down"),
+        None if has_reached_all && !cluster.cut.is_empty() => ", before the cut".to_owned(),
         _ => String::new(),
     };
-    (number < journal.moves())
-        .then(|| format!("{leader} sent it to {} in move {number}{cause}.", list(followers)))
+
+    Some(format!(
+        "{leader} sent it to {} in move {move_number}{cause}.",
+        join_with_and(followers)
+    ))
 }
 
-/// Returns the move in which a write has got its answer.
-fn confirmed_in(write: &CourseLogEntry, journal: &LevelEventJournal) -> Option<usize> {
-    let is_answer = |(_, event): &(usize, &TurnEvent)| matches!(event, TurnEvent::Confirmed { entry, .. } if entry == write);
-    journal.all().find(is_answer).map(|(number, _)| number)
+/// Returns the number of the move in which a write got its answer.
+fn find_confirming_move(write: &CourseLogEntry, journal: &LevelEventJournal) -> Option<usize> {
+    journal
+        .events_with_move_numbers()
+        .find_map(|(move_number, event)| match event {
+            TurnEvent::Confirmed { entry, .. } if entry == write => Some(move_number),
+            _ => None,
+        })
 }
 
-/// Says why a message that was stuck at the start has not deleted a write.
-fn stuck_message(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
-    if Tool::Deliver.obstacle(NodeId::new(1), &turn.seen).is_none() {
+/// Says why a message that was stuck at the start has not deleted a write, e.g.
+/// `The stuck message arrived too early, in move 1.`
+fn explain_harmless_stuck_message(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
+    if has_stuck_message(&turn.cluster) {
         return Some("The old message is still stuck.".to_owned());
     }
 
-    let confirmed = confirmed_in(write, &turn.journal)?;
-    turn.journal.all().find_map(|(number, event)| match event {
-        TurnEvent::Unstuck { loss: Some(_), .. } => {
-            Some(format!("The stuck message was lost in move {number}."))
-        }
-        TurnEvent::Unstuck { .. } if number < confirmed => {
-            Some(format!("The stuck message arrived too early, in move {number}."))
-        }
-        TurnEvent::Unstuck { .. } if number == confirmed => {
-            Some("The stuck message came too early: it found no later entry to delete.".to_owned())
-        }
-        _ => None,
-    })
+    let confirming_move = find_confirming_move(write, &turn.journal)?;
+    turn.journal
+        .events_with_move_numbers()
+        .find_map(|(move_number, event)| match event {
+            TurnEvent::Unstuck { loss: Some(_), .. } => {
+                Some(format!("The stuck message was lost in move {move_number}."))
+            }
+            TurnEvent::Unstuck { .. } if move_number < confirming_move => Some(format!(
+                "The stuck message arrived too early, in move {move_number}."
+            )),
+            TurnEvent::Unstuck { .. } if move_number == confirming_move => {
+                Some("The stuck message came too early: it found no later entry to delete.".to_owned())
+            }
+            _ => None,
+        })
 }
 
-/// Says why a follower has a write although the learner has acted against that. The report tells the last move.
-fn origin(server: NodeId, write: &CourseLogEntry, journal: &LevelEventJournal) -> Option<String> {
-    let confirmed = confirmed_in(write, journal)?;
-    let (number, text) = journal.all().rev().find_map(|(number, event)| {
-        let text = match event {
+/// Says why a server has a write although the learner has acted against that, e.g.
+/// `S1 sent it to S2 again in move 3.`
+fn explain_why_server_has_write(
+    server: NodeId,
+    write: &CourseLogEntry,
+    journal: &LevelEventJournal,
+) -> Option<String> {
+    let confirming_move = find_confirming_move(write, journal)?;
+
+    for (move_number, event) in journal.events_with_move_numbers().rev() {
+        let explanation = match event {
             TurnEvent::Copied {
                 leader,
                 followers,
                 entries,
-                how,
-            } if followers.contains(&server) && entries.contains(write) => match how {
-                EntryArrivalKind::Again => format!("{leader} sent it to {server} again in move {number}."),
-                _ if number > confirmed => {
-                    format!("{leader} sent it to {} in move {number}.", list(followers))
+                arrival,
+            } if followers.contains(&server) && entries.contains(write) => {
+                if *arrival == EntryArrivalKind::Resent {
+                    format!("{leader} sent it to {server} again in move {move_number}.")
+                } else if move_number > confirming_move {
+                    format!(
+                        "{leader} sent it to {} in move {move_number}.",
+                        join_with_and(followers)
+                    )
+                } else {
+                    continue;
                 }
-                EntryArrivalKind::Ordinary | EntryArrivalKind::AfterStop => return None,
-            },
+            }
             TurnEvent::Stopped {
-                server: own,
+                server: stopped_server,
                 data,
-                effect,
-            } if *own == server && data.entries().contains(write) => match effect {
+                outcome,
+            } if *stopped_server == server && data.entries().contains(write) => match outcome {
                 UnsavedDataOutcome::SavedInTime => {
-                    format!("{server} had saved it before its power failed in move {number}.")
+                    format!("{server} had saved it before its power failed in move {move_number}.")
                 }
                 UnsavedDataOutcome::SavedAfterCrash => {
-                    format!("The crash in move {number} did not stop {server}'s disk.")
+                    format!("The crash in move {move_number} did not stop {server}'s disk.")
                 }
-                UnsavedDataOutcome::Erased => return None,
+                UnsavedDataOutcome::Erased => continue,
             },
-            _ => return None,
+            _ => continue,
         };
-        Some((number, text))
-    })?;
-    (number < journal.moves()).then_some(text)
+
+        // The report already describes the last move.
+        if move_number == journal.move_count() {
+            return None;
+        }
+        return Some(explanation);
+    }
+    None
 }
 
-fn single_leader(turn: &LevelTurn) -> String {
-    let mut wins = turn
-        .journal
-        .elections()
-        .rev()
-        .map(|(_, own)| own)
-        .filter(|own| own.is_won);
-    let Some(last) = wins.next() else {
+/// Returns e.g. `only S1 has won term 2. S3 has not reached it yet.`
+fn explain_no_second_leader(turn: &LevelTurn) -> String {
+    let mut newest_wins_first = turn.journal.elections().rev().filter(|election| election.is_won);
+    let Some(last_win) = newest_wins_first.next() else {
         return "no server has won an election.".to_owned();
     };
-    let (winner, term) = (last.candidate, last.term);
-    if let Some(other) = wins.next() {
+    let winner = last_win.candidate;
+    let term = last_win.term;
+
+    if let Some(earlier_win) = newest_wins_first.next() {
         return format!(
             "{} won term {}, and {winner} term {term}. Each election begins a term above the candidate's own.",
-            other.candidate, other.term
+            earlier_win.candidate, earlier_win.term
         );
     }
 
-    let rivals = kept_vote(winner, &turn.journal).unwrap_or_else(|| {
-        let behind = ids(turn.seen.nodes.iter().filter(|node| node.term < term));
-        let mut elections = turn.journal.elections().map(|(_, own)| own);
-        match elections.rfind(|own| own.term == term && !own.is_won) {
-            Some(failed) => format!(
-                "{} has lost it, and its next election is for a higher term.",
-                failed.candidate
-            ),
-            None if behind.is_empty() => {
-                "All servers have reached it, so no election is for that term again.".to_owned()
-            }
-            None => format!("{} reached it yet.", with_verb(&behind, "has not", "have not")),
-        }
-    });
-    format!("only {winner} has won term {term}. {rivals}")
+    let cause =
+        explain_surviving_vote(winner, &turn.journal).unwrap_or_else(|| explain_no_rival_in_term(term, turn));
+    format!("only {winner} has won term {term}. {cause}")
 }
 
-/// Says why a server still knows its vote for the winner, although it has stopped since.
-fn kept_vote(winner: NodeId, journal: &LevelEventJournal) -> Option<String> {
-    let (number, server, effect) = journal.all().rev().find_map(|(number, event)| match event {
-        TurnEvent::Stopped { server, data, effect } if *data == MessageOrDiskPayload::Vote(winner) => {
-            Some((number, server, effect))
-        }
+/// Says whether another server can still campaign for a term, e.g. `S3 has not reached it yet.`
+fn explain_no_rival_in_term(term: Term, turn: &LevelTurn) -> String {
+    let lost_election = turn
+        .journal
+        .elections()
+        .rfind(|election| election.term == term && !election.is_won);
+    if let Some(election) = lost_election {
+        return format!(
+            "{} has lost it, and its next election is for a higher term.",
+            election.candidate
+        );
+    }
+
+    let servers_behind = node_ids(turn.cluster.nodes.iter().filter(|node| node.term < term));
+    if servers_behind.is_empty() {
+        return "All servers have reached it, so no election is for that term again.".to_owned();
+    }
+    format!(
+        "{} reached it yet.",
+        join_with_verb(&servers_behind, "has not", "have not")
+    )
+}
+
+/// Says why a server still knows its vote for `winner` although it has stopped since, e.g.
+/// `The crash in move 2 did not keep S3 from saving its vote.`
+fn explain_surviving_vote(winner: NodeId, journal: &LevelEventJournal) -> Option<String> {
+    let mut newest_first = journal.events_with_move_numbers().rev();
+    let (move_number, voter, outcome) = newest_first.find_map(|(move_number, event)| match event {
+        TurnEvent::Stopped {
+            server,
+            data,
+            outcome,
+        } if *data == MessageOrDiskPayload::Vote(winner) => Some((move_number, server, outcome)),
         _ => None,
     })?;
-    match effect {
-        _ if number == journal.moves() => None,
+
+    // The report already describes the last move.
+    if move_number == journal.move_count() {
+        return None;
+    }
+
+    match outcome {
         UnsavedDataOutcome::SavedInTime => Some(format!(
-            "{server} had saved its vote before its power failed in move {number}."
+            "{voter} had saved its vote before its power failed in move {move_number}."
         )),
         UnsavedDataOutcome::SavedAfterCrash => Some(format!(
-            "The crash in move {number} did not keep {server} from saving its vote."
+            "The crash in move {move_number} did not keep {voter} from saving its vote."
         )),
         UnsavedDataOutcome::Erased => None,
     }
 }
 
-fn complete_leader(turn: &LevelTurn) -> SentenceWithLogMarks {
-    let seen = &turn.seen;
-    // A server that lacks only later entries has just been away, and is no threat.
-    let oldest = harm::committed_entries(seen).into_iter().find_map(|entry| {
-        let first = seen.nodes.iter().find(|node| !entry.is_in(node))?;
-        Some((entry, first))
+/// Names the servers whose win would do harm, e.g.
+/// `S3 lacks the committed entry x=2, but has not won.` Another sentence says why none has won.
+fn explain_no_incomplete_leader(turn: &LevelTurn) -> SentenceWithLogMarks {
+    let cluster = &turn.cluster;
+
+    // Choose the oldest committed entry that a server lacks. A server that lacks only later entries
+    // has just been away, and is no threat.
+    let oldest_gap = harm::committed_entries(cluster).into_iter().find_map(|entry| {
+        let first_lacking = cluster.nodes.iter().find(|node| !entry.is_in_log_of(node))?;
+        Some((entry, first_lacking))
     });
-    let Some((missing, first)) = oldest else {
+    let Some((missing_entry, first_lacking)) = oldest_gap else {
         return SentenceWithLogMarks::new("every server has all committed entries.");
     };
 
-    let lacking = ids(seen.nodes.iter().filter(|node| !missing.is_in(node)));
-    let (lack, have) = if lacking.len() == 1 {
-        ("lacks", "has")
-    } else {
-        ("lack", "have")
-    };
-    let threat = format!(
-        "{} {lack} the committed entry {missing}, but {have} not won.",
-        list(&lacking)
+    let lacking = node_ids(
+        cluster
+            .nodes
+            .iter()
+            .filter(|node| !missing_entry.is_in_log_of(node)),
     );
-    let text = if let Some(won) = turn.journal.latest_win() {
-        format!(
+    let servers_lack = join_with_verb(&lacking, "lacks", "lack");
+    let have = if lacking.len() == 1 { "has" } else { "have" };
+    let threat = format!("{servers_lack} the committed entry {missing_entry}, but {have} not won.");
+
+    let text = match turn.journal.last_move_win() {
+        Some(win) => format!(
             "{}'s win does no harm, as it has every committed entry. {threat}",
-            won.candidate
-        )
-    } else {
-        // In such a level, the timers are far longer than any turn.
-        let waits = first.is_up() && seen.settings.election_timeout.min() > Duration::from_secs(10);
-        let is_untried = waits && turn.journal.elections().next().is_none();
-        let timer = if is_untried {
-            ", and only “Timer” starts an election"
-        } else {
-            ""
-        };
-        let voters = list(&first.log.configuration().voters);
-        format!(
-            "{threat} {} still thinks that the voters are {voters}{timer}.",
-            first.id
-        )
+            win.candidate
+        ),
+        None => format!("{threat} {}", describe_outdated_voters(first_lacking, turn)),
     };
-    SentenceWithLogMarks::new(text).marking(&lacking, from_ref(&missing))
+    SentenceWithLogMarks::new(text).with_log_marks(&lacking, from_ref(&missing_entry))
 }
 
-fn same_entries(turn: &LevelTurn) -> SentenceWithLogMarks {
-    let seen = &turn.seen;
-    let differences = harm::differences(seen);
-    let unmarked = |(node, entry): &(&NodeView, CourseLogEntry)| node.commit < entry.position.index;
-    let nearest = differences
-        .iter()
-        .min_by_key(|pair| pair.iter().filter(|own| unmarked(own)).count());
+/// Returns e.g. `S1 still thinks that the voters are S1, S2 and S3.`
+fn describe_outdated_voters(node: &NodeView, turn: &LevelTurn) -> String {
+    let has_long_timeouts = turn.cluster.settings.election_timeout.min() > LONG_ELECTION_TIMEOUT;
+    let has_had_election = turn.journal.elections().next().is_some();
+    let timer_advice = if node.is_up() && has_long_timeouts && !has_had_election {
+        ", and only “Timer” starts an election"
+    } else {
+        ""
+    };
 
-    let Some(pair @ [(one, own), (other, theirs)]) = nearest else {
-        let deleted = turn.journal.all().rev().find_map(|(number, event)| match event {
-            TurnEvent::Deleted { leader, entries, .. } => Some((number, leader, entries.first()?)),
-            _ => None,
-        });
-        return SentenceWithLogMarks::new(match deleted {
-            Some((number, leader, entry)) => format!(
-                "{leader}'s message in move {number} included index {}, so it overwrote {entry}. \
+    let voters = join_with_and(&node.log.configuration().voters);
+    format!(
+        "{} still thinks that the voters are {voters}{timer_advice}.",
+        node.id
+    )
+}
+
+/// Returns e.g. `S1 and S2 differ at index 2, but S2 has not marked x=2 as committed.`
+fn explain_no_conflicting_commits(turn: &LevelTurn) -> SentenceWithLogMarks {
+    let is_uncommitted = |(node, entry): &(&NodeView, CourseLogEntry)| node.commit < entry.position.index;
+
+    // Talk about the conflict that needs the fewest further commits.
+    let conflicts = harm::find_log_conflicts(&turn.cluster);
+    let nearest_conflict = conflicts
+        .iter()
+        .min_by_key(|conflict| conflict.iter().filter(|side| is_uncommitted(side)).count());
+    let Some(conflict) = nearest_conflict else {
+        return SentenceWithLogMarks::new(explain_no_log_conflict(&turn.journal));
+    };
+
+    let [(node, entry), (other_node, other_entry)] = conflict;
+    let (lagging_node, uncommitted_entry) = conflict
+        .iter()
+        .find(|side| is_uncommitted(side))
+        .unwrap_or(&conflict[0]);
+    let text = format!(
+        "{} and {} differ at index {}, but {} has not marked {uncommitted_entry} as committed.",
+        node.id, other_node.id, entry.position.index, lagging_node.id
+    );
+    SentenceWithLogMarks::new(text).with_log_marks(&[node.id, other_node.id], from_ref(other_entry))
+}
+
+/// Names the last message that overwrote a conflicting entry. If there was none, returns
+/// `the logs have no conflicting entries.`
+fn explain_no_log_conflict(journal: &LevelEventJournal) -> String {
+    for (move_number, event) in journal.events_with_move_numbers().rev() {
+        if let TurnEvent::Deleted { leader, entries, .. } = event
+            && let Some(entry) = entries.first()
+        {
+            return format!(
+                "{leader}'s message in move {move_number} included index {}, so it overwrote {entry}. \
                  The missing check is only about the entry before those that are sent.",
                 entry.position.index
-            ),
-            None => "the logs have no conflicting entries.".to_owned(),
-        });
-    };
-
-    let (node, entry) = pair.iter().find(|own| unmarked(own)).unwrap_or(&pair[0]);
-    let index = own.position.index;
-    let text = format!(
-        "{} and {} differ at index {index}, but {} has not marked {entry} as committed.",
-        one.id, other.id, node.id
-    );
-    SentenceWithLogMarks::new(text).marking(&[one.id, other.id], from_ref(theirs))
+            );
+        }
+    }
+    "the logs have no conflicting entries.".to_owned()
 }
 
-fn fresh_read(turn: &LevelTurn) -> SentenceWithLogMarks {
+/// Returns e.g. `only S2 leads, and it has x=2. S1 stepped down in move 3.`
+fn explain_no_stale_read(turn: &LevelTurn) -> SentenceWithLogMarks {
     let Some(write) = harm::confirmed_entries(&turn.journal).next_back() else {
-        return nothing_confirmed(turn);
+        return explain_no_confirmed_write(turn);
     };
-    let leaders = turn.seen.leaders();
-    if let Some(old) = leaders.iter().find(|leader| !write.is_in(leader)) {
+
+    let leaders = turn.cluster.leaders();
+    if let Some(stale_leader) = leaders.iter().find(|leader| !write.is_in_log_of(leader)) {
         let text = format!(
             "{} leads without {write}, but no read has asked it since that “ok”.",
-            old.id
+            stale_leader.id
         );
-        return SentenceWithLogMarks::new(text).marking(&[old.id], from_ref(write));
+        return SentenceWithLogMarks::new(text).with_log_marks(&[stale_leader.id], from_ref(write));
     }
 
-    let deposed = turn.journal.all().rev().find_map(|(number, event)| match event {
-        TurnEvent::GaveWay { leader, .. } => Some(format!(" {leader} stepped down in move {number}.")),
-        _ => None,
-    });
-    let leaders = ids(leaders);
-    let text = match &leaders[..] {
+    let leader_ids = node_ids(leaders);
+    let mut text = match &leader_ids[..] {
         [] => "no server leads, so none answers a read.".to_owned(),
-        [only] => format!("only {only} leads, and it has {write}."),
+        [leader] => format!("only {leader} leads, and it has {write}."),
         _ => format!("each leader has {write}."),
     };
-    SentenceWithLogMarks::new(text + &deposed.unwrap_or_default()).marking(&leaders, from_ref(write))
+
+    let mut newest_first = turn.journal.events_with_move_numbers().rev();
+    let last_step_down = newest_first.find_map(|(move_number, event)| match event {
+        TurnEvent::SteppedDown { leader, .. } => {
+            Some(format!(" {leader} stepped down in move {move_number}."))
+        }
+        _ => None,
+    });
+    if let Some(sentence) = last_step_down {
+        text.push_str(&sentence);
+    }
+    SentenceWithLogMarks::new(text).with_log_marks(&leader_ids, from_ref(write))
 }
 
-fn single_write(turn: &LevelTurn) -> SentenceWithLogMarks {
-    let Some(write) = last_write(turn) else {
+/// Returns e.g. `the write #1 x+b has no answer, and is in S1's log only once.`
+fn explain_no_write_applied_twice(turn: &LevelTurn) -> SentenceWithLogMarks {
+    let Some(write) = find_last_write(turn) else {
         return SentenceWithLogMarks::new("you have not written anything.");
     };
-    let name = request::sent(write).replace(" again", "");
-    let copies = |node: &NodeView| -> Vec<CourseLogEntry> {
-        CourseLogEntry::all_of(node)
+
+    // The write and its entries have the same name.
+    let name = match write.serial {
+        Some(serial) => format!("{serial} {}", write.words),
+        None => write.words.clone(),
+    };
+    let copies_in = |node: &NodeView| -> Vec<CourseLogEntry> {
+        CourseLogEntry::iter_log(node)
             .filter(|entry| entry.to_string() == name)
             .collect()
     };
-    let seen = &turn.seen;
 
-    if let Some(node) = seen.nodes.iter().find(|node| copies(node).len() > 1) {
+    if let Some(node) = turn.cluster.nodes.iter().find(|node| copies_in(node).len() > 1) {
         let text = format!(
             "{}'s log has {name} more than once, but only committed entries count.",
             node.id
         );
-        return SentenceWithLogMarks::new(text).marking(&[node.id], &copies(node));
-    }
-    if matches!(write.end, BarEnd::Answered { .. }) {
-        let is_retry = turn
-            .requests
-            .iter()
-            .filter(|bar| bar.serial == write.serial)
-            .count()
-            > 1
-            || write.tries.len() > 1;
-        let once = if is_retry {
-            " Its first try had not reached this leader."
-        } else {
-            ""
-        };
-        return SentenceWithLogMarks::new(format!(
-            "{name} has its answer, so the client never sends it again.{once}"
-        ));
+        return SentenceWithLogMarks::new(text).with_log_marks(&[node.id], &copies_in(node));
     }
 
-    // The learner may have meant this write as a retry.
-    let answered = turn.journal.all().rev().find_map(|(number, event)| match event {
-        TurnEvent::Confirmed { entry, .. } if number + 1 == turn.journal.moves() => Some((number, entry)),
-        _ => None,
-    });
-    if let Some((number, entry)) = answered.filter(|_| turn.made.is_some_and(|made| made.tool == Tool::Write))
+    if matches!(write.end, BarEnd::Answered { .. }) {
+        let mut text = format!("{name} has its answer, so the client never sends it again.");
+        if was_retried(write, &turn.requests) {
+            text.push_str(" Its first try had not reached this leader.");
+        }
+        return SentenceWithLogMarks::new(text);
+    }
+
+    // The learner may have meant this write as a retry of one that already had its answer.
+    let has_just_written = turn
+        .played_move
+        .is_some_and(|last_move| last_move.tool == Tool::Write);
+    if has_just_written && let Some((move_number, entry)) = find_confirmation_in_previous_move(&turn.journal)
     {
         return SentenceWithLogMarks::new(format!(
-            "{entry} got its answer in move {number}, so {name} is a new write."
+            "{entry} got its answer in move {move_number}, so {name} is a new write."
         ));
     }
 
-    match seen.current_leader().map(|leader| (leader.id, copies(leader))) {
-        Some((id, own)) if own.is_empty() => SentenceWithLogMarks::new(format!(
-            "{name} has no answer, but the leader {id} lacks it. Sent again, it would count once."
-        )),
-        Some((id, own)) => SentenceWithLogMarks::new(format!(
-            "the write {name} has no answer, and is in {id}'s log only once."
-        ))
-        .marking(&[id], &own),
-        None => SentenceWithLogMarks::new(format!("{name} has no answer, but no leader can take it again.")),
+    let Some(leader) = turn.cluster.current_leader() else {
+        return SentenceWithLogMarks::new(format!("{name} has no answer, but no leader can take it again."));
+    };
+    let leader_copies = copies_in(leader);
+    if leader_copies.is_empty() {
+        return SentenceWithLogMarks::new(format!(
+            "{name} has no answer, but the leader {} lacks it. Sent again, it would count once.",
+            leader.id
+        ));
     }
+
+    let text = format!(
+        "the write {name} has no answer, and is in {}'s log only once.",
+        leader.id
+    );
+    SentenceWithLogMarks::new(text).with_log_marks(&[leader.id], &leader_copies)
 }
 
-fn no_tie(turn: &LevelTurn) -> String {
-    let seen = &turn.seen;
-    let Some(group) = connected_majority(seen) else {
+/// True if the client has sent a write more than once, as one request or as several.
+fn was_retried(write: &ClientBar, requests: &[ClientBar]) -> bool {
+    let with_same_serial = requests.iter().filter(|request| request.serial == write.serial);
+    with_same_serial.count() > 1 || write.tries.len() > 1
+}
+
+/// Returns the number of the move before the last one, and the last write that was answered in it.
+fn find_confirmation_in_previous_move(journal: &LevelEventJournal) -> Option<(usize, &CourseLogEntry)> {
+    let mut newest_first = journal.events_with_move_numbers().rev();
+    newest_first.find_map(|(move_number, event)| match event {
+        TurnEvent::Confirmed { entry, .. } if move_number + 1 == journal.move_count() => {
+            Some((move_number, entry))
+        }
+        _ => None,
+    })
+}
+
+/// Returns e.g. `the timers of S2 and S3 do not run out together.`
+fn explain_no_split_vote(turn: &LevelTurn) -> String {
+    let cluster = &turn.cluster;
+    let Some(majority) = find_connected_majority(cluster) else {
         return "a tie needs a majority of servers that are up and connected.".to_owned();
     };
-    let leads = |node: &&&NodeView| seen.leaders().iter().any(|leader| leader.id == node.id);
-    let Some(leader) = group.iter().find(leads).map(|node| node.id) else {
-        return format!("the timers of {} do not run out together.", list(ids(group)));
+
+    let members = node_ids(majority);
+    let Some(&leader) = members.iter().find(|server| is_leader(**server, cluster)) else {
+        return format!(
+            "the timers of {} do not run out together.",
+            join_with_and(members)
+        );
     };
 
-    if let Some(won) = turn.journal.latest_win().filter(|won| won.candidate == leader) {
+    if let Some(win) = turn.journal.last_move_win()
+        && win.candidate == leader
+    {
         return format!(
             "{} So {leader} asked for votes first, and there was no tie.",
-            head_start(won, turn)
+            explain_head_start(win, turn)
         );
     }
-    let bystander = match turn.made {
+
+    // The learner may have removed a follower instead of the leader.
+    let wrong_target_remark = match turn.played_move {
         Some(LevelMove {
             tool: Tool::Crash | Tool::CutOff,
-            id,
-        }) => format!("{id} was not the leader. "),
+            server,
+        }) => format!("{server} was not the leader. "),
         _ => String::new(),
     };
-    format!("{bystander}{leader} leads, and its heartbeats keep the other timers from running out.")
+    format!("{wrong_target_remark}{leader} leads, and its heartbeats keep the other timers from running out.")
 }
 
-/// Says why timers of the same length have not run out together, before an election of the last move.
-fn head_start(won: &ElectionAttempt, turn: &LevelTurn) -> String {
-    let mut servers = won.supporters();
-    servers.push(won.candidate);
-    servers.sort();
+/// Says why the winner of an election in the last move timed out first, although all timers have
+/// the same length. Returns e.g. `your move made only the timer of S2 run out.`
+fn explain_head_start(win: &ElectionAttempt, turn: &LevelTurn) -> String {
+    let mut voters = win.supporters();
+    voters.push(win.candidate);
+    voters.sort();
 
-    match turn.made.filter(|made| servers.contains(&made.id)) {
+    match turn.played_move {
         Some(LevelMove {
             tool: Tool::Timer,
-            id,
-        }) if id == won.candidate => {
-            format!("your move made only the timer of {id} run out.")
+            server,
+        }) if server == win.candidate => {
+            format!("your move made only the timer of {server} run out.")
         }
         Some(LevelMove {
             tool: Tool::Restart,
-            id,
-        }) => {
-            servers.retain(|other| *other != id);
+            server,
+        }) if voters.contains(&server) => {
+            voters.retain(|voter| *voter != server);
             format!(
-                "the timer of {id} started at its restart in move {}, not together with that of {}.",
-                turn.journal.moves(),
-                list(servers)
+                "the timer of {server} started at its restart in move {}, not together with that of {}.",
+                turn.journal.move_count(),
+                join_with_and(voters)
             )
         }
-        _ => format!("the timers of {} had started at different times.", list(servers)),
+        _ => format!(
+            "the timers of {} had started at different times.",
+            join_with_and(voters)
+        ),
     }
 }
 
-fn no_stall(turn: &LevelTurn) -> String {
-    let seen = &turn.seen;
-    let Some(group) = connected_majority(seen) else {
+/// Returns e.g. `S1 and S2 are a majority in term 1, so writes get “ok”.`
+fn explain_no_stalled_write(turn: &LevelTurn) -> String {
+    let cluster = &turn.cluster;
+    let Some(majority) = find_connected_majority(cluster) else {
         return "no majority runs and is connected, so even correct servers must wait.".to_owned();
     };
-    let names = list(ids(group.clone()));
-    let Some(leader) = group
-        .iter()
-        .find(|node| seen.leaders().iter().any(|own| own.id == node.id))
-    else {
-        let stalled = harm::failed_election(seen, &turn.journal).unwrap_or_default();
-        return if let Some(candidate) = stalled.iter().find(|node| harm::is_candidate(node)) {
-            format!(
+    let names = join_with_and(majority.iter().map(|node| node.id));
+
+    let Some(leader) = majority.iter().find(|node| is_leader(node.id, cluster)) else {
+        let stalled_servers =
+            harm::find_majority_with_failed_election(cluster, &turn.journal).unwrap_or_default();
+        return match stalled_servers.iter().find(|node| harm::is_candidate(node)) {
+            Some(candidate) => format!(
                 "{names} can't elect a leader, but no write has failed. Try one at {}.",
                 candidate.id
-            )
-        } else {
-            format!("{names} are a majority, but no election among them has failed.")
+            ),
+            None => format!("{names} are a majority, but no election among them has failed."),
         };
     };
 
-    let loyal: Vec<&NodeView> = group
-        .iter()
-        .copied()
-        .filter(|node| node.term <= leader.term)
-        .collect();
-    if is_majority(&loyal, seen) {
+    // A server in a higher term rejects the leader's entries.
+    let mut accepting_servers = majority.clone();
+    accepting_servers.retain(|node| node.term <= leader.term);
+
+    if is_majority(&accepting_servers, cluster) {
         format!(
             "{} are a majority in term {}, so writes get “ok”.",
-            list(ids(loyal)),
+            join_with_and(node_ids(accepting_servers)),
             leader.term
         )
     } else {
@@ -551,38 +718,34 @@ fn no_stall(turn: &LevelTurn) -> String {
     }
 }
 
-fn no_full_disk(turn: &LevelTurn) -> String {
-    let seen = &turn.seen;
-    let Some(full) = seen.nodes.iter().find(|node| harm::has_full_disk(node)) else {
-        let smallest = seen.nodes.iter().find(|node| node.disk.room.is_some());
-        let idle = smallest.map(|node| {
-            format!(
+/// Returns e.g. `S3's disk is full, but S1 and S2 are a majority without it.`
+fn explain_no_write_blocked_by_disk(turn: &LevelTurn) -> String {
+    let cluster = &turn.cluster;
+    let Some(full_node) = cluster.nodes.iter().find(|node| harm::has_full_disk(node)) else {
+        let node_with_small_disk = cluster.nodes.iter().find(|node| node.disk.room.is_some());
+        let advice = match node_with_small_disk {
+            Some(node) => format!(
                 " {} fills its disk only while a leader sends it the log.",
                 node.id
-            )
-        });
-        return format!("no full disk has stopped a server.{}", idle.unwrap_or_default());
+            ),
+            None => String::new(),
+        };
+        return format!("no full disk has stopped a server.{advice}");
+    };
+    let full_server = full_node.id;
+
+    let Some(leader) = cluster.current_leader().map(|node| node.id) else {
+        return format!("{full_server}'s disk is full, but no server leads, so no write can wait.");
     };
 
-    let full = full.id;
-    let Some(leader) = seen.current_leader() else {
-        return format!("{full}'s disk is full, but no server leads, so no write can wait.");
-    };
-    let group = ClusterOutlook::of(seen).group(leader.id);
-    if is_majority(&group, seen) {
-        format!(
-            "{full}'s disk is full, but {} are a majority without it.",
-            list(ids(group))
-        )
-    } else if ClusterOutlook::of(seen).faults().is_cut(leader.id, full) {
-        format!(
-            "{full}'s disk is full, but a cut keeps {} from {full} anyway.",
-            leader.id
-        )
+    let outlook = ClusterOutlook::of(cluster);
+    let reachable = outlook.group(leader);
+    if is_majority(&reachable, cluster) {
+        let names = join_with_and(node_ids(reachable));
+        format!("{full_server}'s disk is full, but {names} are a majority without it.")
+    } else if outlook.faults().is_cut(leader, full_server) {
+        format!("{full_server}'s disk is full, but a cut keeps {leader} from {full_server} anyway.")
     } else {
-        format!(
-            "{} needs {full}, whose disk is full, but no write waits.",
-            leader.id
-        )
+        format!("{leader} needs {full_server}, whose disk is full, but no write waits.")
     }
 }

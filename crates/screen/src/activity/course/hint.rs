@@ -1,8 +1,9 @@
 //! Searches for a win from the learner's position.
 //!
-//! All sequences of four moves would take too long. So the search first tries the tools of the level's solution
-//! in their order, at any servers and from any place in it. Then it allows more and more other moves. Its limits
-//! count turns, so a position has the same hint on each machine.
+//! Trying all sequences of four moves would take too long. So the search first tries the tools of
+//! the level's solution in their order, on any servers and starting anywhere in the solution. Then
+//! it allows more and more other moves. Its budgets count turns, not time, so a position gets the
+//! same hint on every machine.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
@@ -12,33 +13,35 @@ use std::rc::Rc;
 use raft_simulator::playground::{Checkpoint, ClusterView, NodeView, RoleView};
 
 use super::game::{LevelMove, LevelSetup, LevelSimulation, LevelTurn, MOVES_MAX};
-use super::harm::connected_majority;
+use super::harm::find_connected_majority;
 use super::{reason, report};
 use crate::state::course::Tool;
 
-/// The number of turns to try from the learner's position.
-const TURNS: usize = 1500;
-/// The number of turns for each of the positions before it, latest first. The last number is for all others.
-const EARLIER: [usize; 5] = [400, 400, 200, 200, 40];
-/// The cost of another move before the tools of the solution.
-const OTHER_MOVE: usize = 1;
-/// The cost of another move between them.
-const DETOUR: usize = 3;
+/// The number of turns to simulate from the learner's position, from the one before it, and so on.
+const TURN_BUDGETS: [usize; 5] = [1500, 400, 400, 200, 200];
+/// The number of turns to simulate from each position that is older still.
+const OLD_POSITION_TURN_BUDGET: usize = 40;
+/// The cost of an extra move before the first tool of the solution.
+const EXTRA_MOVE_COST: usize = 1;
+/// The cost of an extra move between two tools of the solution.
+const DETOUR_COST: usize = 3;
+/// The cost of starting on the solution's tools before the cluster is repaired.
+const UNLIKELY_START_COST: usize = 1;
 
 /// The advice for a position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MoveHint {
     Make(LevelMove),
-    /// Take this number of moves back.
+    /// Undo this number of moves.
     Undo(usize),
 }
 
-/// An answer to a request for a hint.
+/// A reply to a request for a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum HintReply {
     /// The idea of the level, without a move.
     Idea,
-    /// The next step, and its words with the reason.
+    /// The next step, and the text that names and explains it.
     Step(MoveHint, String),
 }
 
@@ -49,248 +52,380 @@ struct HintSearchPosition {
     checkpoint: Checkpoint,
 }
 
-/// A move that the search has not made yet.
+/// A move that the search has not tried yet.
 struct QueuedSearchMove {
     from: Rc<HintSearchPosition>,
-    made: LevelMove,
-    /// The place of the next tool in the solution. `None` before the first one.
-    place: Option<usize>,
+    level_move: LevelMove,
+    /// Index in the solution of the tool to use after this move. `None` until the search has used
+    /// a tool of the solution.
+    solution_index: Option<usize>,
 }
 
+/// A cheapest-first search. The tools of the solution cost nothing, and neither do repairs before
+/// them.
 struct HintSearch<'s> {
     setup: &'s LevelSetup,
     /// The cluster before the first move of the level.
-    start: &'s ClusterView,
-    /// The number of moves before the search.
-    begun: usize,
-    /// The outlines of the positions so far, each with its place in the solution.
-    known: BTreeSet<(Option<usize>, String)>,
-    /// The cheapest ones come first. The tools of the solution cost nothing, and neither do repairs before them.
-    open: BTreeMap<usize, VecDeque<QueuedSearchMove>>,
+    initial_cluster: &'s ClusterView,
+    /// The number of moves that were made before the search.
+    initial_move_count: usize,
+    /// The solution index and the fingerprint of each position that the search has reached.
+    visited: BTreeSet<(Option<usize>, String)>,
+    queues_by_cost: BTreeMap<usize, VecDeque<QueuedSearchMove>>,
 }
 
 impl MoveHint {
-    /// Returns the way from the moves that are made to a win.
-    pub(super) fn towards(win: &[LevelMove], made: &[LevelMove]) -> Self {
-        let shared = shared(win, made);
-        match win.get(shared) {
-            Some(next) if shared == made.len() => Self::Make(*next),
-            _ => Self::Undo(made.len() - shared),
+    /// Returns the next move of `win`, or the number of moves to undo if `played_moves` has left
+    /// it.
+    pub(super) fn next_step_towards(win: &[LevelMove], played_moves: &[LevelMove]) -> Self {
+        let common_len = common_prefix_len(win, played_moves);
+        match win.get(common_len) {
+            Some(next_move) if common_len == played_moves.len() => Self::Make(*next_move),
+            _ => Self::Undo(played_moves.len() - common_len),
         }
     }
 }
 
 impl HintReply {
-    /// Returns the next step from the moves that are made to a win.
-    pub(super) fn towards(setup: &LevelSetup, win: &[LevelMove], made: &[LevelMove]) -> Self {
-        let (hint, promise) = (MoveHint::towards(win, made), setup.level.promise);
-        let count = match hint {
-            MoveHint::Make(next) => {
-                let reason = reason::of(promise, next, &setup.play(win)[made.len()..]);
-                return Self::Step(hint, format!("Hint: use {next}. {reason}"));
+    /// Returns the next step from `played_moves` towards `win`, with a text such as
+    /// `Hint: use “Crash” on S1. S1 is the last running server that has x=2.`
+    pub(super) fn explain_next_step(
+        setup: &LevelSetup,
+        win: &[LevelMove],
+        played_moves: &[LevelMove],
+    ) -> Self {
+        let hint = MoveHint::next_step_towards(win, played_moves);
+        let text = match hint {
+            MoveHint::Make(next_move) => {
+                let turns = setup.simulate_moves(win);
+                let remaining_turns = &turns[played_moves.len()..];
+                let reason = reason::explain_hinted_move(setup.level.promise, next_move, remaining_turns);
+                format!("Hint: use {next_move}. {reason}")
             }
-            MoveHint::Undo(count) => count,
+            MoveHint::Undo(undo_count) => format_undo_hint(setup, played_moves, undo_count),
         };
-
-        // The search has found a win before this move, and none after it.
-        let kept = made.len() - count;
-        let undo = match (kept, count) {
-            (0, 1) => "start afresh, and undo your move".to_owned(),
-            (0, 2) => "start afresh, and undo both moves".to_owned(),
-            (0, _) => format!("start afresh, and undo all {count} moves"),
-            (_, 1) => "undo 1 move".to_owned(),
-            _ => format!("undo {count} moves"),
-        };
-        let (number, spoiler) = (kept + 1, made[kept]);
-        let effect = report::gist(promise, spoiler, &setup.play(&made[..number])[number]).text;
-        let needs = &setup.level.needs;
-        let text =
-            format!("Hint: {undo}. No win is in sight since move {number}, {spoiler}. {effect} {needs}");
         Self::Step(hint, text)
     }
 }
 
-/// Returns a win that keeps as many of the moves as the search can. `known` is any win.
-pub(super) fn win_after(setup: &LevelSetup, made: &[LevelMove], known: &[LevelMove]) -> Vec<LevelMove> {
-    if known.starts_with(made) {
-        return known.to_vec();
-    }
-
-    let (mut game, first) = LevelSimulation::begin(setup);
-    let start = first.seen.clone();
-    let mut positions: Vec<HintSearchPosition> = HintSearchPosition::of(&mut game, Vec::new(), first)
-        .into_iter()
-        .collect();
-    for next in made {
-        let next = positions.last().and_then(|last| last.after(*next, &mut game));
-        positions.extend(next);
-    }
-
-    let kept = shared(known, made);
-    let better = positions.into_iter().skip(kept + 1).rev();
-    let limits = [TURNS]
-        .into_iter()
-        .chain(EARLIER)
-        .chain(std::iter::repeat(EARLIER[EARLIER.len() - 1]));
-    let mut searches = better.zip(limits);
-    let win = searches.find_map(|(from, turns)| HintSearch::begin(setup, &start, from).run(&mut game, turns));
-    win.map_or_else(|| known.to_vec(), |win| shortened(setup, shared(&win, made), win))
-}
-
-/// Simplifies the moves after the first `kept` ones, because a hint could give no reason for a needless one.
-fn shortened(setup: &LevelSetup, kept: usize, mut win: Vec<LevelMove>) -> Vec<LevelMove> {
-    let wins = |moves: &Vec<LevelMove>| {
-        let turns = setup.play(moves);
-        let is_open = |(made, before): (&LevelMove, &LevelTurn)| {
-            before.harm.is_none() && setup.refusal(*made, before).is_none()
-        };
-        moves.iter().zip(&turns).all(is_open) && turns[moves.len()].harm.is_some()
+/// Returns a hint that starts e.g. `Hint: undo 1 move. No win is in sight since move 2, “Crash” on
+/// S1.` It continues with the effect of that move, and with what every win needs.
+fn format_undo_hint(setup: &LevelSetup, played_moves: &[LevelMove], undo_count: usize) -> String {
+    let remaining_count = played_moves.len() - undo_count;
+    let instruction = match (remaining_count, undo_count) {
+        (0, 1) => "start afresh, and undo your move".to_owned(),
+        (0, 2) => "start afresh, and undo both moves".to_owned(),
+        (0, _) => format!("start afresh, and undo all {undo_count} moves"),
+        (_, 1) => "undo 1 move".to_owned(),
+        _ => format!("undo {undo_count} moves"),
     };
 
-    for place in (kept..win.len()).rev() {
-        let with = |instead: &[LevelMove]| [&win[..place], instead, &win[place + 1..]].concat();
+    // The search has found a win before this move, and none after it.
+    let bad_move = played_moves[remaining_count];
+    let move_number = remaining_count + 1;
+    let turns = setup.simulate_moves(&played_moves[..move_number]);
+    let effect = report::describe_main_event(setup.level.promise, bad_move, &turns[move_number]).text;
 
-        // A cut ends the one before it. If only that matters, the move is to heal.
-        let LevelMove { tool, id } = win[place];
-        let healing = (tool == Tool::CutOff).then(|| with(&[LevelMove::new(Tool::Repair, id)]));
-        if let Some(simpler) = [with(&[])].into_iter().chain(healing).find(wins) {
-            win = simpler;
+    let requirement = &setup.level.needs;
+    format!(
+        "Hint: {instruction}. No win is in sight since move {move_number}, {bad_move}. {effect} {requirement}"
+    )
+}
+
+/// Returns winning moves that start with as many of `played_moves` as the search can keep.
+/// `known_win` is any win. It is returned if the search finds no nearer one.
+pub(super) fn find_nearest_win(
+    setup: &LevelSetup,
+    played_moves: &[LevelMove],
+    known_win: &[LevelMove],
+) -> Vec<LevelMove> {
+    if known_win.starts_with(played_moves) {
+        return known_win.to_vec();
+    }
+
+    let (mut simulation, initial_turn) = LevelSimulation::start(setup);
+    let initial_cluster = initial_turn.cluster.clone();
+    let positions = replay_positions(&mut simulation, initial_turn, played_moves);
+
+    // Only a position beyond the known win can improve on it. The latest one needs the least undo.
+    let positions_on_known_win = common_prefix_len(known_win, played_moves) + 1;
+    let latest_first = positions.into_iter().skip(positions_on_known_win).rev();
+
+    for (age, position) in latest_first.enumerate() {
+        let turn_budget = TURN_BUDGETS.get(age).copied().unwrap_or(OLD_POSITION_TURN_BUDGET);
+        let search = HintSearch::new(setup, &initial_cluster, position);
+        let win = search.find_win(&mut simulation, turn_budget);
+        if let Some(win) = win {
+            return simplify_win(setup, common_prefix_len(&win, played_moves), win);
+        }
+    }
+    known_win.to_vec()
+}
+
+/// Returns the position before the first move, and the position after each move. A position without
+/// a checkpoint is left out.
+fn replay_positions(
+    simulation: &mut LevelSimulation<'_>,
+    initial_turn: LevelTurn,
+    moves: &[LevelMove],
+) -> Vec<HintSearchPosition> {
+    let Some(initial_position) = HintSearchPosition::capture(simulation, Vec::new(), initial_turn) else {
+        return Vec::new();
+    };
+
+    let mut positions = vec![initial_position];
+    for &level_move in moves {
+        let last_position = &positions[positions.len() - 1];
+        let next_position = last_position.after_move(level_move, simulation);
+        if let Some(position) = next_position {
+            positions.push(position);
+        }
+    }
+    positions
+}
+
+/// Removes needless moves from a win, because a hint could give no reason for them. The first
+/// `fixed_count` moves stay as they are.
+fn simplify_win(setup: &LevelSetup, fixed_count: usize, mut win: Vec<LevelMove>) -> Vec<LevelMove> {
+    for index in (fixed_count..win.len()).rev() {
+        let mut without_move = win.clone();
+        let removed_move = without_move.remove(index);
+        if is_legal_win(setup, &without_move) {
+            win = without_move;
+            continue;
+        }
+
+        // A cut also ends the previous cut. If only that matters, healing is the simpler move.
+        if removed_move.tool == Tool::CutOff {
+            let mut with_healing = win.clone();
+            with_healing[index] = LevelMove::new(Tool::Repair, removed_move.server);
+            if is_legal_win(setup, &with_healing) {
+                win = with_healing;
+            }
         }
     }
     win
 }
 
-fn shared(one: &[LevelMove], other: &[LevelMove]) -> usize {
-    one.iter()
-        .zip(other)
-        .take_while(|(one, other)| one == other)
+/// True if each move is legal, and the level is won at the last move and not before.
+fn is_legal_win(setup: &LevelSetup, moves: &[LevelMove]) -> bool {
+    let turns = setup.simulate_moves(moves);
+    let are_all_legal = moves.iter().zip(&turns).all(|(level_move, previous_turn)| {
+        previous_turn.harm.is_none() && setup.refusal_reason(*level_move, previous_turn).is_none()
+    });
+    are_all_legal && turns[moves.len()].harm.is_some()
+}
+
+fn common_prefix_len(left: &[LevelMove], right: &[LevelMove]) -> usize {
+    left.iter()
+        .zip(right)
+        .take_while(|(left_move, right_move)| left_move == right_move)
         .count()
 }
 
 impl<'s> HintSearch<'s> {
-    fn begin(setup: &'s LevelSetup, start: &'s ClusterView, from: HintSearchPosition) -> Self {
+    fn new(setup: &'s LevelSetup, initial_cluster: &'s ClusterView, start: HintSearchPosition) -> Self {
         let mut search = Self {
             setup,
-            start,
-            begun: from.moves.len(),
-            known: BTreeSet::new(),
-            open: BTreeMap::new(),
+            initial_cluster,
+            initial_move_count: start.moves.len(),
+            visited: BTreeSet::new(),
+            queues_by_cost: BTreeMap::new(),
         };
-        search.reach(from, None, 0);
+        search.expand_position(start, None, 0);
         search
     }
 
-    /// Returns the moves of the first win.
-    fn run(mut self, game: &mut LevelSimulation<'_>, turns: usize) -> Option<Vec<LevelMove>> {
-        for _ in 0..turns {
-            let mut cheapest = self.open.iter_mut();
-            let (cost, next) = cheapest.find_map(|(cost, tries)| Some((*cost, tries.pop_front()?)))?;
+    /// Tries up to `turn_budget` moves, cheapest first. Returns all moves of the first win.
+    fn find_win(
+        mut self,
+        simulation: &mut LevelSimulation<'_>,
+        turn_budget: usize,
+    ) -> Option<Vec<LevelMove>> {
+        for _ in 0..turn_budget {
+            let (cost, queued) = self.pop_cheapest_move()?;
+            let Some(position) = queued.from.after_move(queued.level_move, simulation) else {
+                continue;
+            };
 
-            match next.from.after(next.made, game) {
-                Some(position) if position.turn.harm.is_some() => return Some(position.moves),
-                Some(position) => self.reach(position, next.place, cost),
-                None => {}
+            if position.turn.harm.is_some() {
+                return Some(position.moves);
             }
+            self.expand_position(position, queued.solution_index, cost);
         }
         None
     }
 
-    /// Adds the moves after a position. `place` is that of the next tool in the solution.
-    fn reach(&mut self, position: HintSearchPosition, place: Option<usize>, cost: usize) {
-        let solution = &self.setup.solution;
-        if position.moves.len() >= MOVES_MAX || !self.known.insert((place, position.outline())) {
+    /// Removes the oldest of the cheapest queued moves, and returns it with its cost.
+    fn pop_cheapest_move(&mut self) -> Option<(usize, QueuedSearchMove)> {
+        let (cost, queue) = self
+            .queues_by_cost
+            .iter_mut()
+            .find(|(_, queue)| !queue.is_empty())?;
+        Some((*cost, queue.pop_front()?))
+    }
+
+    /// Queues the moves from a position, unless the search has reached an equivalent one before.
+    /// `solution_index` is the index of the next tool in the solution, and `cost` the cost so far.
+    fn expand_position(&mut self, position: HintSearchPosition, solution_index: Option<usize>, cost: usize) {
+        if position.moves.len() >= MOVES_MAX {
+            return;
+        }
+        let is_new = self.visited.insert((solution_index, position.fingerprint()));
+        if !is_new {
             return;
         }
 
-        let moves = self.setup.moves_after(&position.turn);
-        let seen = &position.turn.seen;
-        // If a level begins with a server that is cut off, another one can take its part.
-        let needs_cut = has_lone_server(self.start) && !has_lone_server(seen);
-        let is_whole = !needs_cut
-            && !moves
-                .iter()
-                .any(|made| made.tool != Tool::CutOff && is_repair(*made, self.start));
-        let leads = |node: &&NodeView| matches!(node.role, RoleView::Leader { .. });
-        let needs_leader = is_whole && connected_majority(seen).is_none_or(|group| !group.iter().any(leads));
-        // Most attacks begin where the learner is, or once the servers and links are as at the start.
-        let is_likely = is_whole || position.moves.len() == self.begun;
+        let position = Rc::new(position);
+        match solution_index {
+            None => self.queue_moves_before_solution(&position, cost),
+            Some(index) => self.queue_moves_within_solution(&position, index, cost),
+        }
+    }
 
-        let from = Rc::new(position);
-        for made in moves {
-            let mut add = |place, more| {
-                let from = Rc::clone(&from);
-                self.open
-                    .entry(cost + more)
-                    .or_default()
-                    .push_back(QueuedSearchMove { from, made, place });
-            };
-            let mut places = (0..solution.len()).filter(|own| solution[*own].tool == made.tool);
-            match place {
-                Some(place) if places.any(|own| own == place) => add(Some(place + 1), 0),
-                // The last move can need a second try, as an election does whose term is taken.
-                Some(place) if place == solution.len() && from.moves.last() == Some(&made) => {
-                    add(Some(place + 1), 0);
+    /// Queues the moves from a position at which the search has used no tool of the solution yet.
+    /// A move can enter the solution wherever that has the same tool, or be a preparation.
+    fn queue_moves_before_solution(&mut self, position: &Rc<HintSearchPosition>, cost: usize) {
+        let setup = self.setup;
+        let initial_cluster = self.initial_cluster;
+        let cluster = &position.turn.cluster;
+        let legal_moves = setup.legal_moves_after(&position.turn);
+
+        // If a level starts with an isolated server, any other server can take that role.
+        let needs_cut = has_isolated_server(initial_cluster) && !has_isolated_server(cluster);
+        let needs_restart_or_healing = legal_moves.iter().any(|level_move| {
+            level_move.tool != Tool::CutOff && restores_initial_state(*level_move, initial_cluster)
+        });
+        let is_repaired = !needs_cut && !needs_restart_or_healing;
+        let needs_leader = is_repaired && !has_majority_with_leader(cluster);
+
+        // Most attacks start where the learner is, or once servers and links are as at the start.
+        let is_likely_start = is_repaired || position.moves.len() == self.initial_move_count;
+        let entry_cost = if is_likely_start { 0 } else { UNLIKELY_START_COST };
+
+        for level_move in legal_moves {
+            // Queue the move as each step of the solution that has its tool.
+            for (index, solution_move) in setup.solution.iter().enumerate() {
+                if solution_move.tool == level_move.tool {
+                    self.queue_move(position, level_move, Some(index + 1), cost + entry_cost);
                 }
-                Some(place) if place >= solution.len() => {}
-                Some(place) => add(Some(place), DETOUR),
-                None => {
-                    places.for_each(|own| add(Some(own + 1), usize::from(!is_likely)));
-                    let repairs = is_repair(made, self.start)
-                        || needs_leader && made.tool == Tool::Timer
-                        || needs_cut && made.tool == Tool::CutOff;
-                    add(None, if repairs { 0 } else { OTHER_MOVE });
-                }
+            }
+
+            // Queue the move as a preparation.
+            let is_repair = restores_initial_state(level_move, initial_cluster)
+                || (needs_leader && level_move.tool == Tool::Timer)
+                || (needs_cut && level_move.tool == Tool::CutOff);
+            let preparation_cost = if is_repair { 0 } else { EXTRA_MOVE_COST };
+            self.queue_move(position, level_move, None, cost + preparation_cost);
+        }
+    }
+
+    /// Queues the moves from a position at which the solution's tool at `solution_index` is next.
+    /// A move with any other tool is a detour.
+    fn queue_moves_within_solution(
+        &mut self,
+        position: &Rc<HintSearchPosition>,
+        solution_index: usize,
+        cost: usize,
+    ) {
+        let setup = self.setup;
+        let next_tool = setup.solution.get(solution_index).map(|next_move| next_move.tool);
+        let has_just_ended_solution = solution_index == setup.solution.len();
+
+        for level_move in setup.legal_moves_after(&position.turn) {
+            // The last move can need a second try, e.g. an election for a term that is taken.
+            let retries_last_move = has_just_ended_solution && position.moves.last() == Some(&level_move);
+
+            if next_tool == Some(level_move.tool) || retries_last_move {
+                self.queue_move(position, level_move, Some(solution_index + 1), cost);
+            } else if next_tool.is_some() {
+                self.queue_move(position, level_move, Some(solution_index), cost + DETOUR_COST);
             }
         }
     }
+
+    fn queue_move(
+        &mut self,
+        from: &Rc<HintSearchPosition>,
+        level_move: LevelMove,
+        solution_index: Option<usize>,
+        cost: usize,
+    ) {
+        let queue = self.queues_by_cost.entry(cost).or_default();
+        queue.push_back(QueuedSearchMove {
+            from: Rc::clone(from),
+            level_move,
+            solution_index,
+        });
+    }
 }
 
-fn has_lone_server(seen: &ClusterView) -> bool {
-    seen.partition.iter().any(|group| group.len() == 1)
+fn has_isolated_server(cluster: &ClusterView) -> bool {
+    cluster.partition.iter().any(|group| group.len() == 1)
 }
 
-/// True if a move makes a server or the network as it was at the start.
-fn is_repair(LevelMove { tool, id }: LevelMove, start: &ClusterView) -> bool {
+/// True if a majority is running and connected, and contains a leader.
+fn has_majority_with_leader(cluster: &ClusterView) -> bool {
+    let Some(majority) = find_connected_majority(cluster) else {
+        return false;
+    };
+    majority
+        .iter()
+        .any(|node| matches!(node.role, RoleView::Leader { .. }))
+}
+
+/// True if a move returns a server or the network to its state at the start of the level.
+fn restores_initial_state(level_move: LevelMove, initial_cluster: &ClusterView) -> bool {
+    let LevelMove { tool, server } = level_move;
     match tool {
-        Tool::Restart => start.node(id).is_some_and(NodeView::is_up),
-        Tool::Repair => start.cut.is_empty(),
-        Tool::CutOff => start.partition.contains(&BTreeSet::from([id])),
+        Tool::Restart => initial_cluster.node(server).is_some_and(NodeView::is_up),
+        Tool::Repair => initial_cluster.cut.is_empty(),
+        Tool::CutOff => initial_cluster.partition.contains(&BTreeSet::from([server])),
         _ => false,
     }
 }
 
 impl HintSearchPosition {
-    fn of(game: &mut LevelSimulation<'_>, moves: Vec<LevelMove>, turn: LevelTurn) -> Option<Self> {
+    /// Returns the simulation's current position, or `None` if no checkpoint can be taken.
+    fn capture(simulation: &mut LevelSimulation<'_>, moves: Vec<LevelMove>, turn: LevelTurn) -> Option<Self> {
         Some(Self {
             moves,
             turn,
-            checkpoint: game.checkpoint()?,
+            checkpoint: simulation.take_checkpoint()?,
         })
     }
 
-    fn after(&self, next: LevelMove, game: &mut LevelSimulation<'_>) -> Option<Self> {
-        game.return_to(&self.checkpoint);
-        let turn = game.make(next, &self.turn);
-        Self::of(game, [&self.moves[..], &[next]].concat(), turn)
+    /// Rewinds the simulation to this position, plays a move, and returns the resulting position.
+    fn after_move(&self, next_move: LevelMove, simulation: &mut LevelSimulation<'_>) -> Option<Self> {
+        simulation.restore_checkpoint(&self.checkpoint);
+        let turn = simulation.play_move(next_move, &self.turn);
+        let moves = [&self.moves[..], &[next_move]].concat();
+        Self::capture(simulation, moves, turn)
     }
 
-    /// Returns the same text for positions that differ only in their times, or by a shift of all terms.
-    fn outline(&self) -> String {
+    /// Returns a key for detecting repeated positions. Positions have the same key if they differ
+    /// only in their times, or by a shift of all terms.
+    fn fingerprint(&self) -> String {
         let LevelTurn {
-            seen,
+            cluster,
             requests,
             is_paused,
             ..
         } = &self.turn;
-        let ends: Vec<_> = requests.iter().map(|bar| discriminant(&bar.end)).collect();
-        let mut outline = format!("{:?} {ends:?} {is_paused}", seen.cut);
-        let lowest = seen.nodes.iter().map(|node| node.term.number()).min();
-        for node in &seen.nodes {
-            let lead = node.term.number() - lowest.unwrap_or_default();
-            let role = (node.is_up(), discriminant(&node.role), lead, node.vote);
-            let log = (node.log.last_position(), node.commit, node.writes.len());
-            write!(outline, "{role:?} {log:?}").expect("a string takes any text");
+        let request_outcomes: Vec<_> = requests
+            .iter()
+            .map(|request| discriminant(&request.end))
+            .collect();
+        let mut fingerprint = format!("{:?} {request_outcomes:?} {is_paused}", cluster.cut);
+
+        let terms = cluster.nodes.iter().map(|node| node.term.number());
+        let lowest_term = terms.min().unwrap_or_default();
+        for node in &cluster.nodes {
+            let relative_term = node.term.number() - lowest_term;
+            let election_state = (node.is_up(), discriminant(&node.role), relative_term, node.vote);
+            let log_state = (node.log.last_position(), node.commit, node.writes.len());
+            write!(fingerprint, "{election_state:?} {log_state:?}").expect("a string takes any text");
         }
-        outline
+        fingerprint
     }
 }

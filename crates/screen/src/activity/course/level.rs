@@ -1,4 +1,4 @@
-//! The learner in a level: moves, undo, hints, and the switch of the rule.
+//! Handles the learner's actions in a level: moves, undo, hints, and switching the rule on.
 
 use super::super::context::ActivityContext;
 use super::super::playback::SlidePosition;
@@ -11,9 +11,14 @@ use crate::describe::request;
 use crate::state::course::{Learn, Tool};
 use crate::state::view::{Pace, Selection};
 
+/// Index of the step in which the learner attacks the cluster without its rule.
+const ATTACK_STEP: usize = 0;
+/// Index of the step that replays the attack with the rule switched on.
+const REPLAY_STEP: usize = 1;
+
 impl CourseActivity {
-    /// Opens the cluster of the level again, and begins to play these moves. `None` means its solution.
-    fn restart<W: Playable>(
+    /// Reopens the level's cluster, and starts to play `moves`. `None` plays the level's solution.
+    fn restart_attempt<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         moves: Option<&[LevelMove]>,
@@ -21,170 +26,220 @@ impl CourseActivity {
         let SlidePosition { scene, note, .. } = self.playback.at;
         self.playback.open_scene(cx, scene, note + 1)?;
 
-        // A rule can act before the first move. The replay then has a text for that, and shows it.
-        let step = self.step();
-        let shows_first = step.defends && !step.text.is_empty();
-        self.attempt = LevelSetup::of(self.chapter(), step.defends).map(|setup| {
+        // A rule can act before the first move. The replay then has a text about that turn.
+        let step = self.current_step();
+        let has_rule = step.defends;
+        let shows_initial_turn = has_rule && !step.text.is_empty();
+
+        let setup = LevelSetup::from_chapter(self.current_chapter(), has_rule);
+        self.attempt = setup.map(|setup| {
             let moves = moves.unwrap_or(&setup.solution).to_vec();
-            LevelAttempt::begin(cx.session, setup, &moves, shows_first)
+            LevelAttempt::start(cx.session, setup, &moves, shows_initial_turn)
         });
-        self.show_attack(cx);
+        self.sync_with_attempt(cx);
         Ok(())
     }
 
-    /// Begins the puzzle. With the rule, the learner's winning moves play at once.
-    pub(super) fn begin_level<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        self.is_shown = false;
-        if !self.step().defends {
-            return self.restart(cx, Some(&[]));
+    /// Starts a new attempt. With the rule on, replays the learner's winning moves, or the level's
+    /// solution if the last win was not in this level.
+    pub(super) fn start_level<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+        self.is_solution_shown = false;
+        if !self.current_step().defends {
+            return self.restart_attempt(cx, Some(&[]));
         }
 
-        let own = self
-            .solution
-            .clone()
-            .filter(|(chapter, _)| *chapter == self.playback.at.scene);
-        self.restart(cx, own.as_ref().map(|(_, moves)| &moves[..]))
+        let winning_moves = match &self.last_win {
+            Some((chapter_index, moves)) if *chapter_index == self.playback.at.scene => Some(moves.clone()),
+            _ => None,
+        };
+        self.restart_attempt(cx, winning_moves.as_deref())
     }
 
-    /// Returns `None` for an action that is the same as outside of levels.
-    pub(super) fn do_in_level<W: Playable>(
+    /// Handles an action that has a special meaning in a level. Returns `None` for any other
+    /// action, and outside of levels.
+    pub(super) fn handle_level_action<W: Playable>(
         &mut self,
         cx: &mut ActivityContext<'_, W>,
         action: Learn,
     ) -> Option<Result<(), String>> {
-        let has_rule = self.step().defends;
-        let other_step = SlidePosition {
-            note: usize::from(!has_rule),
+        let attempt = self.attempt.as_ref()?;
+        let is_replay = self.current_step().defends;
+
+        let result = match (action, attempt.state) {
+            (Learn::Next, AttemptState::Running) => {
+                self.skip_running_turns(cx);
+                Ok(())
+            }
+
+            // In the replay, the learner only watches.
+            (Learn::Next, _) if is_replay => {
+                self.open_map_at_suggested_row();
+                Ok(())
+            }
+            (Learn::Show, _) if is_replay => self.start_level(cx),
+            (Learn::Back, _) if is_replay => self.go_to_level_step(cx, ATTACK_STEP),
+            (Learn::Use(_) | Learn::Hint, _) if is_replay => Ok(()),
+
+            // In the attack, the learner makes moves.
+            (Learn::Next, AttemptState::Won) => self.go_to_level_step(cx, REPLAY_STEP),
+            (Learn::Next, AttemptState::Lost) => self.start_level(cx),
+            (Learn::Next, AttemptState::AwaitingMove) => Ok(()),
+            (Learn::Hint, _) => {
+                self.give_level_hint(cx);
+                Ok(())
+            }
+            (Learn::Back, _) => self.undo_last_move(cx),
+            (Learn::Show, _) => {
+                self.is_solution_shown = true;
+                self.restart_attempt(cx, None)
+            }
+            (Learn::Use(tool), _) if attempt.setup.available_tools().contains(&tool) => {
+                self.make_move_with_tool(cx, tool)
+            }
+            (Learn::Use(tool), _) => Err(format!("This level has no “{}”.", tool.button().label)),
+            _ => return None,
+        };
+        Some(result)
+    }
+
+    fn go_to_level_step<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        step_index: usize,
+    ) -> Result<(), String> {
+        let step_start = SlidePosition {
+            note: step_index,
             is_played: false,
             ..self.playback.at
         };
-        let attempt = self.attempt.as_mut()?;
-
-        Some(match (action, attempt.state) {
-            (Learn::Next, AttemptState::Running) => {
-                self.skip_turns(cx);
-                Ok(())
-            }
-            (Learn::Next, _) if has_rule => {
-                self.open_map_at_next();
-                Ok(())
-            }
-            (Learn::Show, _) if has_rule => self.begin_level(cx),
-            (Learn::Back, _) if has_rule => self.playback.restore(cx, other_step),
-            (Learn::Use(_) | Learn::Hint, _) if has_rule => Ok(()),
-            (Learn::Next, AttemptState::Won) => self.playback.restore(cx, other_step),
-            (Learn::Next, AttemptState::Lost) => self.begin_level(cx),
-            (Learn::Next, AttemptState::Open) => Ok(()),
-            (Learn::Hint, _) => {
-                self.give_hint(cx);
-                Ok(())
-            }
-            (Learn::Back, _) => self.undo(cx),
-            (Learn::Show, _) => {
-                self.is_shown = true;
-                self.restart(cx, None)
-            }
-            (Learn::Use(tool), _) if attempt.setup.tools().contains(&tool) => self.use_tool(cx, tool),
-            (Learn::Use(tool), _) => Err(format!("This level has no “{}”.", tool.button().label)),
-            _ => return None,
-        })
+        self.playback.restore(cx, step_start)
     }
 
-    /// Gives the idea of the level, or else finds a win and selects the server of its next move.
-    fn give_hint<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        self.skip_turns(cx);
-        let shown = self.advice().cloned();
-        let Some(attempt) = self
-            .attempt
-            .as_mut()
-            .filter(|attempt| attempt.state != AttemptState::Won)
-        else {
-            return;
-        };
-        let made = attempt.made();
-        self.shows_hint = true;
+    /// Shows the idea of the level, or else searches for a win and names its next move.
+    fn give_level_hint<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        self.skip_running_turns(cx);
 
-        // A learner who has been given a step has read the idea. Asking twice in a row shows it again.
-        let knows_idea = self.advised.is_some();
-        if !shown.map_or(knows_idea, |shown| shown == HintReply::Idea) {
-            attempt.advice = Some(HintReply::Idea);
+        // Asking twice in a row switches between the idea and a move. Otherwise the idea comes
+        // first, unless an earlier hint has named a move: that learner has read the idea.
+        let should_show_idea = match self.visible_level_hint() {
+            Some(visible_hint) => *visible_hint != HintReply::Idea,
+            None => self.hinted_win.is_none(),
+        };
+
+        let Some(attempt) = &mut self.attempt else { return };
+        if attempt.state == AttemptState::Won {
             return;
         }
 
-        let known = self.advised.as_deref().unwrap_or(&attempt.setup.solution);
-        let win = hint::win_after(&attempt.setup, &made, known);
-        let advice = HintReply::towards(&attempt.setup, &win, &made);
-        if let HintReply::Step(MoveHint::Make(LevelMove { tool, id }), _) = advice
+        self.shows_hint = true;
+        if should_show_idea {
+            attempt.last_hint = Some(HintReply::Idea);
+            return;
+        }
+
+        let played_moves = attempt.played_moves();
+        let known_win = self.hinted_win.as_deref().unwrap_or(&attempt.setup.solution);
+        let win = hint::find_nearest_win(&attempt.setup, &played_moves, known_win);
+        let reply = HintReply::explain_next_step(&attempt.setup, &win, &played_moves);
+
+        // Select the server of the suggested move, so that the learner only has to use the tool.
+        if let HintReply::Step(MoveHint::Make(LevelMove { tool, server }), _) = reply
             && tool.needs_server()
         {
-            cx.view.selection = Selection::Node(id);
+            cx.view.selection = Selection::Node(server);
         }
-        attempt.advice = Some(advice);
-        self.advised = Some(win);
+        attempt.last_hint = Some(reply);
+        self.hinted_win = Some(win);
     }
 
-    /// Returns the hint that is on the screen.
-    pub(super) fn advice(&self) -> Option<&HintReply> {
-        self.attempt.as_ref()?.advice.as_ref().filter(|_| self.shows_hint)
+    /// Returns the level's hint that is on the screen.
+    pub(super) fn visible_level_hint(&self) -> Option<&HintReply> {
+        if !self.shows_hint {
+            return None;
+        }
+        self.attempt.as_ref()?.last_hint.as_ref()
     }
 
-    fn undo<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
-        let mut moves = self.attempt.as_ref().map(LevelAttempt::made).unwrap_or_default();
-        let undone = moves.pop().ok_or("There is nothing to undo.")?;
-        self.is_shown &= !moves.is_empty();
-
-        self.restart(cx, Some(&moves))?;
-        self.skip_turns(cx);
-        cx.view.selection = Selection::Node(undone.id);
-        Ok(())
-    }
-
-    fn use_tool<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, tool: Tool) -> Result<(), String> {
-        let selected = cx.view.selected(cx.session.snapshot());
-        self.skip_turns(cx);
-        let attempt = self
+    /// Replays the attempt without its last move, and selects the server of that move.
+    fn undo_last_move<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
+        let mut moves = self
             .attempt
-            .as_mut()
-            .filter(|attempt| attempt.state == AttemptState::Open);
-        let Some((attempt, selected)) = attempt.zip(selected) else {
-            cx.tell("This try is over. You can undo your last move.");
-            return Ok(());
-        };
+            .as_ref()
+            .map(LevelAttempt::played_moves)
+            .unwrap_or_default();
+        let undone_move = moves.pop().ok_or("There is nothing to undo.")?;
 
-        attempt.make(cx.session, attempt.choose(tool, selected)?);
-        self.show_attack(cx);
+        // With no move of the shown solution left, a win counts as the learner's again.
+        if moves.is_empty() {
+            self.is_solution_shown = false;
+        }
+
+        self.restart_attempt(cx, Some(&moves))?;
+        self.skip_running_turns(cx);
+        cx.view.selection = Selection::Node(undone_move.server);
         Ok(())
     }
 
-    fn skip_turns<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
-        if let Some(attempt) = &mut self.attempt {
-            attempt.skip(cx.session);
+    /// Uses a tool on the selected server, as the next move of the attempt.
+    fn make_move_with_tool<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        tool: Tool,
+    ) -> Result<(), String> {
+        // Read the selection first, because skipping turns can change it.
+        let selected = cx.view.selected(cx.session.snapshot());
+        self.skip_running_turns(cx);
+
+        if let Some(attempt) = &mut self.attempt
+            && attempt.state == AttemptState::AwaitingMove
+            && let Some(server) = selected
+        {
+            let level_move = attempt.validate_move(tool, server)?;
+            attempt.make_move(cx.session, level_move);
+            self.sync_with_attempt(cx);
+        } else {
+            cx.tell("This try is over. You can undo your last move.");
         }
-        self.show_attack(cx);
+        Ok(())
     }
 
-    /// Must be called when a turn has begun or ended. Lets time run during a turn, and records a win.
-    pub(super) fn show_attack<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+    fn skip_running_turns<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        if let Some(attempt) = &mut self.attempt {
+            attempt.skip_remaining_turns(cx.session);
+        }
+        self.sync_with_attempt(cx);
+    }
+
+    /// Updates the view and the progress from the attempt: time runs only during a turn, and a win
+    /// is recorded. Must be called whenever a turn has started or ended.
+    pub(super) fn sync_with_attempt<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         let Some(attempt) = &self.attempt else { return };
         cx.view.requests = cx.session.requests(request::SHOWN);
+
         if attempt.state == AttemptState::Running {
-            if let Some(made) = attempt.last().made.filter(|made| made.tool.needs_server()) {
-                cx.view.selection = Selection::Node(made.id);
+            if let Some(LevelMove { tool, server }) = attempt.current_turn().played_move
+                && tool.needs_server()
+            {
+                cx.view.selection = Selection::Node(server);
             }
             cx.view.pace = Pace::Running;
             return;
         }
 
         cx.pause();
-        if attempt.state != AttemptState::Won || self.step().defends {
+        if attempt.state != AttemptState::Won || self.current_step().defends {
             return;
         }
-        let (name, made) = (self.chapter().name.clone(), attempt.made());
-        if !self.is_shown && made.len() <= attempt.setup.solution.len() {
-            self.progress.solved.insert(name.clone());
+
+        // Record the win.
+        let chapter_name = self.current_chapter().name.clone();
+        let moves = attempt.played_moves();
+        let earns_star = !self.is_solution_shown && moves.len() <= attempt.setup.solution.len();
+        if earns_star {
+            self.progress.solved.insert(chapter_name.clone());
         }
-        self.progress.finished.insert(name);
-        self.solution = Some((self.playback.at.scene, made));
+        self.progress.finished.insert(chapter_name);
+        self.last_win = Some((self.playback.at.scene, moves));
         self.store_progress(cx);
     }
 }

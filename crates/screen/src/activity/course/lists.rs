@@ -1,4 +1,4 @@
-//! The lists of the course: its words, its map, and the rules that the learner has won.
+//! The lists of the course: its glossary, its map, and the rules that the learner has won.
 
 use std::ops::Range;
 
@@ -9,14 +9,14 @@ use super::CourseActivity;
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::state::course::List;
 
-const PAPER: &str = "https://raft.github.io/raft.pdf";
+const RAFT_PAPER_URL: &str = "https://raft.github.io/raft.pdf";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CourseListKind {
     Words,
     Map,
     /// The map, while it asks whether to forget the progress.
-    Reset,
+    ConfirmReset,
     Rules,
 }
 
@@ -24,155 +24,194 @@ pub(super) enum CourseListKind {
 struct CourseMapRow<'c> {
     title: &'c str,
     aim: &'c str,
-    /// By index.
+    /// The indices of its chapters.
     chapters: Range<usize>,
 }
 
 impl CourseActivity {
-    /// Returns the lesson that the learner is in.
-    pub(super) fn lesson(&self) -> Option<&CourseLesson> {
+    /// Returns the lesson that contains the current chapter.
+    pub(super) fn current_lesson(&self) -> Option<&CourseLesson> {
         let mut lessons = CourseLesson::all(self.course()).iter();
         lessons.find(|lesson| lesson.chapters.contains(&self.playback.at.scene))
     }
 
     /// True in a level, in the last chapter of a lesson, and at the last question of a quiz.
     pub(super) fn is_last_chapter(&self) -> bool {
-        let next = self.playback.at.scene + 1;
-        match self.lesson() {
-            Some(lesson) => next == lesson.chapters.end,
-            None => self.is_course() || next == self.course().chapters.len(),
+        let next_chapter = self.playback.at.scene + 1;
+        match self.current_lesson() {
+            Some(lesson) => next_chapter == lesson.chapters.end,
+            // Outside the lessons, each chapter of the course is a complete level.
+            None => self.is_course() || next_chapter == self.course().chapters.len(),
         }
     }
 
-    fn rows(&self) -> Vec<CourseMapRow<'_>> {
-        let lessons = CourseLesson::all(self.course())
-            .iter()
-            .map(|lesson| CourseMapRow {
+    /// Returns the rows of the map: first the lessons, then the levels.
+    fn collect_map_rows(&self) -> Vec<CourseMapRow<'_>> {
+        let mut rows = Vec::new();
+        for lesson in CourseLesson::all(self.course()) {
+            rows.push(CourseMapRow {
                 title: &lesson.title,
                 aim: &lesson.aim,
                 chapters: lesson.chapters.clone(),
             });
-        let chapters = self.course().chapters.iter().enumerate();
-        let levels = chapters.filter_map(|(place, chapter)| {
-            Some(CourseMapRow {
-                title: &chapter.title,
-                aim: CourseLevel::of(chapter)?.promise.aim(),
-                chapters: place..place + 1,
-            })
-        });
-        lessons.chain(levels).collect()
+        }
+
+        for (index, chapter) in self.course().chapters.iter().enumerate() {
+            if let Some(level) = CourseLevel::of(chapter) {
+                rows.push(CourseMapRow {
+                    title: &chapter.title,
+                    aim: level.promise.aim(),
+                    chapters: index..index + 1,
+                });
+            }
+        }
+        rows
     }
 
-    /// Returns the chapter whose end finishes a row.
-    fn last_of(&self, row: &CourseMapRow<'_>) -> &Chapter {
+    /// Returns the last chapter of a row. Finishing that chapter finishes the row.
+    fn last_chapter_of(&self, row: &CourseMapRow<'_>) -> &Chapter {
         &self.course().chapters[row.chapters.end - 1]
     }
 
-    fn levels(&self) -> impl Iterator<Item = (&Chapter, &CourseLevel)> {
+    fn chapters_with_levels(&self) -> impl Iterator<Item = (&Chapter, &CourseLevel)> {
         let chapters = self.course().chapters.iter();
         chapters.filter_map(|chapter| Some((chapter, CourseLevel::of(chapter)?)))
     }
 
-    fn has_won(&self, chapter: &Chapter) -> bool {
+    fn has_finished(&self, chapter: &Chapter) -> bool {
         self.progress.finished.contains(&chapter.name) || self.progress.solved.contains(&chapter.name)
     }
 
-    /// Returns the row of the map that the learner is in, by index.
-    pub(super) fn current_row(&self) -> usize {
-        self.rows()
-            .partition_point(|row| row.chapters.end <= self.playback.at.scene)
+    /// Returns the index of the map row that contains the current chapter.
+    pub(super) fn current_map_row(&self) -> usize {
+        let current_chapter = self.playback.at.scene;
+        self.collect_map_rows()
+            .partition_point(|row| row.chapters.end <= current_chapter)
     }
 
-    /// Returns the chapter that a row of the map opens. A lesson resumes at its first open part.
-    pub(super) fn chapter_of(&self, row: usize) -> usize {
-        let row = &self.rows()[row];
-        let is_open = |chapter: &usize| !self.has_won(&self.course().chapters[*chapter]);
-        let open = row.chapters.clone().find(is_open);
-        open.filter(|_| !self.has_won(self.last_of(row)))
+    /// Returns the index of the chapter that a row of the map opens. An unfinished lesson resumes
+    /// at its first unfinished chapter, and a finished one starts again.
+    pub(super) fn chapter_for_map_row(&self, row_index: usize) -> usize {
+        let row = &self.collect_map_rows()[row_index];
+        if self.has_finished(self.last_chapter_of(row)) {
+            return row.chapters.start;
+        }
+
+        let is_unfinished = |index: &usize| !self.has_finished(&self.course().chapters[*index]);
+        row.chapters
+            .clone()
+            .find(is_unfinished)
             .unwrap_or(row.chapters.start)
     }
 
-    /// Returns the first row from the current one on that is not won, or else an earlier level.
-    pub(super) fn next_row(&self) -> Option<usize> {
-        let rows = self.rows();
-        let here = self.current_row();
-        let first_level = CourseLesson::all(self.course()).len();
-        let mut order = (here..rows.len()).chain(first_level..here);
-        order.find(|row| !self.has_won(self.last_of(&rows[*row])))
+    /// Returns the index of the first unfinished row from the current one on, or else that of an
+    /// earlier unfinished level.
+    pub(super) fn suggest_next_map_row(&self) -> Option<usize> {
+        let rows = self.collect_map_rows();
+        let current_row = self.current_map_row();
+        let first_level_row = CourseLesson::all(self.course()).len();
+
+        let mut search_order = (current_row..rows.len()).chain(first_level_row..current_row);
+        search_order.find(|index| !self.has_finished(self.last_chapter_of(&rows[*index])))
     }
 
-    /// After the last level, this opens the rules instead.
-    pub(super) fn open_map_at_next(&mut self) {
-        self.list = Some(
-            self.next_row()
-                .map_or((CourseListKind::Rules, 0), |row| (CourseListKind::Map, row)),
-        );
+    /// Opens the map at the row to do next. If no row is left, opens the list of rules instead.
+    pub(super) fn open_map_at_suggested_row(&mut self) {
+        self.open_list = match self.suggest_next_map_row() {
+            Some(row) => Some((CourseListKind::Map, row)),
+            None => Some((CourseListKind::Rules, 0)),
+        };
     }
 
-    pub(super) fn shown_list(&self, knows: &IntroducedVocabulary) -> Option<List> {
-        let (kind, chosen) = self.list?;
-        let (title, legend, rows) = match kind {
-            CourseListKind::Words => ("Words".to_owned(), "", self.words(knows)),
-            CourseListKind::Map => ("Map".to_owned(), "✓ won · ★ in the fewest moves", self.map()),
-            CourseListKind::Reset => ("Forget all that you have won?".to_owned(), "", self.map()),
-            CourseListKind::Rules => {
-                let rows = self.rules();
-                let title = format!("Your rules: {} of {}", rows.len(), self.levels().count());
-                (
-                    title,
-                    "With the names that the paper about Raft gives them:",
-                    rows,
-                )
-            }
+    /// Returns the content of the open list, or `None` if no list is open.
+    pub(super) fn build_open_list(&self, vocabulary: &IntroducedVocabulary) -> Option<List> {
+        let (kind, selected_row) = self.open_list?;
+        let plain_list = |title: &str, rows| List {
+            has_chapters: false,
+            rows,
+            chosen: selected_row,
+            title: title.to_owned(),
+            legend: "",
+            name: None,
+            link: None,
         };
 
-        let is_map = matches!(kind, CourseListKind::Map | CourseListKind::Reset);
-        Some(List {
-            has_chapters: is_map,
-            rows,
-            chosen,
-            title,
-            legend,
-            name: (kind == CourseListKind::Map)
-                .then(|| self.course().chapters[self.chapter_of(chosen)].name.clone()),
-            link: (kind == CourseListKind::Rules).then_some(PAPER),
+        Some(match kind {
+            CourseListKind::Words => plain_list("Words", self.format_glossary_rows(vocabulary)),
+            CourseListKind::Map => {
+                let selected_chapter = &self.course().chapters[self.chapter_for_map_row(selected_row)];
+                List {
+                    has_chapters: true,
+                    legend: "✓ won · ★ in the fewest moves",
+                    name: Some(selected_chapter.name.clone()),
+                    ..plain_list("Map", self.format_map_rows())
+                }
+            }
+            CourseListKind::ConfirmReset => List {
+                has_chapters: true,
+                ..plain_list("Forget all that you have won?", self.format_map_rows())
+            },
+            CourseListKind::Rules => {
+                let rows = self.format_won_rule_rows();
+                let title = format!(
+                    "Your rules: {} of {}",
+                    rows.len(),
+                    self.chapters_with_levels().count()
+                );
+                List {
+                    legend: "With the names that the paper about Raft gives them:",
+                    link: Some(RAFT_PAPER_URL),
+                    ..plain_list(&title, rows)
+                }
+            }
         })
     }
 
-    fn words(&self, knows: &IntroducedVocabulary) -> Vec<(String, String)> {
-        let met = self
-            .course()
-            .words
-            .iter()
-            .rev()
-            .filter(|word| knows.has(&word.name));
-        let names = self.meanings(self.playback.at.scene + 1).into_iter();
-        let names = names.map(|(name, meaning)| (name.to_owned(), meaning.to_owned()));
-        names
-            .chain(met.map(|word| (word.name.clone(), word.means.clone())))
+    /// Returns names with their meanings: first those of the drill so far, then the words that the
+    /// course has introduced, newest first.
+    fn format_glossary_rows(&self, vocabulary: &IntroducedVocabulary) -> Vec<(String, String)> {
+        let mut rows = Vec::new();
+        for (name, meaning) in self.collect_drill_glossary(self.playback.at.scene + 1) {
+            rows.push((name.to_owned(), meaning.to_owned()));
+        }
+
+        for word in self.course().words.iter().rev() {
+            if vocabulary.has(&word.name) {
+                rows.push((word.name.clone(), word.means.clone()));
+            }
+        }
+        rows
+    }
+
+    /// Returns the rule of each level that is won, with the paper's name for it.
+    fn format_won_rule_rows(&self) -> Vec<(String, String)> {
+        self.chapters_with_levels()
+            .filter(|(chapter, _)| self.has_finished(chapter))
+            .map(|(chapter, level)| (chapter.rule.clone(), level.paper.clone()))
             .collect()
     }
 
-    fn rules(&self) -> Vec<(String, String)> {
-        let won = self.levels().filter(|(chapter, _)| self.has_won(chapter));
-        won.map(|(chapter, level)| (chapter.rule.clone(), level.paper.clone()))
-            .collect()
-    }
+    /// Returns the title of each row after a sign for its progress, and its aim.
+    fn format_map_rows(&self) -> Vec<(String, String)> {
+        let suggested_row = self.suggest_next_map_row();
 
-    fn map(&self) -> Vec<(String, String)> {
-        let next = self.next_row();
-        let describe = |(place, row): (usize, &CourseMapRow<'_>)| {
-            let last = self.last_of(row);
-            let sign = if self.progress.solved.contains(&last.name) {
+        let mut formatted_rows = Vec::new();
+        for (index, row) in self.collect_map_rows().iter().enumerate() {
+            let last_chapter = self.last_chapter_of(row);
+            let sign = if self.progress.solved.contains(&last_chapter.name) {
                 '★'
-            } else if self.has_won(last) {
+            } else if self.has_finished(last_chapter) {
                 '✓'
             } else {
                 '○'
             };
-            let lead = if Some(place) == next { "Next: " } else { "" };
-            (format!("{sign} {}", row.title), format!("{lead}{}", row.aim))
-        };
-        self.rows().iter().enumerate().map(describe).collect()
+            let prefix = if Some(index) == suggested_row {
+                "Next: "
+            } else {
+                ""
+            };
+            formatted_rows.push((format!("{sign} {}", row.title), format!("{prefix}{}", row.aim)));
+        }
+        formatted_rows
     }
 }

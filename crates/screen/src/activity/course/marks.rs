@@ -1,4 +1,4 @@
-//! The entries at which a step of a lesson points.
+//! Marks the log entries that a step of a lesson points at.
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::__private::{LogFocus, marks_decision};
@@ -9,15 +9,22 @@ use crate::cluster::story::Story;
 use crate::describe::decision::{DecisionAnnotations, LogColumnCaption, LogMark};
 
 impl CourseActivity {
-    /// Returns the entries that the text is about, or at the end of the step those that have decided.
-    pub(super) fn marks(&self, cluster: &ClusterView, story: &Story) -> Option<DecisionAnnotations> {
-        let focus = LogFocus::of(self.step());
-        let entries = match self.phase() {
-            CourseStepPhase::Done => {
-                let mut lines = (0..story.len()).rev().filter(|_| marks_decision(self.step()));
-                return lines.find_map(|line| DecisionAnnotations::at(line, cluster, story));
+    /// Marks the entries that the step's text is about. At the end of the step, marks the entries
+    /// behind the last decision instead, if the step asks for that.
+    pub(super) fn build_log_annotations(
+        &self,
+        cluster: &ClusterView,
+        story: &Story,
+    ) -> Option<DecisionAnnotations> {
+        let step = self.current_step();
+        let focus = LogFocus::of(step);
+        let marked_entries = match self.step_phase() {
+            CourseStepPhase::Done if marks_decision(step) => {
+                let mut newest_lines_first = (0..story.len()).rev();
+                return newest_lines_first.find_map(|line| DecisionAnnotations::at(line, cluster, story));
             }
-            // A step can replace the marked entries.
+            CourseStepPhase::Done => return None,
+            // The step can replace the marked entries while it plays.
             CourseStepPhase::Playing => &[][..],
             CourseStepPhase::Reading
             | CourseStepPhase::Predicting
@@ -25,17 +32,20 @@ impl CourseActivity {
             | CourseStepPhase::Starting => &focus.entries,
         };
 
-        let marks: Vec<LogMark> = entries
+        let marks: Vec<LogMark> = marked_entries
             .iter()
             .map(|&(server, index)| LogMark { server, index })
             .collect();
         let pointer = focus.next_index.and_then(|follower| {
-            let index = next_index(follower, cluster)?;
+            let index = leader_next_index_for(follower, cluster)?;
             Some(LogColumnCaption::at_next_index(story.names().of(follower), index))
         });
+        if marks.is_empty() && pointer.is_none() {
+            return None;
+        }
 
-        // No log is dimmed, because the learner must count the copies in all of them.
-        (!marks.is_empty() || pointer.is_some()).then(|| DecisionAnnotations {
+        Some(DecisionAnnotations {
+            // No log is dimmed, because the learner must count the copies in all of them.
             servers: cluster.nodes.iter().map(|node| node.id).collect(),
             marks,
             pointer,
@@ -44,7 +54,8 @@ impl CourseActivity {
     }
 }
 
-fn next_index(follower: NodeId, cluster: &ClusterView) -> Option<LogIndex> {
+/// Returns the current leader's `nextIndex` for a follower.
+fn leader_next_index_for(follower: NodeId, cluster: &ClusterView) -> Option<LogIndex> {
     let RoleView::Leader { peers, .. } = &cluster.current_leader()?.role else {
         return None;
     };

@@ -1,4 +1,4 @@
-//! The texts and buttons of a step.
+//! Builds the panel of a step: its texts and its buttons.
 
 mod level;
 
@@ -10,297 +10,398 @@ use raft_play_files::course::CourseStep;
 use super::super::playback::SlidePosition;
 use super::attack::AttemptState;
 use super::lists::CourseListKind;
-use super::{CourseActivity, CourseActivityKind, CourseStepPhase, tool_of};
+use super::{CourseActivity, CourseActivityKind, CourseStepPhase, required_tool};
 use crate::describe::beginner::IntroducedVocabulary;
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
 
-/// Returns the panel. `is_disturbed` is true if the learner has tried something else.
-pub(super) fn of(
-    course: &CourseActivity,
+/// Builds the panel of the current level, exercise or ordinary step. `has_deviated` is true if the
+/// learner has tried something that the step did not ask for.
+pub(super) fn build_panel(
+    activity: &CourseActivity,
     selected: Option<NodeId>,
-    is_disturbed: bool,
+    has_deviated: bool,
     is_paused: bool,
 ) -> Panel {
-    let frame = frame(course, is_paused);
-    if let Some(attempt) = &course.attempt {
-        return level::of(course, attempt, selected, frame);
+    let base_panel = build_base_panel(activity, is_paused);
+    if let Some(attempt) = &activity.attempt {
+        return level::build_level_panel(activity, attempt, selected, base_panel);
     }
-    let panel = of_step(course, selected, is_disturbed, frame);
-    match course.exercise() {
-        Some(exercise) => course.drill_panel(exercise, panel),
-        None => panel,
+
+    let step_panel = build_step_panel(activity, selected, has_deviated, base_panel);
+    match activity.current_exercise() {
+        Some(exercise) => activity.add_exercise_to_panel(exercise, step_panel),
+        None => step_panel,
     }
 }
 
-/// Returns what is the same for levels and other steps.
-fn frame(course_activity: &CourseActivity, is_paused: bool) -> Panel {
-    let at = course_activity.playback.at;
-    let course = course_activity.course();
-    let chapter = course_activity.chapter();
-    let is_quiz = course.quiz.is_some() && !course_activity.is_story();
+/// Builds the part of the panel that levels and other steps have in common.
+fn build_base_panel(activity: &CourseActivity, is_paused: bool) -> Panel {
+    let position = activity.playback.at;
+    let course = activity.course();
+    let vocabulary = introduced_vocabulary(activity);
 
-    let words = if course_activity.is_story() {
-        course.words.iter().map(|word| word.name.clone()).collect()
+    // Only a question whose answer is yes has further steps, so their number would give it away.
+    let is_unanswered_question = activity.is_quiz_question() && position.note == 0 && !position.is_played;
+    let step_count = if is_unanswered_question {
+        1
     } else {
-        course.known_at((at.scene, at.note), at.is_played)
+        activity.current_chapter().steps.len()
     };
-    let knows = IntroducedVocabulary {
-        words,
-        has_only_terms: is_quiz,
-    };
-
-    let right = course_activity
-        .score
-        .values()
-        .filter(|is_right| **is_right)
-        .count();
-    let title = match course_activity.score.len() {
-        asked @ 1.. if is_quiz => format!("{} · {right} of {asked} right", chapter.title),
-        _ => chapter.title.clone(),
-    };
-    // Only a yes has further steps, so their number would give the answer away.
-    let is_asking = is_quiz && at.note == 0 && !at.is_played;
 
     Panel {
-        title,
+        title: format_panel_title(activity),
         quiz: course.quiz,
-        chapter: (at.scene + 1, course.chapters.len()),
-        step: (at.note + 1, if is_asking { 1 } else { chapter.steps.len() }),
-        buttons: buttons(course_activity, is_paused),
-        list: course_activity.shown_list(&knows),
-        knows,
+        chapter: (position.scene + 1, course.chapters.len()),
+        step: (position.note + 1, step_count),
+        buttons: build_buttons(activity, is_paused),
+        list: activity.build_open_list(&vocabulary),
+        knows: vocabulary,
         ..Panel::default()
     }
 }
 
-fn of_step(course: &CourseActivity, selected: Option<NodeId>, is_disturbed: bool, frame: Panel) -> Panel {
-    let at = course.playback.at;
-    let step = course.step();
-    let phase = course.phase();
-    let next = if is_disturbed {
-        Some("Return to the step")
+/// Returns the words that the learner has met so far. A story assumes all of them.
+fn introduced_vocabulary(activity: &CourseActivity) -> IntroducedVocabulary {
+    let course = activity.course();
+    let position = activity.playback.at;
+    let words = if activity.is_story() {
+        course.words.iter().map(|word| word.name.clone()).collect()
     } else {
-        next(course)
+        course.known_at((position.scene, position.note), position.is_played)
     };
 
-    let mut paragraphs = paragraphs(course);
-    if is_disturbed {
-        paragraphs = vec![
-            ParagraphKind::Hint.with("You are trying something of your own. You can return at any time."),
-        ];
-    }
-    if course.shows_hint {
-        paragraphs.push(hint(step, phase, next, selected));
-    }
-
-    let played = at.note + usize::from(at.is_played || phase == CourseStepPhase::Playing);
-    let (earlier, future) = course.chapter().steps.split_at(played);
-    let shown = earlier
-        .last()
-        .filter(|_| !is_disturbed && phase != CourseStepPhase::Playing);
-    let choices = step
-        .choices
-        .iter()
-        .filter(|_| phase == CourseStepPhase::Predicting);
-    let wanted = match phase {
-        CourseStepPhase::Acting(tool, id) if !is_disturbed && (id.is_none() || id == selected) => {
-            Some(tool.button().key)
-        }
-        _ => None,
-    };
-    let is_acting = matches!(phase, CourseStepPhase::Acting(..)) && !is_disturbed;
-    let task = step.task.as_deref().filter(|_| is_acting);
-    let (heading, part) = match (course.lesson(), course.subject) {
-        (Some(lesson), _) => {
-            let part = at.scene + 1 - lesson.chapters.start;
-            (lesson.title.as_str(), Some((part, lesson.chapters.len())))
-        }
-        (None, CourseActivityKind::Quiz(_)) if !course.is_story() => ("Quiz", None),
-        (None, _) => ("What goes wrong", Some(frame.step)),
-    };
-
-    Panel {
-        heading: heading.to_owned(),
-        part,
-        lacks_rule: (frame.quiz.is_none() || course.is_story()) && future.iter().any(|step| step.switches),
-        paragraphs,
-        choices: choices.map(|choice| choice.text().to_owned()).collect(),
-        tools: tools(course).into_iter().map(Tool::button).collect(),
-        wanted,
-        task: task.map(|task| Button::new("s", task)),
-        wrong: shown.map(|step| step.wrong.clone()).unwrap_or_default(),
-        next: next.map(|label| Button::new("Enter", label)),
-        ..frame
+    IntroducedVocabulary {
+        words,
+        has_only_terms: activity.is_quiz_question(),
     }
 }
 
-/// Returns the effect of `Enter`.
-fn next(course: &CourseActivity) -> Option<&str> {
-    let is_last = course.is_last_chapter();
-    Some(match course.phase() {
-        CourseStepPhase::Predicting | CourseStepPhase::Acting(..) => return None,
-        CourseStepPhase::Starting => return course.step().task.as_deref(),
-        CourseStepPhase::Playing => "Skip",
-        CourseStepPhase::Reading if course.playback.is_to_play() => "Watch",
-        CourseStepPhase::Reading | CourseStepPhase::Done => match (course.subject, course.ends_chapter()) {
-            (CourseActivityKind::Course | CourseActivityKind::Story(_), false) => "Next",
-            (CourseActivityKind::Course, true) if is_last => "To the map",
-            (CourseActivityKind::Course, true) => "Next part: a new run",
-            (CourseActivityKind::Story(_), true) if course.lecture.is_some() => "Back to the lecture",
-            (CourseActivityKind::Story(_), true) => "Open it in the playground",
-            (CourseActivityKind::Quiz(_), false) if course.is_story() => "Next",
-            (CourseActivityKind::Quiz(_), false) => "See the run",
-            (CourseActivityKind::Quiz(_), true) if is_last => "New questions",
-            (CourseActivityKind::Quiz(_), true) => "Next question",
-        },
-    })
+/// Returns the chapter's title. A quiz appends the score so far, e.g. ` · 2 of 3 right`.
+fn format_panel_title(activity: &CourseActivity) -> String {
+    let title = &activity.current_chapter().title;
+    let results = &activity.first_answer_results;
+    if !activity.is_quiz_question() || results.is_empty() {
+        return title.clone();
+    }
+
+    let right_count = results.values().filter(|is_right| **is_right).count();
+    format!("{title} · {right_count} of {} right", results.len())
 }
 
-fn buttons(course: &CourseActivity, is_paused: bool) -> Vec<Button> {
-    let is_quiz = course.course().quiz.is_some() && !course.is_story();
-    let list = course.list.map(|(kind, _)| kind);
-    let mut buttons = match &course.attempt {
-        _ if list == Some(CourseListKind::Reset) => {
-            return vec![Button::new("X", "Yes, reset"), Button::new("Esc", "No")];
-        }
-        _ if list.is_some() && course.is_course() => {
-            let others = [
-                ("R", "Rules"),
-                ("D", "Be the server"),
-                ("Q", "Quiz"),
-                ("T", "Homework"),
-            ];
-            let reset = (list == Some(CourseListKind::Map)).then_some(("X", "Reset"));
-            others.into_iter().chain(reset).collect()
-        }
-        Some(_) if course.step().defends => vec![("b", "Back"), ("s", "Replay")],
-        Some(attempt) if attempt.state == AttemptState::Won => vec![("u", "Undo")],
-        Some(_) if course.advised.is_some() => {
-            vec![("u", "Undo"), ("?", "Hint"), ("s", "Show me")]
-        }
-        Some(_) => vec![("u", "Undo"), ("?", "Hint")],
-        None if course.is_playing() => {
-            vec![("b", "Back"), ("t", if is_paused { "Go on" } else { "Pause" })]
-        }
-        None if is_quiz => vec![("b", "Back"), ("?", "Hint"), ("s", "Show me")],
-        None if course.is_course() && course.playback.at == SlidePosition::default() => Vec::new(),
-        None if course.is_course() && course.is_last_chapter() && course.is_at_end() => {
-            vec![("b", "Back"), ("D", "Be the server")]
-        }
-        None => vec![("b", "Back")],
-    };
+/// Completes `base_panel` for a step that is not a level.
+fn build_step_panel(
+    activity: &CourseActivity,
+    selected: Option<NodeId>,
+    has_deviated: bool,
+    base_panel: Panel,
+) -> Panel {
+    let position = activity.playback.at;
+    let step = activity.current_step();
+    let phase = activity.step_phase();
+    let mut panel = base_panel;
+    set_heading(activity, &mut panel);
 
-    buttons.push(("w", "Words"));
-    buttons.extend(course.is_course().then_some(("o", "Map")));
-    let is_aside = course.is_story() && course.course().quiz.is_some();
-    buttons.push(("x", if is_aside { "Skip this" } else { "Leave" }));
-    buttons
-        .into_iter()
-        .map(|(key, label)| Button::new(key, label))
-        .collect()
-}
+    // The text, and the effect of `Enter`.
+    let enter_label;
+    if has_deviated {
+        let notice = "You are trying something of your own. You can return at any time.";
+        panel.paragraphs = vec![ParagraphKind::Hint.with(notice)];
+        enter_label = Some("Return to the step");
+    } else {
+        panel.paragraphs = build_step_paragraphs(activity);
+        enter_label = enter_button_label(activity);
+    }
+    if activity.shows_hint {
+        panel
+            .paragraphs
+            .push(build_hint_paragraph(step, phase, enter_label, selected));
+    }
+    panel.next = enter_label.map(|label| Button::new("Enter", label));
 
-/// Returns the text after a step, and its harm.
-fn result(step: &CourseStep) -> Vec<Paragraph> {
-    let lines = step.then.iter().flat_map(|then| then.lines());
-    let then = lines.map(|line| ParagraphKind::Text.with(line));
-    then.chain(step.breaks.iter().map(|harm| ParagraphKind::Harm.with(harm)))
-        .collect()
-}
-
-fn paragraphs(course: &CourseActivity) -> Vec<Paragraph> {
-    let step = course.step();
-    let phase = course.phase();
-    if phase != CourseStepPhase::Done {
-        let text = step.text.lines().map(|line| ParagraphKind::Text.with(line));
-        let task = step
-            .task
+    // What the learner can or must do.
+    panel.tools = introduced_tools(activity).into_iter().map(Tool::button).collect();
+    if phase == CourseStepPhase::Predicting {
+        panel.choices = step
+            .choices
             .iter()
-            .filter(|_| matches!(phase, CourseStepPhase::Acting(..)));
-        return text
-            .chain(task.map(|task| ParagraphKind::Task.with(format!("{task}."))))
+            .map(|choice| choice.text().to_owned())
             .collect();
     }
+    if !has_deviated && let CourseStepPhase::Acting(tool, server) = phase {
+        panel.task = step.task.as_deref().map(|task| Button::new("s", task));
+        if server.is_none() || server == selected {
+            panel.wanted = Some(tool.button().key);
+        }
+    }
 
-    // In a lesson, the lines before the question give the rule, which the answer now explains.
-    let asked = match step.text.rsplit_once('\n') {
-        Some((_, question)) if course.is_course() => question,
-        _ => &step.text,
+    // A rule is missing until the step that switches it on has started.
+    let is_playing = phase == CourseStepPhase::Playing;
+    let has_step_started = position.is_played || is_playing;
+    let started_count = if has_step_started {
+        position.note + 1
+    } else {
+        position.note
     };
-    let question = (!step.choices.is_empty()).then(|| ParagraphKind::Hint.with(asked));
-    question
-        .into_iter()
-        .chain(verdict(course))
-        .chain(result(step))
-        .collect()
+    let (started_steps, future_steps) = activity.current_chapter().steps.split_at(started_count);
+    panel.lacks_rule = !activity.is_quiz_question() && future_steps.iter().any(|step| step.switches);
+
+    // A step's wrong answers are labelled only while the cluster is as that step left it.
+    if !has_deviated
+        && !is_playing
+        && let Some(last_played_step) = started_steps.last()
+    {
+        panel.wrong.clone_from(&last_played_step.wrong);
+    }
+    panel
 }
 
-/// Says whether the prediction was right. In a lesson, the text after it names the answer.
-fn verdict(course: &CourseActivity) -> Option<Paragraph> {
-    let step = course.step();
-    let right = step
-        .choices
-        .iter()
-        .find(|choice| choice.mistake().is_none())?
-        .text();
-    let prediction = course.prediction.and_then(|place| step.choices.get(place));
-
-    let Some(prediction) = prediction else {
-        return (!course.is_course()).then(|| ParagraphKind::Hint.with(format!("The answer: {right}.")));
-    };
-
-    let wrong = format!("Not quite: you said “{}”.", prediction.text());
-    Some(match prediction.mistake() {
-        None => ParagraphKind::Right.with(format!("Right: {right}.")),
-        Some(_) if course.is_course() => ParagraphKind::Wrong.with(wrong),
-        Some("") => ParagraphKind::Wrong.with(format!("{wrong} The answer: {right}.")),
-        Some(why) => ParagraphKind::Wrong.with(format!("{wrong} {why} The answer: {right}.")),
-    })
-}
-
-fn hint(
-    step: &CourseStep,
-    phase: CourseStepPhase,
-    next: Option<&str>,
-    selected: Option<NodeId>,
-) -> Paragraph {
-    let (for_keys, for_buttons) = match (phase, next) {
-        (_, Some(next)) => (format!("Press Enter: {next}."), format!("Press “{next}”.")),
-        (CourseStepPhase::Acting(tool, id), None) => {
-            let Button { key, label } = tool.button();
-            match id.filter(|_| id != selected) {
-                Some(id) => (
-                    format!("Press {} to select {id}. Then press {key}.", id.number()),
-                    format!("Select {id} in the picture. Then press “{label}”."),
-                ),
-                None => (format!("Press {key}."), format!("Press “{label}”.")),
-            }
-        }
-        (_, None) => {
-            let hint = step.hint.as_deref().unwrap_or("A guess is fine.");
-            (
-                format!("{hint} Press the number of your answer."),
-                hint.to_owned(),
-            )
-        }
-    };
-    Paragraph {
-        for_buttons: Some(for_buttons),
-        ..ParagraphKind::Hint.with(for_keys)
+/// Sets the name of the lesson, quiz or story, and the learner's position in it.
+fn set_heading(activity: &CourseActivity, panel: &mut Panel) {
+    if let Some(lesson) = activity.current_lesson() {
+        let part_number = activity.playback.at.scene + 1 - lesson.chapters.start;
+        panel.heading.clone_from(&lesson.title);
+        panel.part = Some((part_number, lesson.chapters.len()));
+    } else if matches!(activity.kind, CourseActivityKind::Quiz(_)) && !activity.is_story() {
+        panel.heading = String::from("Quiz");
+    } else {
+        panel.heading = String::from("What goes wrong");
+        panel.part = Some(panel.step);
     }
 }
 
-/// Returns the tools of all steps so far. With a way to break something comes the way to repair it.
-fn tools(course: &CourseActivity) -> BTreeSet<Tool> {
-    let at = course.playback.at;
-    let earlier = course.course().chapters[..at.scene]
-        .iter()
-        .flat_map(|chapter| &chapter.steps);
-    let steps = earlier.chain(&course.chapter().steps[..=at.note]);
-    let with_repair = |(tool, _)| match tool {
-        Tool::Crash => [tool, Tool::Restart],
-        Tool::CutOff => [tool, Tool::Repair],
-        _ => [tool, tool],
+/// Returns the label of `Enter`, or `None` if the learner must predict or use a tool instead.
+fn enter_button_label(activity: &CourseActivity) -> Option<&str> {
+    match activity.step_phase() {
+        CourseStepPhase::Predicting | CourseStepPhase::Acting(..) => None,
+        CourseStepPhase::Starting => activity.current_step().task.as_deref(),
+        CourseStepPhase::Playing => Some("Skip"),
+        CourseStepPhase::Reading if activity.playback.is_to_play() => Some("Watch"),
+        CourseStepPhase::Reading | CourseStepPhase::Done => Some(label_for_next_step(activity)),
+    }
+}
+
+/// Names what follows a step that has nothing left to play, e.g. `Next question`.
+fn label_for_next_step(activity: &CourseActivity) -> &'static str {
+    if !activity.is_final_step() {
+        return match activity.kind {
+            CourseActivityKind::Quiz(_) if !activity.is_story() => "See the run",
+            CourseActivityKind::Course | CourseActivityKind::Quiz(_) | CourseActivityKind::Story(_) => "Next",
+        };
+    }
+
+    match activity.kind {
+        CourseActivityKind::Course if activity.is_last_chapter() => "To the map",
+        CourseActivityKind::Course => "Next part: a new run",
+        CourseActivityKind::Story(_) if activity.lecture.is_some() => "Back to the lecture",
+        CourseActivityKind::Story(_) => "Open it in the playground",
+        CourseActivityKind::Quiz(_) if activity.is_last_chapter() => "New questions",
+        CourseActivityKind::Quiz(_) => "Next question",
+    }
+}
+
+/// Returns all buttons other than `Enter` and the tools.
+fn build_buttons(activity: &CourseActivity, is_paused: bool) -> Vec<Button> {
+    let list_kind = activity.open_list.map(|(kind, _)| kind);
+    if list_kind == Some(CourseListKind::ConfirmReset) {
+        return vec![Button::new("X", "Yes, reset"), Button::new("Esc", "No")];
+    }
+
+    let mut buttons = match (list_kind, &activity.attempt) {
+        (Some(list_kind), _) if activity.is_course() => buttons_for_list(list_kind),
+        (_, Some(attempt)) => buttons_for_level(activity, attempt.state),
+        (_, None) => buttons_for_step(activity, is_paused),
     };
-    steps.filter_map(tool_of).flat_map(with_repair).collect()
+
+    buttons.push(Button::new("w", "Words"));
+    if activity.is_course() {
+        buttons.push(Button::new("o", "Map"));
+    }
+
+    let is_story_in_quiz = activity.is_story() && activity.course().quiz.is_some();
+    let leave_label = if is_story_in_quiz { "Skip this" } else { "Leave" };
+    buttons.push(Button::new("x", leave_label));
+    buttons
+}
+
+fn buttons_for_list(list_kind: CourseListKind) -> Vec<Button> {
+    let mut buttons = vec![
+        Button::new("R", "Rules"),
+        Button::new("D", "Be the server"),
+        Button::new("Q", "Quiz"),
+        Button::new("T", "Homework"),
+    ];
+    if list_kind == CourseListKind::Map {
+        buttons.push(Button::new("X", "Reset"));
+    }
+    buttons
+}
+
+fn buttons_for_level(activity: &CourseActivity, state: AttemptState) -> Vec<Button> {
+    let is_replay = activity.current_step().defends;
+    if is_replay {
+        return vec![Button::new("b", "Back"), Button::new("s", "Replay")];
+    }
+
+    let mut buttons = vec![Button::new("u", "Undo")];
+    if state != AttemptState::Won {
+        buttons.push(Button::new("?", "Hint"));
+        // The solution is offered only after a hint has named a move.
+        if activity.hinted_win.is_some() {
+            buttons.push(Button::new("s", "Show me"));
+        }
+    }
+    buttons
+}
+
+fn buttons_for_step(activity: &CourseActivity, is_paused: bool) -> Vec<Button> {
+    let back = Button::new("b", "Back");
+    if activity.is_playing() {
+        let pause_label = if is_paused { "Go on" } else { "Pause" };
+        vec![back, Button::new("t", pause_label)]
+    } else if activity.is_quiz_question() {
+        vec![back, Button::new("?", "Hint"), Button::new("s", "Show me")]
+    } else if activity.is_course() && activity.playback.at == SlidePosition::default() {
+        // There is nothing before the first step.
+        Vec::new()
+    } else if activity.is_course() && activity.is_last_chapter() && activity.is_at_chapter_end() {
+        vec![back, Button::new("D", "Be the server")]
+    } else {
+        vec![back]
+    }
+}
+
+/// Returns the step's text and task, or its result once the step is done.
+fn build_step_paragraphs(activity: &CourseActivity) -> Vec<Paragraph> {
+    let phase = activity.step_phase();
+    if phase == CourseStepPhase::Done {
+        return build_result_paragraphs(activity);
+    }
+
+    let step = activity.current_step();
+    let mut paragraphs: Vec<Paragraph> = step
+        .text
+        .lines()
+        .map(|line| ParagraphKind::Text.with(line))
+        .collect();
+    if matches!(phase, CourseStepPhase::Acting(..))
+        && let Some(task) = &step.task
+    {
+        paragraphs.push(ParagraphKind::Task.with(format!("{task}.")));
+    }
+    paragraphs
+}
+
+/// Returns the paragraphs of a finished step: its question, the verdict on the prediction, the
+/// closing text and the harm.
+fn build_result_paragraphs(activity: &CourseActivity) -> Vec<Paragraph> {
+    let step = activity.current_step();
+    let mut paragraphs = Vec::new();
+
+    if !step.choices.is_empty() {
+        // In a lesson, the lines before the question state the rule. The answer explains that rule,
+        // so only the last line is repeated.
+        let question = match step.text.rsplit_once('\n') {
+            Some((_, last_line)) if activity.is_course() => last_line,
+            _ => &step.text,
+        };
+        paragraphs.push(ParagraphKind::Hint.with(question));
+    }
+    if let Some(verdict) = build_prediction_verdict(activity) {
+        paragraphs.push(verdict);
+    }
+
+    if let Some(closing_text) = &step.then {
+        paragraphs.extend(closing_text.lines().map(|line| ParagraphKind::Text.with(line)));
+    }
+    if let Some(harm) = &step.breaks {
+        paragraphs.push(ParagraphKind::Harm.with(harm));
+    }
+    paragraphs
+}
+
+/// Says whether the prediction was right, e.g. `Not quite: you said “Yes”.`
+///
+/// A lesson's closing text names the right answer, so only quizzes and stories add it here.
+fn build_prediction_verdict(activity: &CourseActivity) -> Option<Paragraph> {
+    let choices = &activity.current_step().choices;
+    let right_answer = choices.iter().find(|choice| choice.mistake().is_none())?.text();
+
+    let Some(prediction) = activity.prediction.and_then(|index| choices.get(index)) else {
+        if activity.is_course() {
+            return None;
+        }
+        return Some(ParagraphKind::Hint.with(format!("The answer: {right_answer}.")));
+    };
+    let Some(mistake) = prediction.mistake() else {
+        return Some(ParagraphKind::Right.with(format!("Right: {right_answer}.")));
+    };
+
+    let verdict = format!("Not quite: you said “{}”.", prediction.text());
+    let text = if activity.is_course() {
+        verdict
+    } else if mistake.is_empty() {
+        format!("{verdict} The answer: {right_answer}.")
+    } else {
+        format!("{verdict} {mistake} The answer: {right_answer}.")
+    };
+    Some(ParagraphKind::Wrong.with(text))
+}
+
+/// Says what to press next, e.g. `Press 2 to select S2. Then press c.` The paragraph has a second
+/// wording for hosts with buttons.
+fn build_hint_paragraph(
+    step: &CourseStep,
+    phase: CourseStepPhase,
+    enter_label: Option<&str>,
+    selected: Option<NodeId>,
+) -> Paragraph {
+    let hint_paragraph = |for_keys: String, for_buttons: String| Paragraph {
+        for_buttons: Some(for_buttons),
+        ..ParagraphKind::Hint.with(for_keys)
+    };
+
+    if let Some(label) = enter_label {
+        return hint_paragraph(format!("Press Enter: {label}."), format!("Press “{label}”."));
+    }
+
+    if let CourseStepPhase::Acting(tool, task_server) = phase {
+        let Button { key, label } = tool.button();
+        return match task_server {
+            Some(server) if task_server != selected => hint_paragraph(
+                format!("Press {} to select {server}. Then press {key}.", server.number()),
+                format!("Select {server} in the picture. Then press “{label}”."),
+            ),
+            _ => hint_paragraph(format!("Press {key}."), format!("Press “{label}”.")),
+        };
+    }
+
+    // The learner must choose a prediction.
+    let hint = step.hint.as_deref().unwrap_or("A guess is fine.");
+    hint_paragraph(
+        format!("{hint} Press the number of your answer."),
+        hint.to_owned(),
+    )
+}
+
+/// Returns the tools that the steps up to the current one ask for. A tool that breaks something
+/// comes with the tool that repairs it.
+fn introduced_tools(activity: &CourseActivity) -> BTreeSet<Tool> {
+    let position = activity.playback.at;
+    let earlier_chapters = &activity.course().chapters[..position.scene];
+    let steps_so_far = earlier_chapters
+        .iter()
+        .flat_map(|chapter| &chapter.steps)
+        .chain(&activity.current_chapter().steps[..=position.note]);
+
+    let mut tools: BTreeSet<Tool> = steps_so_far
+        .filter_map(required_tool)
+        .map(|(tool, _)| tool)
+        .collect();
+    if tools.contains(&Tool::Crash) {
+        tools.insert(Tool::Restart);
+    }
+    if tools.contains(&Tool::CutOff) {
+        tools.insert(Tool::Repair);
+    }
+    tools
 }

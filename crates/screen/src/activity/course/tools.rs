@@ -1,4 +1,4 @@
-//! The learner's own actions on the cluster.
+//! Applies tools outside the script of a step, and undoes the unusual settings of a script.
 
 use std::time::Duration;
 
@@ -10,78 +10,100 @@ use crate::cluster::session::Playable;
 use crate::state::course::Tool;
 use crate::state::view::Pace;
 
-/// Virtual time that runs after an action that the step did not ask for. It is enough for an election.
-const TRY: Duration = Duration::from_millis(450);
+/// Virtual time that runs after an action that the step did not ask for. It is enough for an
+/// election.
+const EXPERIMENT_DURATION: Duration = Duration::from_millis(450);
 
-/// Does something that the step did not ask for, and shows its effect.
-pub(super) fn try_tool<W: Playable>(
+/// Uses a tool that the step did not ask for, and lets time run to show its effect.
+pub(super) fn experiment_with_tool<W: Playable>(
     cx: &mut ActivityContext<'_, W>,
     tool: Tool,
-    id: NodeId,
+    server: NodeId,
 ) -> Result<(), String> {
     let cluster = cx.session.snapshot();
-    if let Some(refusal) = tool.refusal(id, cluster) {
+    if let Some(refusal) = tool.refusal(server, cluster) {
         return Err(refusal);
     }
+    let command = tool.command(server, cx.next_value(), cluster);
 
-    let command = tool.command(id, cx.next_value(), cluster);
-    if timers_stand_still(cx.session.snapshot()) {
-        restore_timers(cx);
+    // With a script's long timeouts, no election would follow.
+    if has_long_election_timeouts(cluster) {
+        restore_default_timers(cx);
     }
+
+    // A violation halts the cluster, but must not end the experiment.
     cx.session.go_on();
     cx.session.command(command).map_err(|error| error.to_string())?;
     cx.session.go_on();
+
     cx.session.take_left();
-    cx.session.aim_at(None, TRY);
+    cx.session.aim_at(None, EXPERIMENT_DURATION);
     cx.view.pace = Pace::Running;
     Ok(())
 }
 
-/// Makes the cluster ordinary Raft, for the playground.
+/// Switches all rules on and restores the default timers, so that the playground gets ordinary
+/// Raft.
 pub(crate) fn make_ordinary<W: Playable>(cx: &mut ActivityContext<'_, W>) {
     let settings = cx.session.snapshot().settings.clone();
-    give(cx, settings.rules.broken().map(Command::Keep));
+    execute_scripted_commands(cx, settings.rules.broken().map(Command::Keep));
+
     if settings.election_timeout != Settings::default().election_timeout {
-        restore_timers(cx);
+        restore_default_timers(cx);
     }
 }
 
-/// A script can have long timers, so that nothing happens but what it tells.
-pub(super) fn timers_stand_still(cluster: &ClusterView) -> bool {
+/// A script can set long election timeouts, so that only the elections that it starts happen.
+pub(super) fn has_long_election_timeouts(cluster: &ClusterView) -> bool {
     cluster.settings.election_timeout.max() > Settings::default().election_timeout.max()
 }
 
-/// A script can have rare heartbeats, so that its leader repairs no log by itself.
+/// A script can set rare heartbeats, so that its leader repairs no log by itself.
 pub(super) fn has_rare_heartbeats(cluster: &ClusterView) -> bool {
     cluster.settings.heartbeat > Settings::default().heartbeat
 }
 
-fn restore_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
-    let (usual, cluster) = (Settings::default(), cx.session.snapshot());
-    let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-    let heartbeat = (cluster.settings.heartbeat != usual.heartbeat).then(|| Command::Heartbeat {
-        every_ms: milliseconds(usual.heartbeat),
-    });
-    let timeouts = [
-        Command::ElectionTimeout {
-            min_ms: milliseconds(usual.election_timeout.min()),
-            max_ms: milliseconds(usual.election_timeout.max()),
-        },
-        Command::SpreadTimers,
-    ];
-    // The next heartbeat can be far away, too.
-    let leaders = cluster
-        .leaders()
-        .into_iter()
-        .filter(|_| has_rare_heartbeats(cluster));
-    let heartbeats: Vec<_> = leaders.map(|leader| Command::FireTimer(leader.id)).collect();
-    give(cx, heartbeat.into_iter().chain(timeouts).chain(heartbeats));
+/// True if the network holds back a message, which “Deliver” can release.
+pub(super) fn has_stuck_message(cluster: &ClusterView) -> bool {
+    // “Deliver” acts on the network, so the server does not matter.
+    let any_server = NodeId::new(1);
+    Tool::Deliver.obstacle(any_server, cluster).is_none()
 }
 
-fn give<W: Playable>(cx: &mut ActivityContext<'_, W>, commands: impl Iterator<Item = Command>) {
+fn restore_default_timers<W: Playable>(cx: &mut ActivityContext<'_, W>) {
+    let defaults = Settings::default();
+    let cluster = cx.session.snapshot();
+    let to_millis = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
+
+    let mut commands = Vec::new();
+    if cluster.settings.heartbeat != defaults.heartbeat {
+        commands.push(Command::Heartbeat {
+            every_ms: to_millis(defaults.heartbeat),
+        });
+    }
+    commands.push(Command::ElectionTimeout {
+        min_ms: to_millis(defaults.election_timeout.min()),
+        max_ms: to_millis(defaults.election_timeout.max()),
+    });
+    commands.push(Command::SpreadTimers);
+
+    // The next heartbeat can still be far away, so each leader sends one at once.
+    if has_rare_heartbeats(cluster) {
+        for leader in cluster.leaders() {
+            commands.push(Command::FireTimer(leader.id));
+        }
+    }
+
+    execute_scripted_commands(cx, commands);
+}
+
+fn execute_scripted_commands<W: Playable>(
+    cx: &mut ActivityContext<'_, W>,
+    commands: impl IntoIterator<Item = Command>,
+) {
     for command in commands {
         cx.session.go_on();
-        // Without a running follower, there is no timer to spread.
+        // Errors are expected: without a running follower, there is no timer to spread.
         drop(cx.session.scripted_command(command));
     }
 }

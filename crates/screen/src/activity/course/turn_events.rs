@@ -1,4 +1,4 @@
-//! The events of the turns of a level, as data. Reports, goals and hints are all based on them.
+//! The events of a level's turns, as data. Reports, goals and hints are all based on them.
 
 mod reader;
 
@@ -8,33 +8,33 @@ use raft_consensus::types::{AppendEntriesResponse, Envelope, LogPosition, Messag
 use raft_simulator::__private::explain::{ElectionAttempt, ServerEffectExtractor, UnreachableReason};
 use raft_simulator::playground::{ClientBar, ClusterView, Record};
 
-use super::wording::{self, CourseLogEntry};
+use super::wording::{CourseLogEntry, summarize_entries};
 
-/// The news of all moves of a try.
+/// The events of all moves of an attempt.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LevelEventJournal {
     moves: Vec<MoveEvents>,
-    /// It has read all records so far.
-    pub(super) finder: ServerEffectExtractor,
+    /// Has processed all trace records so far.
+    pub(super) effect_extractor: ServerEffectExtractor,
 }
 
 /// The part of a journal that is about one move.
 #[derive(Clone, Debug)]
 struct MoveEvents {
-    /// The end of each log before the move.
-    ends: BTreeMap<NodeId, LogPosition>,
-    /// In the order of the events.
-    news: Vec<TurnEvent>,
+    /// The last position of each log before the move.
+    log_ends_before: BTreeMap<NodeId, LogPosition>,
+    /// In the order in which they happened.
+    events: Vec<TurnEvent>,
 }
 
-/// A cluster with all requests so far.
+/// A cluster with all client requests so far.
 #[derive(Clone, Copy)]
 pub(super) struct ClusterWithRequests<'a> {
-    pub(super) seen: &'a ClusterView,
+    pub(super) cluster: &'a ClusterView,
     pub(super) requests: &'a [ClientBar],
 }
 
-/// An event of a turn, or several that are alike.
+/// An event of a turn, or a group of similar events.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum TurnEvent {
     /// Entries have reached the logs of followers.
@@ -42,23 +42,24 @@ pub(super) enum TurnEvent {
         leader: NodeId,
         followers: Vec<NodeId>,
         entries: Vec<CourseLogEntry>,
-        how: EntryArrivalKind,
+        arrival: EntryArrivalKind,
     },
     /// A new write has not reached these servers.
     Missed {
         entry: CourseLogEntry,
         servers: Vec<(NodeId, UnreachableReason)>,
     },
-    /// A message that was on its way before the move is lost.
-    Lost {
+    /// A message that was in flight before the move is lost.
+    MessageLost {
         from: NodeId,
         to: NodeId,
         data: MessageOrDiskPayload,
-        why: UnreachableReason,
+        reason: UnreachableReason,
     },
-    /// A message is no longer stuck. It has arrived, unless this has prevented it.
+    /// A stuck message was released.
     Unstuck {
         to: NodeId,
+        /// Why the message was then lost. `None` if it has arrived.
         loss: Option<UnreachableReason>,
     },
     /// A follower has deleted entries.
@@ -66,24 +67,24 @@ pub(super) enum TurnEvent {
         leader: NodeId,
         follower: NodeId,
         entries: Vec<CourseLogEntry>,
-        /// The entry that has taken the place of the first one.
+        /// The entry that has replaced the first deleted one.
         replacement: Option<CourseLogEntry>,
     },
-    /// A follower has got a snapshot.
-    Installed {
+    /// A follower has installed a leader's snapshot.
+    SnapshotInstalled {
         leader: NodeId,
         follower: NodeId,
     },
-    /// A disk has saved something that it was still saving before the move.
+    /// A disk has finished saving data that was still unsaved before the move.
     Saved {
         server: NodeId,
         data: MessageOrDiskPayload,
     },
-    /// A server has stopped. `data` is its newest data.
+    /// A server has crashed or lost power. `outcome` says what became of `data`, its newest data.
     Stopped {
         server: NodeId,
         data: MessageOrDiskPayload,
-        effect: UnsavedDataOutcome,
+        outcome: UnsavedDataOutcome,
     },
     /// A server has stopped, because its disk is full.
     DiskFull {
@@ -93,22 +94,23 @@ pub(super) enum TurnEvent {
     Confirmed {
         leader: NodeId,
         entry: CourseLogEntry,
-        /// The followers that had confirmed it to the leader. `None` if a later leader has committed it.
-        by: Option<Vec<NodeId>>,
+        /// The followers that had acknowledged the entry. `None` if a later leader has committed
+        /// it.
+        acknowledged_by: Option<Vec<NodeId>>,
     },
-    /// A request has ended in another way. For a read, that can be its answer.
-    Ended {
+    /// A write has ended without being confirmed, or a read has ended in any way.
+    RequestEnded {
         server: NodeId,
         request: ClientBar,
     },
     Election(ElectionAttempt),
     /// A leader has become a follower, because it has heard of a higher term.
-    GaveWay {
+    SteppedDown {
         leader: NodeId,
         from: NodeId,
         term: Term,
     },
-    /// A server was cut off, and no longer is, because another one is.
+    /// A server that was cut off is connected again, because another server was cut off instead.
     Rejoined {
         server: NodeId,
     },
@@ -118,160 +120,208 @@ pub(super) enum TurnEvent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EntryArrivalKind {
     Ordinary,
-    /// The follower had had them before, and had lost them.
-    Again,
-    /// The leader had stopped since it sent them.
-    AfterStop,
+    /// The follower had received the entries before, and had lost them.
+    Resent,
+    /// The leader stopped while the entries were in flight.
+    AfterLeaderStopped,
 }
 
 /// The content of a message, or of a write to a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum MessageOrDiskPayload {
     Entries(Vec<CourseLogEntry>),
-    /// A follower's answer that it has this entry.
+    /// A follower's acknowledgement that it has this entry.
     Confirmation(CourseLogEntry),
+    /// A vote for this candidate.
     Vote(NodeId),
 }
 
 /// The effect of a crash or a power failure on data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum UnsavedDataOutcome {
-    /// It was not saved, and the power failed.
+    /// The power failed before the data was saved.
     Erased,
-    /// It was saved before the power failed.
+    /// The data was saved before the power failed.
     SavedInTime,
-    /// It was not saved, but a crash does not stop the disk.
+    /// The data was not saved yet, but a crash does not stop the disk.
     SavedAfterCrash,
 }
 
 impl LevelEventJournal {
-    /// Begins before the first move.
-    pub(super) fn of(seen: &ClusterView) -> Self {
+    /// Creates an empty journal for the cluster before the first move.
+    pub(super) fn new(cluster: &ClusterView) -> Self {
         Self {
             moves: Vec::new(),
-            finder: ServerEffectExtractor::of(seen),
+            effect_extractor: ServerEffectExtractor::of(cluster),
         }
     }
 
-    /// Adds the events of a turn. Unless it begins with a move, it continues the turn before it.
-    pub(super) fn after(
+    /// Returns a copy of the journal with the events of one more turn. The events of a turn that
+    /// does not start with a move are added to the previous move.
+    pub(super) fn with_turn_appended(
         &self,
-        is_move: bool,
+        starts_with_move: bool,
         records: &[Record],
         before: ClusterWithRequests<'_>,
-        now: ClusterWithRequests<'_>,
+        after: ClusterWithRequests<'_>,
     ) -> Self {
-        let (news, finder) = reader::read(self, records, before, now);
+        let (events, effect_extractor) = reader::extract_turn_events(self, records, before, after);
+
         let mut moves = self.moves.clone();
-        if is_move {
-            let nodes = before.seen.nodes.iter();
-            let ends = nodes.map(|node| (node.id, node.log.last_position())).collect();
-            moves.push(MoveEvents { ends, news });
-        } else if let Some(last) = moves.last_mut() {
-            last.news.extend(news);
+        if starts_with_move {
+            let nodes = before.cluster.nodes.iter();
+            let log_ends_before = nodes.map(|node| (node.id, node.log.last_position())).collect();
+            moves.push(MoveEvents {
+                log_ends_before,
+                events,
+            });
+        } else if let Some(last_move) = moves.last_mut() {
+            last_move.events.extend(events);
         }
-        Self { moves, finder }
+
+        Self {
+            moves,
+            effect_extractor,
+        }
     }
 
-    /// Returns the news of the last move.
-    pub(super) fn latest(&self) -> &[TurnEvent] {
-        self.moves.last().map_or(&[], |move_events| &move_events.news)
+    pub(super) fn last_move_events(&self) -> &[TurnEvent] {
+        self.moves.last().map_or(&[], |last_move| &last_move.events)
     }
 
-    /// Returns the number of moves.
-    pub(super) fn moves(&self) -> usize {
+    /// Returns the number of moves, which is also the number of the last move.
+    pub(super) fn move_count(&self) -> usize {
         self.moves.len()
     }
 
-    /// Returns all news, each with the number of its move, from 1.
-    pub(super) fn all(&self) -> impl DoubleEndedIterator<Item = (usize, &TurnEvent)> {
-        let moves = self.moves.iter().enumerate();
-        moves.flat_map(|(place, move_events)| move_events.news.iter().map(move |own| (place + 1, own)))
+    /// Returns all events, oldest first, each with the number of its move. Moves count from 1.
+    pub(super) fn events_with_move_numbers(&self) -> impl DoubleEndedIterator<Item = (usize, &TurnEvent)> {
+        self.moves
+            .iter()
+            .enumerate()
+            .flat_map(|(move_index, move_events)| {
+                let move_number = move_index + 1;
+                move_events.events.iter().map(move |event| (move_number, event))
+            })
     }
 
-    /// Returns the elections, each with the number of its move.
-    pub(super) fn elections(&self) -> impl DoubleEndedIterator<Item = (usize, &ElectionAttempt)> {
-        self.all().filter_map(|(number, event)| match event {
-            TurnEvent::Election(election) => Some((number, election)),
-            _ => None,
-        })
+    /// Returns the elections of all moves, oldest first.
+    pub(super) fn elections(&self) -> impl DoubleEndedIterator<Item = &ElectionAttempt> {
+        self.events_with_move_numbers()
+            .filter_map(|(_, event)| event.as_election())
     }
 
-    /// Returns the last move in which an entry has reached a follower, and how it did.
-    pub(super) fn arrival(
+    /// Returns the elections of the last move, oldest first.
+    pub(super) fn last_move_elections(&self) -> impl DoubleEndedIterator<Item = &ElectionAttempt> {
+        self.last_move_events().iter().filter_map(TurnEvent::as_election)
+    }
+
+    /// Returns the last election that was won in the last move.
+    pub(super) fn last_move_win(&self) -> Option<&ElectionAttempt> {
+        self.last_move_elections().rfind(|election| election.is_won)
+    }
+
+    /// Returns the number of the last move in which an entry reached a follower, and how it
+    /// arrived.
+    pub(super) fn find_last_arrival(
         &self,
         follower: NodeId,
         entry: &CourseLogEntry,
     ) -> Option<(usize, EntryArrivalKind)> {
-        self.all().rev().find_map(|(number, event)| match event {
+        let mut newest_first = self.events_with_move_numbers().rev();
+        newest_first.find_map(|(move_number, event)| match event {
             TurnEvent::Copied {
                 followers,
                 entries,
-                how,
+                arrival,
                 ..
-            } if followers.contains(&follower) && entries.contains(entry) => Some((number, *how)),
+            } if followers.contains(&follower) && entries.contains(entry) => Some((move_number, *arrival)),
             _ => None,
         })
     }
 
-    /// Returns the arrival that has made a voter's log more up-to-date than that of the last move's
-    /// candidate. `None` if it was ahead from the start, or has got there by its own entries.
-    pub(super) fn overtaking(&self, voter: NodeId, candidate: NodeId) -> Option<(usize, &CourseLogEntry)> {
-        let theirs = *self.moves.last()?.ends.get(&candidate)?;
-        let was_not_ahead =
-            |move_events: &MoveEvents| move_events.ends.get(&voter).is_some_and(|own| *own <= theirs);
-        let place = self.moves.iter().rposition(was_not_ahead)?;
+    /// Returns the entry that made a voter's log more up-to-date than that of the last move's
+    /// candidate, after the number of the move in which it arrived.
+    ///
+    /// Returns `None` if the voter was ahead from the start, or wrote that entry itself as a
+    /// leader.
+    pub(super) fn find_entry_that_put_voter_ahead(
+        &self,
+        voter: NodeId,
+        candidate: NodeId,
+    ) -> Option<(usize, &CourseLogEntry)> {
+        let candidate_log_end = *self.moves.last()?.log_ends_before.get(&candidate)?;
 
-        let entry = self.moves[place].news.iter().find_map(|event| match event {
-            TurnEvent::Copied {
-                followers, entries, ..
-            } if followers.contains(&voter) => entries.iter().find(|entry| entry.position > theirs),
-            _ => None,
+        // Find the last move before which the voter was not ahead yet.
+        let move_index = self.moves.iter().rposition(|move_events| {
+            let voter_log_end = move_events.log_ends_before.get(&voter);
+            voter_log_end.is_some_and(|log_end| *log_end <= candidate_log_end)
         })?;
-        Some((place + 1, entry))
-    }
 
-    /// Returns the election that was won last in the last move.
-    pub(super) fn latest_win(&self) -> Option<&ElectionAttempt> {
-        let (_, won) = self
-            .elections()
-            .rfind(|(number, own)| own.is_won && *number == self.moves())?;
-        Some(won)
+        let entry = self.moves[move_index]
+            .events
+            .iter()
+            .find_map(|event| match event {
+                TurnEvent::Copied {
+                    followers, entries, ..
+                } if followers.contains(&voter) => {
+                    entries.iter().find(|entry| entry.position > candidate_log_end)
+                }
+                _ => None,
+            })?;
+        Some((move_index + 1, entry))
+    }
+}
+
+impl TurnEvent {
+    fn as_election(&self) -> Option<&ElectionAttempt> {
+        match self {
+            Self::Election(election) => Some(election),
+            _ => None,
+        }
     }
 }
 
 impl MessageOrDiskPayload {
-    /// Returns the content of a message. `None` if it can't change anything, as with a heartbeat.
-    pub(super) fn of(envelope: &Envelope, seen: &ClusterView) -> Option<Self> {
-        let receiver = seen.node(envelope.to)?;
+    /// Returns the new entries or the acknowledgement that a message carries. Returns `None` for
+    /// any other message, and if the content changes nothing at the receiver, as with a heartbeat.
+    pub(super) fn from_message(envelope: &Envelope, cluster: &ClusterView) -> Option<Self> {
+        let receiver = cluster.node(envelope.to)?;
         match &envelope.message {
             Message::AppendEntries(request) => {
-                let entries = request
+                let new_entries: Vec<CourseLogEntry> = request
                     .entries
                     .iter()
-                    .map(|(index, entry)| CourseLogEntry::new(index, entry));
-                let new: Vec<CourseLogEntry> = entries.filter(|entry| !entry.is_in(receiver)).collect();
-                (!new.is_empty()).then_some(Self::Entries(new))
+                    .map(|(index, entry)| CourseLogEntry::new(index, entry))
+                    .filter(|entry| !entry.is_in_log_of(receiver))
+                    .collect();
+                if new_entries.is_empty() {
+                    return None;
+                }
+                Some(Self::Entries(new_entries))
             }
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-                let is_awaited = receiver.is_up() && *through > receiver.commit;
-                CourseLogEntry::at(receiver, *through)
-                    .filter(|_| is_awaited)
-                    .map(Self::Confirmation)
+                let can_advance_commit = receiver.is_up() && *through > receiver.commit;
+                if !can_advance_commit {
+                    return None;
+                }
+                CourseLogEntry::from_log_at(receiver, *through).map(Self::Confirmation)
             }
             _ => None,
         }
     }
 
-    /// Names it. `owner` is the word for the server that has sent or saved it: `its`, `S2's`.
-    pub(super) fn words(&self, owner: &str) -> String {
+    /// Returns e.g. `x=2` or `its vote for S1`. `possessive` stands for the server that has sent or
+    /// saved the data, e.g. `its` or `S2's`.
+    pub(super) fn describe(&self, possessive: &str) -> String {
         match self {
-            Self::Entries(entries) => wording::entries(entries),
-            Self::Confirmation(entry) => format!("{owner} confirmation of {entry}"),
-            Self::Vote(candidate) => format!("{owner} vote for {candidate}"),
+            Self::Entries(entries) => summarize_entries(entries),
+            Self::Confirmation(entry) => format!("{possessive} confirmation of {entry}"),
+            Self::Vote(candidate) => format!("{possessive} vote for {candidate}"),
         }
     }
 
+    /// Returns the log entries that the data contains or acknowledges.
     pub(super) fn entries(&self) -> &[CourseLogEntry] {
         match self {
             Self::Entries(entries) => entries,

@@ -1,4 +1,4 @@
-//! Entries and servers as parts of the sentences of a level.
+//! Formats log entries and servers for the sentences of a level.
 
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
@@ -9,30 +9,33 @@ use raft_simulator::playground::NodeView;
 
 use crate::describe::beginner::IntroducedVocabulary;
 
-/// An entry, with the name that it has in the picture.
+/// A log entry with a name that matches the picture, e.g. `x=2` or `the no-op of term 3`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CourseLogEntry {
     pub(super) position: LogPosition,
-    /// False for an entry that is like a no-op.
+    /// True for a command or a configuration. False for a no-op or a similar entry.
     pub(super) has_effect: bool,
     name: String,
 }
 
 impl CourseLogEntry {
     pub(super) fn new(index: LogIndex, entry: &Entry) -> Self {
-        let knows = IntroducedVocabulary {
+        // Without the word "voter", a configuration would be labelled as a no-op.
+        let vocabulary = IntroducedVocabulary {
             words: BTreeSet::from(["voter".to_owned()]),
             ..IntroducedVocabulary::default()
         };
-        let shown = knows.entry(&entry.payload);
+        let label = vocabulary.entry(&entry.payload);
+
         let has_effect =
             entry.payload.command().is_some() || matches!(entry.payload, Payload::Configuration(_));
         let name = match entry.payload {
-            Payload::Configuration(_) => format!("“{shown}”"),
-            _ if has_effect => shown,
-            Payload::ClusterTime(_) => format!("the “{shown}” entry of term {}", entry.term),
-            _ => format!("the {shown} of term {}", entry.term),
+            Payload::Configuration(_) => format!("“{label}”"),
+            _ if has_effect => label,
+            Payload::ClusterTime(_) => format!("the “{label}” entry of term {}", entry.term),
+            _ => format!("the {label} of term {}", entry.term),
         };
+
         Self {
             position: LogPosition::new(index, entry.term),
             has_effect,
@@ -40,21 +43,22 @@ impl CourseLogEntry {
         }
     }
 
-    /// Returns the entries of a log.
-    pub(super) fn all_of(node: &NodeView) -> impl Iterator<Item = Self> {
+    /// Returns all entries of a server's log.
+    pub(super) fn iter_log(node: &NodeView) -> impl Iterator<Item = Self> {
         node.log.iter().map(|(index, entry)| Self::new(index, entry))
     }
 
-    pub(super) fn at(node: &NodeView, index: LogIndex) -> Option<Self> {
+    /// Returns the entry at an index of a server's log.
+    pub(super) fn from_log_at(node: &NodeView, index: LogIndex) -> Option<Self> {
         Some(Self::new(index, node.log.entry(index)?))
     }
 
-    pub(super) fn is_in(&self, node: &NodeView) -> bool {
+    pub(super) fn is_in_log_of(&self, node: &NodeView) -> bool {
         node.log.term_at(self.position.index) == Some(self.position.term)
     }
 
-    /// True if both are the same command. A retry puts it into a second entry.
-    pub(super) fn is_like(&self, other: &Self) -> bool {
+    /// True if both entries hold the same command. A retry puts a command into a second entry.
+    pub(super) fn has_same_command(&self, other: &Self) -> bool {
         self.name == other.name
     }
 }
@@ -65,8 +69,12 @@ impl Display for CourseLogEntry {
     }
 }
 
+pub(super) fn node_ids<'n>(nodes: impl IntoIterator<Item = &'n NodeView>) -> Vec<NodeId> {
+    nodes.into_iter().map(|node| node.id).collect()
+}
+
 /// Returns `a`, `a and b`, or `a, b and c`.
-pub(super) fn list(items: impl IntoIterator<Item = impl Display>) -> String {
+pub(super) fn join_with_and(items: impl IntoIterator<Item = impl Display>) -> String {
     let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
     match &items[..] {
         [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
@@ -74,46 +82,46 @@ pub(super) fn list(items: impl IntoIterator<Item = impl Display>) -> String {
     }
 }
 
-/// Lists servers, with the form of a verb that fits their number: `S1 has`, `S1 and S2 have`.
-pub(super) fn with_verb(servers: &[impl Display], one: &str, several: &str) -> String {
-    format!(
-        "{} {}",
-        list(servers),
-        if servers.len() == 1 { one } else { several }
-    )
+/// Lists servers, followed by the verb form that fits their number: `S1 has`, `S1 and S2 have`.
+pub(super) fn join_with_verb(servers: &[impl Display], singular: &str, plural: &str) -> String {
+    let verb = if servers.len() == 1 { singular } else { plural };
+    format!("{} {verb}", join_with_and(servers))
 }
 
-/// Lists a few entries, and counts many.
-pub(super) fn entries(entries: &[CourseLogEntry]) -> String {
-    match entries {
-        [_, _, _, ..] => match entries.iter().rfind(|entry| entry.has_effect) {
-            Some(write) if entries.len() <= 4 => format!("{write} and {} more entries", entries.len() - 1),
-            Some(_) | None => format!("{} entries", entries.len()),
-        },
-        _ => list(entries),
+/// Names up to two entries, and counts more. Returns e.g. `x=1 and x=2`, `x=3 and 2 more entries`
+/// or `5 entries`.
+pub(super) fn summarize_entries(entries: &[CourseLogEntry]) -> String {
+    let count = entries.len();
+    let last_write = entries.iter().rfind(|entry| entry.has_effect);
+    match (count, last_write) {
+        (0..=2, _) => join_with_and(entries),
+        (3..=4, Some(write)) => format!("{write} and {} more entries", count - 1),
+        _ => format!("{count} entries"),
     }
 }
 
-/// Makes a clause the beginning of a sentence. The name of a write stays as it is.
-pub(super) fn capital(clause: &str) -> String {
-    clause
-        .strip_prefix("the ")
-        .map_or_else(|| clause.to_owned(), |rest| format!("The {rest}"))
+/// Capitalizes a leading `the`, for the start of a sentence. A name such as `x=1` stays as it is.
+pub(super) fn capitalize_article(clause: &str) -> String {
+    match clause.strip_prefix("the ") {
+        Some(rest) => format!("The {rest}"),
+        None => clause.to_owned(),
+    }
 }
 
-/// Returns a clause for each reason, with all servers that have it.
-pub(super) fn absences(servers: &[(NodeId, UnreachableReason)]) -> Vec<String> {
-    let clause = |alike: &[(NodeId, UnreachableReason)]| {
-        let ids: Vec<NodeId> = alike.iter().map(|(id, _)| *id).collect();
-        let are = with_verb(&ids, "is", "are");
-        match alike[0].1 {
-            UnreachableReason::Down => format!("{are} down"),
-            UnreachableReason::Cut => format!("{are} out of reach"),
-            UnreachableReason::LaterTerm(term) => format!("{are} in the higher term {term}"),
-        }
-    };
-    servers
-        .chunk_by(|one, other| one.1 == other.1)
-        .map(clause)
-        .collect()
+/// Returns a clause for each run of servers with the same reason, e.g. `S1 and S2 are down` and
+/// `S3 is out of reach`.
+pub(super) fn describe_unreachable_servers(servers: &[(NodeId, UnreachableReason)]) -> Vec<String> {
+    let mut clauses = Vec::new();
+    for group in servers.chunk_by(|(_, reason), (_, next_reason)| reason == next_reason) {
+        let ids: Vec<NodeId> = group.iter().map(|(id, _)| *id).collect();
+        let servers_are = join_with_verb(&ids, "is", "are");
+
+        let (_, reason) = group[0];
+        clauses.push(match reason {
+            UnreachableReason::Down => format!("{servers_are} down"),
+            UnreachableReason::Cut => format!("{servers_are} out of reach"),
+            UnreachableReason::LaterTerm(term) => format!("{servers_are} in the higher term {term}"),
+        });
+    }
+    clauses
 }

@@ -4,272 +4,331 @@ use raft_play_files::course::Course;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::RoleView;
 
+use super::super::attack::tests::format_moves;
 use super::super::game::{LevelSetup, LevelSimulation};
 use super::super::gap;
+use super::super::tools::has_stuck_message;
 use super::*;
 
 /// A move, with the turns before and after it.
-struct Played<'a> {
+struct PlayedMove<'a> {
     setup: &'a LevelSetup,
-    /// It ends with this move.
+    /// All moves so far. The last one is this move.
     moves: &'a [LevelMove],
     before: &'a LevelTurn,
     after: &'a LevelTurn,
 }
 
-fn node(turn: &LevelTurn, id: NodeId) -> &NodeView {
-    turn.seen.node(id).unwrap()
+fn node_in(turn: &LevelTurn, server: NodeId) -> &NodeView {
+    turn.cluster.node(server).unwrap()
 }
 
-fn has_all(turn: &LevelTurn, id: NodeId, entries: &[CourseLogEntry]) -> bool {
-    entries.iter().all(|entry| entry.is_in(node(turn, id)))
+fn has_all_entries(turn: &LevelTurn, server: NodeId, entries: &[CourseLogEntry]) -> bool {
+    entries
+        .iter()
+        .all(|entry| entry.is_in_log_of(node_in(turn, server)))
 }
 
-fn has_none(turn: &LevelTurn, id: NodeId, entries: &[CourseLogEntry]) -> bool {
-    !entries.iter().any(|entry| entry.is_in(node(turn, id)))
+fn lacks_all_entries(turn: &LevelTurn, server: NodeId, entries: &[CourseLogEntry]) -> bool {
+    !entries
+        .iter()
+        .any(|entry| entry.is_in_log_of(node_in(turn, server)))
 }
 
-impl Played<'_> {
-    fn is_absent(&self, id: NodeId, sender: NodeId, why: UnreachableReason) -> bool {
-        match why {
-            UnreachableReason::Down => !node(self.after, id).is_up(),
-            UnreachableReason::Cut => self.after.seen.cut.contains(&(sender, id)),
-            UnreachableReason::LaterTerm(term) => node(self.after, id).term >= term,
+/// True if a server that had `data` in the turn `before` still has it in the turn `after`.
+fn has_kept_data(before: &LevelTurn, after: &LevelTurn, server: NodeId, data: &MessageOrDiskPayload) -> bool {
+    match data {
+        MessageOrDiskPayload::Vote(candidate) => {
+            let voter = node_in(after, server);
+            voter.vote == Some(*candidate) && voter.term >= node_in(before, server).term
+        }
+        MessageOrDiskPayload::Entries(_) | MessageOrDiskPayload::Confirmation(_) => {
+            has_all_entries(after, server, data.entries())
+        }
+    }
+}
+
+fn is_isolated(turn: &LevelTurn, server: NodeId) -> bool {
+    turn.cluster
+        .partition
+        .iter()
+        .any(|group| group.iter().eq([&server]))
+}
+
+impl PlayedMove<'_> {
+    /// True if `reason` keeps the messages of `sender` from `receiver` after the move.
+    fn is_unreachable(&self, receiver: NodeId, sender: NodeId, reason: UnreachableReason) -> bool {
+        match reason {
+            UnreachableReason::Down => !node_in(self.after, receiver).is_up(),
+            UnreachableReason::Cut => self.after.cluster.cut.contains(&(sender, receiver)),
+            UnreachableReason::LaterTerm(term) => node_in(self.after, receiver).term >= term,
         }
     }
 
-    fn holds_data(&self, server: NodeId, data: &MessageOrDiskPayload) -> bool {
-        match data {
-            MessageOrDiskPayload::Vote(candidate) => {
-                let own = node(self.after, server);
-                own.vote == Some(*candidate) && own.term >= node(self.before, server).term
-            }
-            MessageOrDiskPayload::Entries(_) | MessageOrDiskPayload::Confirmation(_) => {
-                has_all(self.after, server, data.entries())
-            }
-        }
-    }
-
-    /// True if a later event of the turn has deleted an entry of this server.
-    fn has_deleted(&self, id: NodeId) -> bool {
-        let mut news = self.after.journal.latest().iter();
-        news.any(|own| match own {
-            TurnEvent::Deleted { follower, .. } => *follower == id,
-            TurnEvent::DiskFull { server } => *server == id,
+    /// True if a deletion or a full disk in this turn can have removed entries from a server's log.
+    fn may_have_lost_entries(&self, node_id: NodeId) -> bool {
+        let mut events = self.after.journal.last_move_events().iter();
+        events.any(|event| match event {
+            TurnEvent::Deleted { follower, .. } => *follower == node_id,
+            TurnEvent::DiskFull { server } => *server == node_id,
             _ => false,
         })
     }
 
-    /// Checks an entry of the turn's news. The state after the turn must show it, unless later news has undone it.
-    fn is_true(&self, event: &TurnEvent) -> bool {
-        let (before, after) = (self.before, self.after);
+    /// True if the state after the turn shows an event, or a later event of the turn has undone it.
+    fn event_matches_cluster(&self, event: &TurnEvent) -> bool {
+        let Self { before, after, .. } = *self;
         match event {
             TurnEvent::Copied {
                 leader,
                 followers,
                 entries,
-                how,
-            } => {
-                let got = |id: &NodeId| {
-                    self.has_deleted(*id) || has_none(before, *id, entries) && has_all(after, *id, entries)
-                };
-                let turns = self.setup.play(self.moves);
-                let had = |id: &NodeId| {
-                    turns[..self.moves.len()]
-                        .iter()
-                        .any(|turn| entries[0].is_in(node(turn, *id)))
-                };
-                let is_way = match how {
-                    EntryArrivalKind::Ordinary => true,
-                    EntryArrivalKind::Again => followers
-                        .iter()
-                        .all(|id| had(id) || node(after, *id).disk.room.is_some()),
-                    EntryArrivalKind::AfterStop => !node(after, *leader).is_up(),
-                };
-                followers.iter().all(got) && is_way
-            }
+                arrival,
+            } => self.copy_matches_cluster(*leader, followers, entries, *arrival),
             TurnEvent::Missed { entry, servers } => {
-                let leader = self.moves.last().unwrap().id;
-                let missed = |(id, why): &(NodeId, UnreachableReason)| {
-                    !entry.is_in(node(after, *id)) && self.is_absent(*id, leader, *why)
-                };
-                servers.iter().all(missed)
+                let leader = self.moves.last().unwrap().server;
+                servers.iter().all(|&(server, reason)| {
+                    !entry.is_in_log_of(node_in(after, server)) && self.is_unreachable(server, leader, reason)
+                })
             }
             TurnEvent::Unstuck { .. } => {
-                let is_stuck =
-                    |turn: &LevelTurn| Tool::Deliver.obstacle(NodeId::new(1), &turn.seen).is_none();
-                is_stuck(before) && !is_stuck(after)
+                has_stuck_message(&before.cluster) && !has_stuck_message(&after.cluster)
             }
-            TurnEvent::Lost { from, to, why, .. } => self.is_absent(*to, *from, *why),
+            TurnEvent::MessageLost { from, to, reason, .. } => self.is_unreachable(*to, *from, *reason),
             TurnEvent::Deleted {
                 follower,
                 entries,
                 replacement,
                 ..
             } => {
-                let is_back = after
-                    .journal
-                    .arrival(*follower, &entries[0])
-                    .is_some_and(|(number, _)| number == self.moves.len());
-                (is_back || has_none(after, *follower, entries))
-                    && has_all(after, *follower, replacement.as_slice())
+                let last_arrival = after.journal.find_last_arrival(*follower, &entries[0]);
+                let has_arrived_again =
+                    last_arrival.is_some_and(|(move_number, _)| move_number == self.moves.len());
+                (has_arrived_again || lacks_all_entries(after, *follower, entries))
+                    && has_all_entries(after, *follower, replacement.as_slice())
             }
-            TurnEvent::Installed { follower, .. } => node(after, *follower).snapshot.is_some(),
+            TurnEvent::SnapshotInstalled { follower, .. } => node_in(after, *follower).snapshot.is_some(),
             TurnEvent::Saved { server, data } => {
-                let is_durable =
-                    |entry: &CourseLogEntry| entry.position.index <= node(after, *server).durable;
-                !node(before, *server).writes.is_empty() && data.entries().iter().all(is_durable)
+                let was_saving = !node_in(before, *server).writes.is_empty();
+                let durable_index = node_in(after, *server).durable;
+                was_saving
+                    && data
+                        .entries()
+                        .iter()
+                        .all(|entry| entry.position.index <= durable_index)
             }
-            TurnEvent::Stopped { server, data, effect } => {
-                !node(after, *server).is_up()
-                    && self.holds_data(*server, data) == (*effect != UnsavedDataOutcome::Erased)
+            TurnEvent::Stopped {
+                server,
+                data,
+                outcome,
+            } => {
+                let should_have_data = *outcome != UnsavedDataOutcome::Erased;
+                !node_in(after, *server).is_up()
+                    && has_kept_data(before, after, *server, data) == should_have_data
             }
-            TurnEvent::DiskFull { server } => node(after, *server).failure.is_some(),
-            TurnEvent::Confirmed { leader, entry, by } => {
-                let is_answered = |bar: &ClientBar| {
-                    entry.to_string().ends_with(&bar.words) && matches!(bar.end, BarEnd::Answered { .. })
-                };
-                let had = |id: &NodeId| {
-                    entry.is_in(node(before, *id)) || entry.is_in(node(after, *id)) || self.has_deleted(*id)
-                };
-                after.requests.iter().any(is_answered)
-                    && entry.is_in(node(after, *leader))
-                    && by.iter().flatten().all(had)
-            }
-            TurnEvent::Ended { request, .. } => {
+            TurnEvent::DiskFull { server } => node_in(after, *server).failure.is_some(),
+            TurnEvent::Confirmed {
+                leader,
+                entry,
+                acknowledged_by,
+            } => self.confirmation_matches_cluster(
+                *leader,
+                entry,
+                acknowledged_by.as_deref().unwrap_or_default(),
+            ),
+            TurnEvent::RequestEnded { request, .. } => {
                 after.requests.contains(request) && request.end != BarEnd::Waiting
             }
-            TurnEvent::Election(election) => self.is_true_election(election),
-            TurnEvent::GaveWay { leader, term, .. } => {
-                node(before, *leader).term < *term && node(after, *leader).term >= *term
+            TurnEvent::Election(election) => self.election_matches_cluster(election),
+            TurnEvent::SteppedDown { leader, term, .. } => {
+                node_in(before, *leader).term < *term && node_in(after, *leader).term >= *term
             }
-            TurnEvent::Rejoined { server } => {
-                let is_alone =
-                    |turn: &LevelTurn| turn.seen.partition.iter().any(|group| group.iter().eq([server]));
-                is_alone(before) && !is_alone(after)
-            }
+            TurnEvent::Rejoined { server } => is_isolated(before, *server) && !is_isolated(after, *server),
         }
     }
 
-    fn is_true_election(&self, election: &ElectionAttempt) -> bool {
-        let candidate = node(self.after, election.candidate);
-        let is_current = candidate.term == election.term && candidate.is_up();
-        if is_current && matches!(candidate.role, RoleView::Leader { .. }) != election.is_won {
+    /// True if all followers have received the entries in this turn, in the way that `arrival`
+    /// says.
+    fn copy_matches_cluster(
+        &self,
+        leader: NodeId,
+        followers: &[NodeId],
+        entries: &[CourseLogEntry],
+        arrival: EntryArrivalKind,
+    ) -> bool {
+        let have_all_received = followers.iter().all(|&follower| {
+            let has_gained_entries = lacks_all_entries(self.before, follower, entries)
+                && has_all_entries(self.after, follower, entries);
+            has_gained_entries || self.may_have_lost_entries(follower)
+        });
+
+        let is_arrival_right = match arrival {
+            EntryArrivalKind::Ordinary => true,
+            EntryArrivalKind::Resent => {
+                let turns = self.setup.simulate_moves(self.moves);
+                let earlier_turns = &turns[..self.moves.len()];
+                followers.iter().all(|&follower| {
+                    let had_entry = earlier_turns
+                        .iter()
+                        .any(|turn| entries[0].is_in_log_of(node_in(turn, follower)));
+                    let has_small_disk = node_in(self.after, follower).disk.room.is_some();
+                    had_entry || has_small_disk
+                })
+            }
+            EntryArrivalKind::AfterLeaderStopped => !node_in(self.after, leader).is_up(),
+        };
+        have_all_received && is_arrival_right
+    }
+
+    /// True if the entry's client has its answer, the leader has the entry, and the followers had
+    /// it.
+    fn confirmation_matches_cluster(
+        &self,
+        leader: NodeId,
+        entry: &CourseLogEntry,
+        followers: &[NodeId],
+    ) -> bool {
+        let is_answered = self.after.requests.iter().any(|request| {
+            entry.to_string().ends_with(&request.words) && matches!(request.end, BarEnd::Answered { .. })
+        });
+        let followers_had_entry = followers.iter().all(|&follower| {
+            entry.is_in_log_of(node_in(self.before, follower))
+                || entry.is_in_log_of(node_in(self.after, follower))
+                || self.may_have_lost_entries(follower)
+        });
+        is_answered && entry.is_in_log_of(node_in(self.after, leader)) && followers_had_entry
+    }
+
+    fn election_matches_cluster(&self, election: &ElectionAttempt) -> bool {
+        let candidate = node_in(self.after, election.candidate);
+        let is_still_in_term = candidate.term == election.term && candidate.is_up();
+        let is_leader = matches!(candidate.role, RoleView::Leader { .. });
+        if is_still_in_term && is_leader != election.is_won {
             return false;
         }
 
-        // An election that has begun in an earlier turn repeats ballots of that time.
-        let is_new = node(self.before, election.candidate).term < election.term;
-        election
-            .exchanges
-            .iter()
-            .filter(|_| is_new)
-            .all(|(id, exchange)| {
-                let voter = node(self.after, *id);
-                let is_later = voter.term > election.term;
-                match exchange.reply {
-                    Some(VoterDecision::Granted) => {
-                        is_later || *id == election.candidate || voter.vote == Some(election.candidate)
-                    }
-                    Some(VoterDecision::Refused(VoteRefusal::AlreadyVoted { vote })) => {
-                        is_later || voter.vote == Some(vote)
-                    }
-                    Some(VoterDecision::Refused(VoteRefusal::LogBehind { own, .. })) => {
-                        own > node(self.before, election.candidate).log.last_position()
-                    }
-                    Some(VoterDecision::Ignored) => voter.term < election.term,
-                    Some(VoterDecision::Refused(_)) | None => exchange
-                        .absence()
-                        .is_none_or(|why| self.is_absent(*id, election.candidate, why)),
-                }
-            })
+        // An election that started in an earlier turn repeats the votes of that turn.
+        let has_started_earlier = node_in(self.before, election.candidate).term >= election.term;
+        if has_started_earlier {
+            return true;
+        }
+
+        let mut exchanges = election.exchanges.iter();
+        exchanges.all(|(voter, exchange)| self.vote_matches_cluster(election, *voter, exchange))
     }
 
-    /// A power failure must erase what is said to be unsaved, and a message must exist.
-    fn is_pending(&self, pending: &PreventableEvent) -> bool {
-        match pending {
+    fn vote_matches_cluster(
+        &self,
+        election: &ElectionAttempt,
+        voter_id: NodeId,
+        exchange: &VoteExchange,
+    ) -> bool {
+        let candidate = election.candidate;
+        let voter = node_in(self.after, voter_id);
+
+        // A voter forgets its vote when it enters a later term.
+        let is_in_later_term = voter.term > election.term;
+        match exchange.reply {
+            Some(VoterDecision::Granted) => {
+                is_in_later_term || voter_id == candidate || voter.vote == Some(candidate)
+            }
+            Some(VoterDecision::Refused(VoteRefusal::AlreadyVoted { vote })) => {
+                is_in_later_term || voter.vote == Some(vote)
+            }
+            Some(VoterDecision::Refused(VoteRefusal::LogBehind {
+                own: voter_log_end, ..
+            })) => voter_log_end > node_in(self.before, candidate).log.last_position(),
+            Some(VoterDecision::Ignored) => voter.term < election.term,
+            Some(VoterDecision::Refused(_)) | None => exchange
+                .absence()
+                .is_none_or(|reason| self.is_unreachable(voter_id, candidate, reason)),
+        }
+    }
+
+    /// True if a power failure would erase the data that is reported as unsaved, or if the message
+    /// that is reported as in flight exists and brings something new.
+    fn is_really_preventable(&self, event: &PreventableEvent) -> bool {
+        match event {
             PreventableEvent::Saving { server, data } => {
                 let moves = [self.moves, &[LevelMove::new(Tool::CutPower, *server)]].concat();
-                let after = &self.setup.play(&moves).pop().unwrap();
-                self.holds_data(*server, data)
-                    && !Played {
-                        before: self.after,
-                        after,
-                        ..*self
-                    }
-                    .holds_data(*server, data)
+                let after_power_failure = self.setup.simulate_moves(&moves).pop().unwrap();
+                has_kept_data(self.before, self.after, *server, data)
+                    && !has_kept_data(self.after, &after_power_failure, *server, data)
             }
-            PreventableEvent::Travelling { from, to, data } => to.iter().all(|to| {
-                let mut messages = self.after.seen.messages.iter();
-                let is_sent = messages.any(|own| (own.envelope.from, own.envelope.to) == (*from, *to));
-                is_sent
-                    && (matches!(data, MessageOrDiskPayload::Confirmation(_))
-                        || has_none(self.after, *to, data.entries()))
+            PreventableEvent::InFlight { from, to, data } => to.iter().all(|&receiver| {
+                let mut messages = self.after.cluster.messages.iter();
+                let is_sent =
+                    messages.any(|message| message.envelope.from == *from && message.envelope.to == receiver);
+                let is_confirmation = matches!(data, MessageOrDiskPayload::Confirmation(_));
+                is_sent && (is_confirmation || lacks_all_entries(self.after, receiver, data.entries()))
             }),
         }
     }
 
-    /// Returns the number of facts.
-    fn check(&self, place: &str) -> usize {
-        let (promise, made) = (self.setup.level.promise, *self.moves.last().unwrap());
-        let (news, pending) = (self.after.journal.latest(), pending(promise, self.after));
-        for own in news {
-            assert!(self.is_true(own), "{place}: {own:?}");
+    /// Asserts that all events of the move are true, and that its texts are short. Returns the
+    /// number of checked events. `context` names the level and the moves in a failure.
+    fn assert_report_is_accurate(&self, context: &str) -> usize {
+        let guarantee = self.setup.level.promise;
+        let last_move = *self.moves.last().unwrap();
+
+        let events = self.after.journal.last_move_events();
+        for event in events {
+            assert!(self.event_matches_cluster(event), "{context}: {event:?}");
         }
-        for own in &pending {
-            assert!(self.is_pending(own), "{place}: {own:?}");
+        let preventable_events = find_preventable_events(guarantee, self.after);
+        for event in &preventable_events {
+            assert!(self.is_really_preventable(event), "{context}: {event:?}");
         }
 
-        let report = of(promise, made, self.after, true, |_| true).text;
+        let report = build_move_report(guarantee, last_move, self.after, true, |_| true).text;
         assert!(
-            (1..=SENTENCES).contains(&report.matches('.').count()),
-            "{place}: {report}"
+            (1..=SENTENCE_LIMIT).contains(&report.matches('.').count()),
+            "{context}: {report}"
         );
         if self.after.harm.is_none() {
-            let gap = gap::of(promise, self.after).text;
+            let explanation = gap::explain_why_not_won(guarantee, self.after).text;
             assert!(
-                gap.matches('.').count() <= 2 && gap.ends_with('.'),
-                "{place}: {gap}"
+                explanation.matches('.').count() <= 2 && explanation.ends_with('.'),
+                "{context}: {explanation}"
             );
         }
-        news.len() + pending.len()
+
+        events.len() + preventable_events.len()
     }
 }
 
 #[test]
 fn each_reported_fact_is_true_of_the_cluster() {
-    let mut facts = 0;
+    let mut fact_count = 0;
     for chapter in &Course::included().chapters {
-        let Some(setup) = &LevelSetup::of(chapter, false) else {
+        let Some(setup) = &LevelSetup::from_chapter(chapter, false) else {
             continue;
         };
         for seed in 0..40 {
             // Random moves alone would seldom reach the moments that a level is about.
             let mut random = Random::new(seed, 2);
-            let mut planned = setup.solution.iter().copied().take((seed % 4) as usize);
-            let (mut game, mut before) = LevelSimulation::begin(setup);
+            let mut solution_prefix = setup.solution.iter().copied().take((seed % 4) as usize);
+            let (mut simulation, mut before) = LevelSimulation::start(setup);
             let mut moves = Vec::new();
 
             while moves.len() < 8 && before.harm.is_none() {
-                let next = planned
+                let next_move = solution_prefix
                     .next()
-                    .unwrap_or_else(|| random.one_of(&setup.moves_after(&before)));
-                moves.push(next);
-                let after = game.make(next, &before);
-                let played = Played {
+                    .unwrap_or_else(|| random.one_of(&setup.legal_moves_after(&before)));
+                moves.push(next_move);
+                let after = simulation.play_move(next_move, &before);
+
+                let played_move = PlayedMove {
                     setup,
                     moves: &moves,
                     before: &before,
                     after: &after,
                 };
-                facts += played.check(&format!(
-                    "{}: {}",
-                    chapter.name,
-                    super::super::attack::tests::keys(&moves)
-                ));
+                let context = format!("{}: {}", chapter.name, format_moves(&moves));
+                fact_count += played_move.assert_report_is_accurate(&context);
                 before = after;
             }
         }
     }
-    assert!(facts > 1000, "{facts}");
+    assert!(fact_count > 1000, "{fact_count}");
 }

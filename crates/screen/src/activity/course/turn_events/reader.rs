@@ -1,10 +1,13 @@
-//! Chooses the effects of a turn that are news, and groups those that are alike.
+//! Turns the trace of a turn into events: selects the effects worth reporting, and groups similar
+//! ones.
+
+use std::ops::RangeInclusive;
 
 use raft_consensus::types::{Entries, Envelope, LogIndex, NodeId, Payload};
 use raft_simulator::__private::explain::{
-    ClusterOutlook, ServerEffect, ServerEffectExtractor, UnreachableReason,
+    ClusterOutlook, ElectionAttempt, ServerEffect, ServerEffectExtractor, UnreachableReason,
 };
-use raft_simulator::playground::{BarEnd, MessageId, Record, Stop, Whereabouts};
+use raft_simulator::playground::{BarEnd, MessageId, NodeView, Record, Stop, Whereabouts};
 
 use super::super::wording::CourseLogEntry;
 use super::{
@@ -14,87 +17,85 @@ use super::{
 use crate::describe::request;
 
 struct TurnEventCollector<'a> {
-    earlier: &'a LevelEventJournal,
+    /// The journal of all turns before this one.
+    earlier_journal: &'a LevelEventJournal,
     before: ClusterWithRequests<'a>,
-    now: ClusterWithRequests<'a>,
-    finder: ServerEffectExtractor,
-    news: Vec<TurnEvent>,
-    /// The write that a leader has taken in this turn.
-    written: Option<(NodeId, CourseLogEntry)>,
+    after: ClusterWithRequests<'a>,
+    effect_extractor: ServerEffectExtractor,
+    events: Vec<TurnEvent>,
+    /// The leader that has accepted a write in this turn, and the entry of that write.
+    new_write: Option<(NodeId, CourseLogEntry)>,
 }
 
-pub(super) fn read(
-    earlier: &LevelEventJournal,
+/// Returns the events of the turn that led from `before` to `after`, and the journal's extractor
+/// after it has processed the turn's `records`.
+pub(super) fn extract_turn_events(
+    earlier_journal: &LevelEventJournal,
     records: &[Record],
     before: ClusterWithRequests<'_>,
-    now: ClusterWithRequests<'_>,
+    after: ClusterWithRequests<'_>,
 ) -> (Vec<TurnEvent>, ServerEffectExtractor) {
-    let mut reader = TurnEventCollector {
-        earlier,
+    let mut collector = TurnEventCollector {
+        earlier_journal,
         before,
-        now,
-        finder: earlier.finder.clone(),
-        news: Vec::new(),
-        written: None,
+        after,
+        effect_extractor: earlier_journal.effect_extractor.clone(),
+        events: Vec::new(),
+        new_write: None,
     };
 
-    reader.note_partition();
+    collector.record_rejoined_servers();
     for record in records {
-        if let Some((server, effect)) = reader.finder.note(record) {
-            reader.note(server, effect);
+        let server_effect = collector.effect_extractor.note(record);
+        if let Some((server, effect)) = server_effect {
+            collector.record_server_effect(server, effect);
         }
     }
-    reader.note_missed();
-    reader.note_requests();
-    (reader.news, reader.finder)
+    collector.record_servers_that_missed_write();
+    collector.record_ended_requests();
+
+    (collector.events, collector.effect_extractor)
 }
 
 impl TurnEventCollector<'_> {
-    fn note(&mut self, server: NodeId, effect: ServerEffect) {
-        let named = |(index, entry)| CourseLogEntry::new(index, &entry);
+    fn record_server_effect(&mut self, server: NodeId, effect: ServerEffect) {
+        let to_course_entry = |(index, entry)| CourseLogEntry::new(index, &entry);
         match effect {
             ServerEffect::Written(index) => {
-                self.written = self
-                    .now
-                    .seen
-                    .node(server)
-                    .and_then(|node| Some((server, CourseLogEntry::at(node, index)?)));
+                let node = self.after.cluster.node(server);
+                let entry = node.and_then(|node| CourseLogEntry::from_log_at(node, index));
+                self.new_write = entry.map(|entry| (server, entry));
             }
-            ServerEffect::Stored(leader, entries) => self.note_copy(leader, server, &entries),
+            ServerEffect::Stored(leader, entries) => self.record_copied_entries(leader, server, &entries),
             ServerEffect::Deleted {
                 leader,
                 entries,
                 replacement,
-            } => self.news.push(TurnEvent::Deleted {
+            } => self.events.push(TurnEvent::Deleted {
                 leader,
                 follower: server,
-                entries: entries.into_iter().map(named).collect(),
-                replacement: replacement.map(named),
+                entries: entries.into_iter().map(to_course_entry).collect(),
+                replacement: replacement.map(to_course_entry),
             }),
-            ServerEffect::Installed(leader) => self.news.push(TurnEvent::Installed {
+            ServerEffect::Installed(leader) => self.events.push(TurnEvent::SnapshotInstalled {
                 leader,
                 follower: server,
             }),
-            ServerEffect::Saved(through, vote) => self.note_flush(server, through, vote),
+            ServerEffect::Saved(synced_through, vote) => self.record_disk_sync(server, synced_through, vote),
             ServerEffect::Message(message, problem) => {
-                self.note_message(message, problem.map(UnreachableReason::from));
+                self.record_message_outcome(message, problem.map(UnreachableReason::from));
             }
-            ServerEffect::Stopped(how, unsaved_vote) => self.note_stop(server, &how, unsaved_vote),
-            // A retry gets the answer of its first attempt, too.
-            ServerEffect::Confirmed(index, entry, by) => self.tell_once(TurnEvent::Confirmed {
-                leader: server,
-                entry: named((index, entry)),
-                by,
-            }),
-            ServerEffect::Election(election) => {
-                // It is told after the events that have decided it.
-                self.news.retain(|event| match event {
-                    TurnEvent::Election(own) => (own.candidate, own.term) != (server, election.term),
-                    _ => true,
+            ServerEffect::Stopped(stop, unsaved_vote) => self.record_server_stop(server, &stop, unsaved_vote),
+            // A retry also gets the answer of its first attempt, so this effect can repeat.
+            ServerEffect::Confirmed(index, entry, acknowledged_by) => {
+                self.push_unique_event(TurnEvent::Confirmed {
+                    leader: server,
+                    entry: CourseLogEntry::new(index, &entry),
+                    acknowledged_by,
                 });
-                self.news.push(TurnEvent::Election(election));
             }
-            ServerEffect::SteppedDown(from, term) => self.news.push(TurnEvent::GaveWay {
+            ServerEffect::Election(election) => self.record_election_progress(server, election),
+            ServerEffect::SteppedDown(from, term) => self.events.push(TurnEvent::SteppedDown {
                 leader: server,
                 from,
                 term,
@@ -102,176 +103,283 @@ impl TurnEventCollector<'_> {
         }
     }
 
-    fn tell_once(&mut self, event: TurnEvent) {
-        if !self.news.contains(&event) {
-            self.news.push(event);
+    fn push_unique_event(&mut self, event: TurnEvent) {
+        if !self.events.contains(&event) {
+            self.events.push(event);
         }
     }
 
-    fn note_partition(&mut self) {
-        let (before, now) = (&self.before.seen.partition, &self.now.seen.partition);
-        let rejoined = before
-            .iter()
-            .filter(|group| group.len() == 1 && !now.is_empty() && !now.contains(group));
-        self.news
-            .extend(rejoined.flatten().map(|&server| TurnEvent::Rejoined { server }));
+    /// Replaces the earlier state of an election and moves it to the end, so that the election is
+    /// reported after the events that decided it.
+    fn record_election_progress(&mut self, candidate: NodeId, election: ElectionAttempt) {
+        let is_same_election =
+            |other: &ElectionAttempt| other.candidate == candidate && other.term == election.term;
+        self.events
+            .retain(|event| !event.as_election().is_some_and(is_same_election));
+        self.events.push(TurnEvent::Election(election));
     }
 
-    fn note_copy(&mut self, leader: NodeId, follower: NodeId, entries: &Entries) {
-        // A "time" entry always follows a no-op, and adds nothing to it.
-        let told = entries
+    /// Records each isolated server that a new partition has connected again.
+    fn record_rejoined_servers(&mut self) {
+        // Healing also reconnects servers, but that is the move itself and not a side effect.
+        let new_partition = &self.after.cluster.partition;
+        if new_partition.is_empty() {
+            return;
+        }
+
+        for group in &self.before.cluster.partition {
+            let was_isolated = group.len() == 1;
+            if was_isolated && !new_partition.contains(group) {
+                self.events
+                    .extend(group.iter().map(|&server| TurnEvent::Rejoined { server }));
+            }
+        }
+    }
+
+    /// Records that entries have reached a follower. Extends an earlier event if possible.
+    fn record_copied_entries(&mut self, leader: NodeId, follower: NodeId, entries: &Entries) {
+        // A "time" entry always follows a no-op, and is not worth mentioning separately.
+        let new_entries: Vec<CourseLogEntry> = entries
             .iter()
-            .filter(|(_, entry)| !matches!(entry.payload, Payload::ClusterTime(_)));
-        let new: Vec<CourseLogEntry> = told
+            .filter(|(_, entry)| !matches!(entry.payload, Payload::ClusterTime(_)))
             .map(|(index, entry)| CourseLogEntry::new(index, entry))
             .collect();
-        let Some(first) = new.first() else { return };
+        let Some(first_entry) = new_entries.first() else {
+            return;
+        };
 
-        let how = if self.finder.is_down(leader) {
-            EntryArrivalKind::AfterStop
-        } else if self.earlier.arrival(follower, first).is_some() {
-            EntryArrivalKind::Again
+        let arrival = if self.effect_extractor.is_down(leader) {
+            EntryArrivalKind::AfterLeaderStopped
+        } else if self
+            .earlier_journal
+            .find_last_arrival(follower, first_entry)
+            .is_some()
+        {
+            EntryArrivalKind::Resent
         } else {
             EntryArrivalKind::Ordinary
         };
 
-        // One sentence tells several messages to one follower, or the same message to several.
-        for event in self.news.iter_mut().rev() {
-            match event {
-                TurnEvent::Copied {
-                    leader: sender,
-                    followers,
-                    entries,
-                    how: way,
-                } if (*sender, *way) == (leader, how) => {
-                    if *followers == [follower] {
-                        return entries.extend(new);
-                    } else if *entries == new {
-                        followers.push(follower);
-                        return followers.sort();
-                    }
+        // One sentence can report several messages to one follower, or one message to several.
+        for event in self.events.iter_mut().rev() {
+            if let TurnEvent::Copied {
+                leader: event_leader,
+                followers: event_followers,
+                entries: event_entries,
+                arrival: event_arrival,
+            } = event
+                && *event_leader == leader
+                && *event_arrival == arrival
+            {
+                if *event_followers == [follower] {
+                    event_entries.extend(new_entries);
+                    return;
                 }
-                _ => {}
+                if *event_entries == new_entries {
+                    event_followers.push(follower);
+                    event_followers.sort();
+                    return;
+                }
             }
         }
-        self.news.push(TurnEvent::Copied {
+
+        self.events.push(TurnEvent::Copied {
             leader,
             followers: vec![follower],
-            entries: new,
-            how,
+            entries: new_entries,
+            arrival,
         });
     }
 
-    /// Only a write that the last pause has interrupted is news.
-    fn note_flush(&mut self, server: NodeId, through: LogIndex, vote: Option<NodeId>) {
-        let unsaved = self.earlier.finder.unsaved_vote(server, self.before.seen.now);
-        if let Some(candidate) = vote
-            && vote == unsaved
+    /// Records the vote and the entries that a sync has saved, if they were unsaved before this
+    /// turn. Only a disk write that the last pause has interrupted is worth reporting.
+    fn record_disk_sync(&mut self, server: NodeId, synced_through: LogIndex, saved_vote: Option<NodeId>) {
+        let turn_start = self.before.cluster.now;
+        let unsaved_vote = self
+            .earlier_journal
+            .effect_extractor
+            .unsaved_vote(server, turn_start);
+        if let Some(candidate) = saved_vote
+            && saved_vote == unsaved_vote
         {
-            self.tell_once(TurnEvent::Saved {
+            self.push_unique_event(TurnEvent::Saved {
                 server,
                 data: MessageOrDiskPayload::Vote(candidate),
             });
         }
 
-        let Some(node) = self.before.seen.node(server).filter(|node| node.is_up()) else {
+        let Some(node) = self.before.cluster.node(server).filter(|node| node.is_up()) else {
             return;
         };
-        let is_told = |event: &TurnEvent| matches!(event, TurnEvent::Saved { server: own, data: MessageOrDiskPayload::Entries(_) } if *own == server);
-        let mut saved: Vec<CourseLogEntry> = CourseLogEntry::all_of(node).collect();
-        saved.retain(|entry| entry.position.index > node.durable && entry.position.index <= through);
+        let saved_entries: Vec<CourseLogEntry> = CourseLogEntry::iter_log(node)
+            .filter(|entry| entry.position.index > node.durable && entry.position.index <= synced_through)
+            .collect();
 
-        if !saved.is_empty() && !self.news.iter().any(is_told) {
-            let data = MessageOrDiskPayload::Entries(saved);
-            self.news.push(TurnEvent::Saved { server, data });
+        if !saved_entries.is_empty() && !self.has_recorded_saved_entries(server) {
+            let data = MessageOrDiskPayload::Entries(saved_entries);
+            self.events.push(TurnEvent::Saved { server, data });
         }
     }
 
-    /// A leader repeats its messages to an absent server all the time. Only the move's own effect is news.
-    fn note_message(&mut self, id: MessageId, loss: Option<UnreachableReason>) {
-        let seen = self.before.seen;
-        let Some(message) = seen.messages.iter().find(|own| own.id == id) else {
+    fn has_recorded_saved_entries(&self, node_id: NodeId) -> bool {
+        self.events.iter().any(|event| match event {
+            TurnEvent::Saved {
+                server,
+                data: MessageOrDiskPayload::Entries(_),
+            } => *server == node_id,
+            _ => false,
+        })
+    }
+
+    /// Records the release of a stuck message, or the loss of a message that was in flight before
+    /// the move. `loss` is `None` if the message has arrived.
+    fn record_message_outcome(&mut self, id: MessageId, loss: Option<UnreachableReason>) {
+        let cluster_before = self.before.cluster;
+        let Some(message) = cluster_before.messages.iter().find(|message| message.id == id) else {
             return;
         };
-
         let Envelope { from, to, .. } = message.envelope;
+
         if matches!(message.whereabouts, Whereabouts::Held { .. }) {
-            self.news.push(TurnEvent::Unstuck { to, loss });
-        } else if let Some(why) = loss
-            && let Some(data) = MessageOrDiskPayload::of(&message.envelope, seen)
-            && ClusterOutlook::of(seen).absence(to, from).is_none()
+            self.events.push(TurnEvent::Unstuck { to, loss });
+            return;
+        }
+
+        // A leader keeps repeating its messages to an unreachable server. A loss is worth reporting
+        // only if the receiver was still reachable before the move.
+        if let Some(reason) = loss
+            && let Some(data) = MessageOrDiskPayload::from_message(&message.envelope, cluster_before)
+            && ClusterOutlook::of(cluster_before).absence(to, from).is_none()
         {
-            self.tell_once(TurnEvent::Lost { from, to, data, why });
+            self.push_unique_event(TurnEvent::MessageLost {
+                from,
+                to,
+                data,
+                reason,
+            });
         }
     }
 
-    fn note_stop(&mut self, server: NodeId, how: &Stop, unsaved_vote: Option<NodeId>) {
-        let Some(node) = self.before.seen.node(server) else {
+    /// Records that a server has stopped, and what became of its vote and its newest entries.
+    fn record_server_stop(&mut self, server: NodeId, stop: &Stop, unsaved_vote: Option<NodeId>) {
+        let Some(node) = self.before.cluster.node(server) else {
             return;
         };
-        let last = node.log.last_index();
 
-        let (entries, vote) = match *how {
-            Stop::Failed { .. } => return self.news.push(TurnEvent::DiskFull { server }),
-            Stop::Crash { unsynced_from } => (
-                unsynced_from.map(|first| (first, last, UnsavedDataOutcome::SavedAfterCrash)),
-                unsaved_vote.map(|vote| (vote, UnsavedDataOutcome::SavedAfterCrash)),
-            ),
-            Stop::PowerCut { lost } => {
-                let is_kept = self
-                    .now
-                    .seen
-                    .node(server)
-                    .is_some_and(|own| (own.term, own.vote) == (node.term, node.vote));
-                let effect = if is_kept {
-                    UnsavedDataOutcome::SavedInTime
-                } else {
-                    UnsavedDataOutcome::Erased
-                };
-                let erased = lost.map(|(first, last)| (first, last, UnsavedDataOutcome::Erased));
-                (
-                    erased.or(Some((last, last, UnsavedDataOutcome::SavedInTime))),
-                    node.vote
-                        .filter(|vote| *vote != server)
-                        .map(|vote| (vote, effect)),
-                )
-            }
-        };
+        match *stop {
+            Stop::Failed { .. } => self.events.push(TurnEvent::DiskFull { server }),
+            Stop::Crash { unsynced_from } => self.record_crash(node, unsynced_from, unsaved_vote),
+            Stop::PowerCut { lost } => self.record_power_failure(node, lost),
+        }
+    }
 
-        let entries = entries.map(|(first, last, effect)| {
-            let within =
-                CourseLogEntry::all_of(node).filter(|own| (first..=last).contains(&own.position.index));
-            (MessageOrDiskPayload::Entries(within.collect()), effect)
+    /// Records that the disk has still saved the unsaved data of a crashed server. `node` is the
+    /// server before the turn.
+    fn record_crash(
+        &mut self,
+        node: &NodeView,
+        unsynced_from: Option<LogIndex>,
+        unsaved_vote: Option<NodeId>,
+    ) {
+        let outcome = UnsavedDataOutcome::SavedAfterCrash;
+        if let Some(candidate) = unsaved_vote {
+            self.push_vote_outcome(node.id, candidate, outcome);
+        }
+        if let Some(first_index) = unsynced_from {
+            self.push_entries_outcome(node, first_index..=node.log.last_index(), outcome);
+        }
+    }
+
+    /// Records whether a power failure has erased a server's vote for another server, and its
+    /// newest entries. `node` is the server before the turn.
+    fn record_power_failure(&mut self, node: &NodeView, lost_indices: Option<(LogIndex, LogIndex)>) {
+        if let Some(candidate) = node.vote
+            && candidate != node.id
+        {
+            let node_after = self.after.cluster.node(node.id);
+            let has_kept_vote =
+                node_after.is_some_and(|after| after.term == node.term && after.vote == node.vote);
+            let outcome = if has_kept_vote {
+                UnsavedDataOutcome::SavedInTime
+            } else {
+                UnsavedDataOutcome::Erased
+            };
+            self.push_vote_outcome(node.id, candidate, outcome);
+        }
+
+        if let Some((first_lost, last_lost)) = lost_indices {
+            self.push_entries_outcome(node, first_lost..=last_lost, UnsavedDataOutcome::Erased);
+        } else {
+            let last_index = node.log.last_index();
+            self.push_entries_outcome(node, last_index..=last_index, UnsavedDataOutcome::SavedInTime);
+        }
+    }
+
+    /// Adds an event that says what became of a stopped server's vote.
+    fn push_vote_outcome(&mut self, server: NodeId, candidate: NodeId, outcome: UnsavedDataOutcome) {
+        let data = MessageOrDiskPayload::Vote(candidate);
+        self.events.push(TurnEvent::Stopped {
+            server,
+            data,
+            outcome,
         });
-        let vote = vote.map(|(candidate, effect)| (MessageOrDiskPayload::Vote(candidate), effect));
-        for (data, effect) in vote.into_iter().chain(entries) {
-            self.news.push(TurnEvent::Stopped { server, data, effect });
-        }
     }
 
-    /// A leader sends no entries to a follower that has long been silent, so no message tells of this.
-    fn note_missed(&mut self) {
-        let Some((leader, entry)) = self.written.take() else {
+    /// Adds an event that says what became of a stopped server's entries at `indices`.
+    fn push_entries_outcome(
+        &mut self,
+        node: &NodeView,
+        indices: RangeInclusive<LogIndex>,
+        outcome: UnsavedDataOutcome,
+    ) {
+        let entries = CourseLogEntry::iter_log(node).filter(|entry| indices.contains(&entry.position.index));
+        self.events.push(TurnEvent::Stopped {
+            server: node.id,
+            data: MessageOrDiskPayload::Entries(entries.collect()),
+            outcome,
+        });
+    }
+
+    /// Records the unreachable servers that lack this turn's write.
+    ///
+    /// A leader sends no entries to a follower that has long been silent, so no lost message would
+    /// show this.
+    fn record_servers_that_missed_write(&mut self) {
+        let Some((leader, entry)) = self.new_write.take() else {
             return;
         };
-        let seen = self.now.seen;
-        let lacking = seen.nodes.iter().filter(|node| !entry.is_in(node));
-        let absent =
-            lacking.filter_map(|node| Some((node.id, ClusterOutlook::of(seen).absence(node.id, leader)?)));
 
-        let servers: Vec<_> = absent.collect();
+        let cluster = self.after.cluster;
+        let outlook = ClusterOutlook::of(cluster);
+        let mut servers = Vec::new();
+        for node in &cluster.nodes {
+            if !entry.is_in_log_of(node)
+                && let Some(reason) = outlook.absence(node.id, leader)
+            {
+                servers.push((node.id, reason));
+            }
+        }
+
         if !servers.is_empty() {
-            self.news.push(TurnEvent::Missed { entry, servers });
+            self.events.push(TurnEvent::Missed { entry, servers });
         }
     }
 
-    fn note_requests(&mut self) {
-        for (place, bar) in self.now.requests.iter().enumerate() {
-            let is_confirmed = bar.way.is_none() && matches!(bar.end, BarEnd::Answered { .. });
-            let has_ended = bar.end != BarEnd::Waiting && self.before.requests.get(place) != Some(bar);
-            if let Some(server) = request::receiver(bar).filter(|_| has_ended && !is_confirmed) {
-                let request = bar.clone();
-                self.news.push(TurnEvent::Ended { server, request });
+    /// Records the requests that have ended in this turn, except for confirmed writes, which have a
+    /// separate event.
+    fn record_ended_requests(&mut self) {
+        for (index, client_request) in self.after.requests.iter().enumerate() {
+            let has_changed = self.before.requests.get(index) != Some(client_request);
+            let has_just_ended = has_changed && client_request.end != BarEnd::Waiting;
+            let is_write = client_request.way.is_none();
+            let is_confirmed_write = is_write && matches!(client_request.end, BarEnd::Answered { .. });
+
+            if has_just_ended
+                && !is_confirmed_write
+                && let Some(server) = request::receiver(client_request)
+            {
+                let request = client_request.clone();
+                self.events.push(TurnEvent::RequestEnded { server, request });
             }
         }
     }
