@@ -1,4 +1,4 @@
-//! The screen as an image or an animation, and slides as HTML.
+//! Exports the screen as an image or an animation, and slides as HTML.
 
 pub mod animation;
 pub(crate) mod handout;

@@ -28,8 +28,7 @@ pub struct Shot {
     pub from: VirtualTime,
     /// End of the recording.
     pub to: VirtualTime,
-    /// True if there is one picture for each line of the Story, so that heartbeats and waiting are
-    /// left out.
+    /// True to record one picture for each line of the Story, which skips heartbeats and waiting.
     pub steps: bool,
     /// Size of the screen.
     pub size: Size,
@@ -46,21 +45,29 @@ pub enum Format {
     Cast,
 }
 
-/// Time between two pictures.
-const FRAME: Duration = Duration::from_millis(100);
+/// Wall time for which one frame is shown.
+const FRAME_DURATION: Duration = Duration::from_millis(100);
 /// Maximum duration of a recording, in frames.
 const FRAMES_MOST: usize = 1_200;
-/// Frames for which the last picture stays.
+/// The number of frames for which the last picture is shown.
 const END_FRAMES: usize = 20;
 /// Maximum size of a file, in bytes.
 const BYTES_MOST: usize = 16 << 20;
-/// Frames for each line of the Story, and for each of its letters.
+/// The minimum number of frames for which a line of the Story is shown.
 const LINE_FRAMES: usize = 9;
-const LETTERS_PER_FRAME: usize = 4;
+/// Reading speed: a line of the Story gets one extra frame for every this many characters.
+const CHARS_PER_FRAME: usize = 4;
+
+/// The ANSI escape sequences that hide the cursor and clear the screen.
+const HIDE_CURSOR_AND_CLEAR: &str = "\x1b[?25l\x1b[2J";
+/// The ANSI style code that introduces a text colour.
+const SET_FOREGROUND: u8 = 38;
+/// The ANSI style code that introduces a background colour.
+const SET_BACKGROUND: u8 = 48;
 
 impl Format {
-    /// Returns the format that belongs to the extension of a file. Without an extension, this is
-    /// SVG.
+    /// Chooses the format by the file's extension, e.g. `Cast` for `demo.cast`. A path without an
+    /// extension means SVG.
     ///
     /// # Errors
     ///
@@ -79,8 +86,8 @@ impl Format {
     }
 }
 
-/// Records a part of a run. `session` must be at the beginning of the run, and must know all
-/// commands.
+/// Records a part of a run, and returns the text of the file. `session` must be at the beginning of
+/// the run, and must know all commands.
 ///
 /// # Errors
 ///
@@ -89,7 +96,7 @@ pub fn record<W: Playable>(session: Session<W>, shot: &Shot, format: Format) -> 
     record_on(None, session, shot, format)
 }
 
-/// Like [`record`], on a slide.
+/// Like [`record`], but also draws `slide` in every picture.
 pub(crate) fn record_on<W: Playable>(
     slide: Option<&ShownSlide>,
     mut session: Session<W>,
@@ -98,59 +105,80 @@ pub(crate) fn record_on<W: Playable>(
 ) -> Result<String, String> {
     session.replay(&[], shot.from, 0)?;
     let mut recorder = FrameRecorder::new(shot, slide, format)?;
+    let mut view = view_for_recording(&shot.view);
+    view.violation = session.violation();
+    recorder.capture_screen(&session, &mut view, LINE_FRAMES)?;
+
+    while session.snapshot().now < shot.to {
+        // Advance by one line of the Story, or by one frame.
+        let time_before = session.snapshot().now;
+        let outcome = if shot.steps {
+            session.finish_line()
+        } else {
+            session.tick(FRAME_DURATION, view.speed_now(session.snapshot()))
+        };
+
+        // A violation shows its banner, but does not end the recording.
+        if outcome == Ticked::Violation {
+            view.violation = session.violation();
+            session.go_on();
+        }
+
+        let now = session.snapshot().now;
+        let has_run_ended = match outcome {
+            Ticked::NoLine | Ticked::End => true,
+            Ticked::RunsOn => shot.steps || (now == time_before && !session.is_alive()),
+            Ticked::Line | Ticked::Violation | Ticked::Goal => false,
+        };
+        let is_line_past_end = shot.steps && now > shot.to;
+        if has_run_ended || is_line_past_end {
+            break;
+        }
+
+        let frame_count = if shot.steps {
+            frames_to_read_last_line(&session)
+        } else {
+            1
+        };
+        recorder.capture_screen(&session, &mut view, frame_count)?;
+    }
+
+    recorder.capture_screen(&session, &mut view, END_FRAMES)?;
+    Ok(recorder.finish())
+}
+
+/// Returns a copy of the user's view in which time runs, without overlays, toasts and notes.
+fn view_for_recording(user_view: &View) -> View {
+    let tab = match user_view.tab {
+        Tab::Clients | Tab::Disk => Tab::Node,
+        Tab::Node | Tab::Branches => user_view.tab,
+    };
     let mut view = View {
         pace: Pace::Running,
         overlay: None,
         toast: None,
         last_key: None,
-        tab: if matches!(shot.view.tab, Tab::Clients | Tab::Disk) {
-            Tab::Node
-        } else {
-            shot.view.tab
-        },
-        violation: session.violation(),
-        ..shot.view.clone()
+        tab,
+        ..user_view.clone()
     };
     view.notes.hidden = true;
-    recorder.take(&session, &mut view, LINE_FRAMES)?;
-    while session.snapshot().now < shot.to {
-        let before = session.snapshot().now;
-        let ticked = if shot.steps {
-            session.finish_line()
-        } else {
-            session.tick(FRAME, view.speed_now(session.snapshot()))
-        };
-        if ticked == Ticked::Violation {
-            view.violation = session.violation();
-            session.go_on();
-        }
-        let is_over = match ticked {
-            Ticked::NoLine | Ticked::End => true,
-            Ticked::RunsOn => shot.steps || session.snapshot().now == before && !session.is_alive(),
-            Ticked::Line | Ticked::Violation | Ticked::Goal => false,
-        };
-        if is_over || shot.steps && session.snapshot().now > shot.to {
-            break;
-        }
-        let letters = session.story().last().map_or(0, |line| line.long.chars().count());
-        let frames = if shot.steps {
-            LINE_FRAMES + letters / LETTERS_PER_FRAME
-        } else {
-            1
-        };
-        recorder.take(&session, &mut view, frames)?;
-    }
-    recorder.take(&session, &mut view, END_FRAMES)?;
-    Ok(recorder.finish())
+    view
 }
 
-/// Collects the pictures.
+/// Returns the number of frames that a viewer needs to read the newest line of the Story.
+fn frames_to_read_last_line<W: Playable>(session: &Session<W>) -> usize {
+    let char_count = session.story().last().map_or(0, |line| line.long.chars().count());
+    LINE_FRAMES + char_count / CHARS_PER_FRAME
+}
+
+/// Draws pictures on an off-screen terminal, and appends them to a recording.
 struct FrameRecorder<'a> {
     slide: Option<&'a ShownSlide>,
     terminal: Terminal<TestBackend>,
-    frames: usize,
-    /// The ways to make this recording shorter.
-    remedies: &'static str,
+    /// The length of the recording so far, in frames.
+    recorded_frames: usize,
+    /// How to shorten this recording. It completes the error message if it is too long.
+    shortening_advice: &'static str,
     output: AnimationOutput,
 }
 
@@ -162,39 +190,48 @@ enum AnimationOutput {
 impl<'a> FrameRecorder<'a> {
     fn new(shot: &Shot, slide: Option<&'a ShownSlide>, format: Format) -> Result<Self, String> {
         let width = shot.size.width;
+        // The key bar is cut off later, and at least one row must remain.
         let height = shot.size.height.max(2);
         let terminal = Terminal::new(TestBackend::new(width, height)).map_err(|error| error.to_string())?;
-        let (ground, ink) = grounds(shot.view.theme);
+
+        let (background, foreground) = grounds(shot.view.theme);
+        let output = match format {
+            Format::Svg => AnimationOutput::Svg(picture::Film::new(background, foreground)),
+            Format::Cast => AnimationOutput::Cast(AsciinemaCast::new(width, height - 1)),
+        };
+        let shortening_advice = if shot.steps {
+            "a shorter part"
+        } else {
+            "a shorter part, a higher speed, or only the steps"
+        };
+
         Ok(Self {
             slide,
             terminal,
-            frames: 0,
-            remedies: if shot.steps {
-                "a shorter part"
-            } else {
-                "a shorter part, a higher speed, or only the steps"
-            },
-            output: match format {
-                Format::Svg => AnimationOutput::Svg(picture::Film::new(ground, ink)),
-                Format::Cast => AnimationOutput::Cast(AsciinemaCast::new(width, height - 1)),
-            },
+            recorded_frames: 0,
+            shortening_advice,
+            output,
         })
     }
 
-    /// Adds a picture, and shows it for a number of frames.
-    fn take<W: Playable>(
+    /// Draws the session's current moment, and appends the picture for `frame_count` frames.
+    ///
+    /// Returns a message for the user if the recording becomes too long or too large.
+    fn capture_screen<W: Playable>(
         &mut self,
         session: &Session<W>,
         view: &mut View,
-        frames: usize,
+        frame_count: usize,
     ) -> Result<(), String> {
-        if self.frames + frames > FRAMES_MOST {
-            let most = FRAME.as_secs_f32() * f32::from(u16::try_from(FRAMES_MOST).unwrap_or(u16::MAX));
+        if self.recorded_frames + frame_count > FRAMES_MOST {
+            let max_frames = u16::try_from(FRAMES_MOST).unwrap_or(u16::MAX);
+            let max_seconds = FRAME_DURATION.as_secs_f32() * f32::from(max_frames);
             return Err(format!(
-                "the recording would be longer than {most} s. Choose {}",
-                self.remedies
+                "the recording would be longer than {max_seconds} s. Choose {}",
+                self.shortening_advice
             ));
         }
+
         view.last_leader = view.followed_leader(session.snapshot());
         view.requests = session.requests(request::SHOWN);
         let frame = FrameInput {
@@ -209,18 +246,20 @@ impl<'a> FrameRecorder<'a> {
             height: picture.area.height - 1,
             ..picture.area
         });
-        let bytes = match &mut self.output {
+
+        let total_bytes = match &mut self.output {
             AnimationOutput::Svg(film) => {
-                film.show(&picture, frames);
+                film.show(&picture, frame_count);
                 film.bytes()
             }
             AnimationOutput::Cast(cast) => {
-                cast.show(&picture, self.frames);
+                cast.append_picture(&picture, self.recorded_frames);
                 cast.text.len()
             }
         };
-        self.frames += frames;
-        if bytes > BYTES_MOST {
+        self.recorded_frames += frame_count;
+
+        if total_bytes > BYTES_MOST {
             return Err(format!(
                 "the recording would be larger than {} MiB. Choose a shorter part, or use a smaller window",
                 BYTES_MOST >> 20
@@ -229,20 +268,21 @@ impl<'a> FrameRecorder<'a> {
         Ok(())
     }
 
+    /// Ends the recording, and returns the text of its file.
     fn finish(self) -> String {
         match self.output {
-            AnimationOutput::Svg(film) => film.svg(FRAME),
+            AnimationOutput::Svg(film) => film.svg(FRAME_DURATION),
             AnimationOutput::Cast(mut cast) => {
-                // The last event keeps the last picture on the screen.
-                cast.event(self.frames, "");
+                // An empty last event keeps the last picture on the screen until the end.
+                cast.append_event(self.recorded_frames, "");
                 cast.text
             }
         }
     }
 }
 
-/// Returns the colours that replace the terminal's default colours in pictures. The background is
-/// that of the theme, so that it is drawn only once.
+/// Returns the `(background, foreground)` colours that replace the terminal's defaults in exported
+/// pictures. The background is the theme's, so that it is drawn only once.
 pub(crate) fn grounds(theme: ThemeName) -> (&'static str, &'static str) {
     match theme {
         ThemeName::Dark => ("#121212", "#dadada"),
@@ -255,64 +295,79 @@ pub(crate) fn grounds(theme: ThemeName) -> (&'static str, &'static str) {
 /// A terminal recording in asciinema's format, version 2: a header, and a line for each change.
 struct AsciinemaCast {
     text: String,
-    shown: Option<Buffer>,
+    previous_picture: Option<Buffer>,
 }
 
 impl AsciinemaCast {
     fn new(width: u16, height: u16) -> Self {
         Self {
             text: format!("{{\"version\": 2, \"width\": {width}, \"height\": {height}}}\n"),
-            shown: None,
+            previous_picture: None,
         }
     }
 
-    /// Adds the cells that differ from the picture before.
-    fn show(&mut self, frame: &Buffer, at: usize) {
-        let empty = Buffer::empty(*frame.area());
-        let before = self.shown.as_ref().unwrap_or(&empty);
+    /// Appends an event that redraws the cells in which `picture` differs from the previous one.
+    fn append_picture(&mut self, picture: &Buffer, frame_index: usize) {
         let mut output = String::new();
-        if self.shown.is_none() {
-            output.push_str("\x1b[?25l\x1b[2J");
+        if let Some(previous_picture) = &self.previous_picture {
+            write_changed_cells(&mut output, previous_picture, picture);
+        } else {
+            output.push_str(HIDE_CURSOR_AND_CLEAR);
+            write_changed_cells(&mut output, &Buffer::empty(*picture.area()), picture);
         }
-        let mut next = None;
-        let mut style = None;
-        for (x, y, cell) in before.diff(frame) {
-            if next != Some((x, y)) {
-                put(&mut output, format_args!("\x1b[{};{}H", y + 1, x + 1));
-            }
-            let own = (cell.fg, cell.bg, cell.modifier);
-            if style != Some(own) {
-                output.push_str(&style_of(cell));
-                style = Some(own);
-            }
-            output.push_str(cell.symbol());
-            let columns = u16::try_from(unicode_width::UnicodeWidthStr::width(cell.symbol())).unwrap_or(1);
-            next = Some((x + columns.max(1), y));
-        }
+
         if !output.is_empty() {
-            self.event(at, &output);
+            self.append_event(frame_index, &output);
         }
-        self.shown = Some(frame.clone());
+        self.previous_picture = Some(picture.clone());
     }
 
-    fn event(&mut self, at: usize, output: &str) {
-        let millis = at as u128 * FRAME.as_millis();
-        let time = format!("{}.{:03}", millis / 1000, millis % 1000);
-        put(
+    /// Appends a line with the time in seconds and terminal output, e.g. `[1.500, "o", "S1"]`.
+    fn append_event(&mut self, frame_index: usize, output: &str) {
+        let millis = frame_index as u128 * FRAME_DURATION.as_millis();
+        let seconds = format!("{}.{:03}", millis / 1000, millis % 1000);
+        let json_output = serde_json::Value::from(output);
+        push_formatted(
             &mut self.text,
-            format_args!("[{time}, \"o\", {}]\n", serde_json::Value::from(output)),
+            format_args!("[{seconds}, \"o\", {json_output}]\n"),
         );
     }
 }
 
-fn put(text: &mut String, arguments: std::fmt::Arguments<'_>) {
+/// Writes the terminal output that turns the picture `before` into the picture `after`.
+fn write_changed_cells(output: &mut String, before: &Buffer, after: &Buffer) {
+    // Track the terminal's cursor and style, so that escape sequences are only sent for changes.
+    let mut cursor = None;
+    let mut current_style = None;
+
+    for (x, y, cell) in before.diff(after) {
+        if cursor != Some((x, y)) {
+            // Move the cursor. Terminals count rows and columns from 1.
+            push_formatted(output, format_args!("\x1b[{};{}H", y + 1, x + 1));
+        }
+
+        let cell_style = (cell.fg, cell.bg, cell.modifier);
+        if current_style != Some(cell_style) {
+            output.push_str(&ansi_style_sequence(cell));
+            current_style = Some(cell_style);
+        }
+
+        output.push_str(cell.symbol());
+        let width = u16::try_from(unicode_width::UnicodeWidthStr::width(cell.symbol())).unwrap_or(1);
+        cursor = Some((x + width.max(1), y));
+    }
+}
+
+fn push_formatted(text: &mut String, arguments: std::fmt::Arguments<'_>) {
     text.write_fmt(arguments).expect("writing to a string can't fail");
 }
 
-/// Returns the escape sequence for the style of a cell.
-fn style_of(cell: &Cell) -> String {
+/// Returns the escape sequence that selects a cell's style, e.g. `\x1b[0;1;38;5;1m` for bold red.
+fn ansi_style_sequence(cell: &Cell) -> String {
+    // Code 0 resets the previous style.
     let mut codes = vec!["0".to_owned()];
-    let modifiers = [
+
+    let modifier_codes = [
         (Modifier::BOLD, "1"),
         (Modifier::DIM, "2"),
         (Modifier::ITALIC, "3"),
@@ -320,20 +375,27 @@ fn style_of(cell: &Cell) -> String {
         (Modifier::REVERSED, "7"),
         (Modifier::CROSSED_OUT, "9"),
     ];
-    let own = modifiers
-        .iter()
-        .filter(|(modifier, _)| cell.modifier.contains(*modifier));
-    codes.extend(own.map(|(_, code)| (*code).to_owned()));
-    codes.extend(colour_code(cell.fg, 38));
-    codes.extend(colour_code(cell.bg, 48));
+    for (modifier, code) in modifier_codes {
+        if cell.modifier.contains(modifier) {
+            codes.push(code.to_owned());
+        }
+    }
+
+    if let Some(code) = ansi_colour_code(cell.fg, SET_FOREGROUND) {
+        codes.push(code);
+    }
+    if let Some(code) = ansi_colour_code(cell.bg, SET_BACKGROUND) {
+        codes.push(code);
+    }
     format!("\x1b[{}m", codes.join(";"))
 }
 
-/// Returns the code of a colour. `kind` is 38 for text and 48 for the background.
-fn colour_code(colour: Color, kind: u8) -> Option<String> {
+/// Returns the style code of a colour, e.g. `38;5;1` for red text, or `None` for the terminal's
+/// default colour. `layer` is [`SET_FOREGROUND`] or [`SET_BACKGROUND`].
+fn ansi_colour_code(colour: Color, layer: u8) -> Option<String> {
     match colour {
-        Color::Rgb(red, green, blue) => Some(format!("{kind};2;{red};{green};{blue}")),
-        other => picture::palette_index(other).map(|index| format!("{kind};5;{index}")),
+        Color::Rgb(red, green, blue) => Some(format!("{layer};2;{red};{green};{blue}")),
+        other => picture::palette_index(other).map(|index| format!("{layer};5;{index}")),
     }
 }
 
@@ -346,11 +408,12 @@ mod tests {
     use super::*;
     use crate::cluster::simulated::NarratedWorld;
 
-    fn at(millis: u64) -> VirtualTime {
+    fn time_from_millis(millis: u64) -> VirtualTime {
         VirtualTime::from_nanos(millis * 1_000_000)
     }
 
-    fn session() -> Session<NarratedWorld<KeyValue>> {
+    /// Returns a run of three servers in which S1 crashes at 500 ms.
+    fn session_with_crash() -> Session<NarratedWorld<KeyValue>> {
         let world = World::new(WorldOptions {
             nodes: 3,
             seed: 1,
@@ -359,7 +422,7 @@ mod tests {
             data_dir: None,
         });
         let crash = TimedCommand {
-            at: at(500),
+            at: time_from_millis(500),
             after: 0,
             command: Command::Crash(NodeId::new(1)),
         };
@@ -367,10 +430,10 @@ mod tests {
         Session::new(world.repeating(&[crash]))
     }
 
-    fn shot(from: u64, to: u64, steps: bool) -> Shot {
+    fn shot_between(from_millis: u64, to_millis: u64, steps: bool) -> Shot {
         Shot {
-            from: at(from),
-            to: at(to),
+            from: time_from_millis(from_millis),
+            to: time_from_millis(to_millis),
             steps,
             size: Size {
                 width: 100,
@@ -382,54 +445,61 @@ mod tests {
 
     #[test]
     fn a_recording_contains_the_commands_of_the_run() {
-        let drawn = record(session(), &shot(450, 560, false), Format::Svg).unwrap();
-        assert!(drawn.starts_with("<svg") && drawn.contains("<animate"));
-        assert!(drawn.contains("You crash"), "the command is in the recorded part");
-        let before = record(session(), &shot(300, 450, false), Format::Svg).unwrap();
-        assert!(!before.contains("You crash"), "it comes later");
+        let svg = record(session_with_crash(), &shot_between(450, 560, false), Format::Svg).unwrap();
+        assert!(svg.starts_with("<svg") && svg.contains("<animate"));
+        assert!(svg.contains("You crash"), "the command is in the recorded part");
+
+        let earlier_svg = record(session_with_crash(), &shot_between(300, 450, false), Format::Svg).unwrap();
+        assert!(!earlier_svg.contains("You crash"), "it comes later");
     }
 
     /// Each line is JSON, and a player that executes the output shows the last picture.
     #[test]
     fn a_terminal_recording_is_in_version_2_of_the_format() {
-        let cast = record(session(), &shot(450, 560, false), Format::Cast).unwrap();
+        let cast = record(session_with_crash(), &shot_between(450, 560, false), Format::Cast).unwrap();
         let mut lines = cast
             .lines()
             .map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
         let header = lines.next().unwrap();
         assert_eq!((&header["version"], &header["width"]), (&2.into(), &100.into()));
+
         let mut player = vt100::Parser::new(30.try_into().unwrap(), 100.try_into().unwrap(), 0);
-        let mut last = 0.0;
+        let mut previous_time = 0.0;
         for event in lines {
-            assert!(event[0].as_f64().unwrap() >= last && event[1] == "o");
-            last = event[0].as_f64().unwrap();
+            let time = event[0].as_f64().unwrap();
+            assert!(time >= previous_time && event[1] == "o");
+            previous_time = time;
             player.process(event[2].as_str().unwrap().as_bytes());
         }
-        let shown = player.screen().contents();
+
+        let screen = player.screen().contents();
         assert!(
-            shown.contains("You crash S1") && shown.contains("no leader"),
-            "{shown}"
+            screen.contains("You crash S1") && screen.contains("no leader"),
+            "{screen}"
         );
     }
 
     #[test]
-    fn steps_leave_out_waiting() {
-        let frames = |steps| {
-            let drawn = record(session(), &shot(100, 700, steps), Format::Cast).unwrap();
-            drawn.lines().count()
+    fn recording_only_steps_halves_the_number_of_events() {
+        let count_events = |steps| {
+            let cast = record(session_with_crash(), &shot_between(100, 700, steps), Format::Cast).unwrap();
+            cast.lines().count()
         };
-        assert!(
-            frames(true) < frames(false) / 2,
-            "{} {}",
-            frames(true),
-            frames(false)
-        );
+
+        let step_events = count_events(true);
+        let all_events = count_events(false);
+        assert!(step_events < all_events / 2, "{step_events} {all_events}");
     }
 
     #[test]
     #[ignore = "slow; ./check runs it"]
     fn long_recordings_are_refused() {
-        let error = record(session(), &shot(0, 600_000, false), Format::Svg).unwrap_err();
+        let error = record(
+            session_with_crash(),
+            &shot_between(0, 600_000, false),
+            Format::Svg,
+        )
+        .unwrap_err();
         assert!(error.contains("longer than 120 s"), "{error}");
         assert!(Format::of(Path::new("a.gif")).unwrap_err().contains(".svg"));
     }

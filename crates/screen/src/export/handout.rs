@@ -1,4 +1,5 @@
-//! A picture of each slide, and a page for printing with the texts, the clusters and the links.
+//! Exports a lecture as a handout: an SVG of each slide, and a printable HTML page with the texts,
+//! the clusters and a link to each slide.
 
 use std::fmt::Write as _;
 
@@ -6,7 +7,7 @@ use html_escape::{encode_double_quoted_attribute, encode_text};
 use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use ratatui::buffer::Buffer;
+use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 
 use super::animation::grounds;
@@ -17,113 +18,129 @@ use crate::draw::slide::SlideLayout;
 use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
-/// The size of a slide. In a picture, that is close to 16:9.
-const SLIDE: Rect = Rect::new(0, 0, 100, 28);
-/// The size of a cluster on paper, before its empty rows are cut off.
-const CLUSTER: Rect = Rect::new(0, 0, 84, 25);
+/// The size of a slide, in cells. As an SVG, that is close to 16:9.
+const SLIDE_AREA: Rect = Rect::new(0, 0, 100, 28);
+/// The size of a printed cluster, in cells, before its empty rows are cut off.
+const CLUSTER_AREA: Rect = Rect::new(0, 0, 84, 25);
+/// The number of servers that fit into [`CLUSTER_AREA`]. Each further server adds a row.
+const SERVERS_IN_CLUSTER_AREA: u16 = 5;
 
 /// Forbids a browser to run or to fetch anything.
-const POLICY: &str = "default-src 'none'; img-src data:; style-src 'unsafe-inline'";
+const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; img-src data:; style-src 'unsafe-inline'";
 
-/// The way from the page to a slide.
+/// How a reader of the handout opens a slide in raft-play.
 pub(crate) enum SlideLinkBase {
-    /// An address of the web page that opens the first slide.
+    /// The URL of the web page that opens the first slide.
     Page(String),
     /// The name of the lecture on the command line.
     Command(String),
 }
 
-/// The slides of a lecture or a lesson as files.
+/// The exported slides of a lecture or a lesson.
 pub struct LectureHandout {
     title: String,
-    links: SlideLinkBase,
-    sections: String,
-    pictures: Vec<String>,
-    /// The Markdown of a lesson that needs no other file.
+    link_base: SlideLinkBase,
+    /// The HTML `<section>` of each slide, concatenated.
+    sections_html: String,
+    slide_svgs: Vec<String>,
+    /// The lesson's Markdown, if it needs no other file.
     pub source: Option<String>,
-    /// True if slides have pictures, of which an SVG shows only the description.
+    /// True if slides contain images. An SVG shows only their descriptions.
     pub describes_pictures: bool,
 }
 
 impl LectureHandout {
-    pub(crate) fn new(title: &str, links: SlideLinkBase) -> Self {
+    pub(crate) fn new(title: &str, link_base: SlideLinkBase) -> Self {
         Self {
             title: title.to_owned(),
-            links,
-            sections: String::new(),
-            pictures: Vec::new(),
+            link_base,
+            sections_html: String::new(),
+            slide_svgs: Vec::new(),
             source: None,
             describes_pictures: false,
         }
     }
 
-    /// Adds a slide. `frame` has its cluster.
+    /// Adds a slide's SVGs and its section of the page. `frame` holds the slide's cluster.
     pub(crate) fn add(&mut self, frame: &FrameInput<'_>, mut slide: ShownSlide, slide_address: SlideAddress) {
         slide.is_picture = true;
-        for screenful in 0..SlideLayout::of(&slide, slide.visibility, SLIDE).screenfuls() {
+
+        // A long text fills several screens, and each screen becomes an SVG.
+        let screenful_count = SlideLayout::of(&slide, slide.visibility, SLIDE_AREA).screenfuls();
+        for screenful in 0..screenful_count {
             slide.screenful = screenful;
-            self.pictures.push(svg_of(frame, &drawn(frame, &slide, SLIDE)));
+            let buffer = render_slide(frame, &slide, SLIDE_AREA);
+            self.slide_svgs.push(to_themed_svg(frame, &buffer));
         }
 
         let title = encode_text(slide.title.as_deref().unwrap_or_default());
         let text = html::of_slide(&slide, PictureExportMode::Included);
-        let cluster = (slide.visibility != ClusterVisibility::Hidden).then(|| cluster_of(frame, &slide));
-        let link = match &self.links {
-            SlideLinkBase::Page(address) => {
-                let address = format!("{address}&from={slide_address}");
-                format!(
-                    "<a href=\"{}\">Open this slide</a>",
-                    encode_double_quoted_attribute(&address)
-                )
-            }
-            SlideLinkBase::Command(name) => {
-                format!(
-                    "<code>raft-play --lecture {} --from {slide_address}</code>",
-                    encode_text(name)
-                )
-            }
+        let cluster = if slide.visibility == ClusterVisibility::Hidden {
+            String::new()
+        } else {
+            render_cluster_svg(frame, &slide)
         };
-
-        let step = if slide_address.is_played {
+        let link = self.format_slide_link(slide_address);
+        let played_suffix = if slide_address.is_played {
             ", afterwards"
         } else {
             ""
         };
-        let cluster = cluster.unwrap_or_default();
+
         // Writing to a string can't fail.
         let _ = writeln!(
-            self.sections,
-            "<section><header><h2>{title}</h2><small>Slide {slide_address}{step} · {link}</small></header>\n\
+            self.sections_html,
+            "<section><header><h2>{title}</h2><small>Slide {slide_address}{played_suffix} · {link}</small></header>\n\
              <div class=\"slide-text\">{text}</div>\n{cluster}</section>"
         );
     }
 
+    /// Returns HTML that tells the reader how to open a slide: a hyperlink, or a command line.
+    fn format_slide_link(&self, slide_address: SlideAddress) -> String {
+        match &self.link_base {
+            SlideLinkBase::Page(base_url) => {
+                let url = format!("{base_url}&from={slide_address}");
+                format!(
+                    "<a href=\"{}\">Open this slide</a>",
+                    encode_double_quoted_attribute(&url)
+                )
+            }
+            SlideLinkBase::Command(lecture_name) => {
+                format!(
+                    "<code>raft-play --lecture {} --from {slide_address}</code>",
+                    encode_text(lecture_name)
+                )
+            }
+        }
+    }
+
     /// Returns the picture of each slide as SVG. A long slide has several.
     pub fn pictures(&self) -> &[String] {
-        &self.pictures
+        &self.slide_svgs
     }
 
-    /// True if the page has links. Otherwise it has a command for each slide.
+    /// True if the page links to each slide. Otherwise it shows a command for each slide.
     pub const fn has_links(&self) -> bool {
-        matches!(self.links, SlideLinkBase::Page(_))
+        matches!(self.link_base, SlideLinkBase::Page(_))
     }
 
-    /// Returns the page for printing. It needs no other file.
+    /// Returns the printable page as a self-contained HTML document.
     pub fn page(&self) -> String {
         let title = encode_text(&self.title);
         format!(
             "<!doctype html>\n<html>\n<head>\n<meta charset=\"utf-8\">\n\
-             <meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n\
+             <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
              <title>{title}</title>\n<style>\n{}</style>\n\
              </head>\n<body>\n<h1>{title}</h1>\n{}</body>\n</html>\n",
             include_str!("handout.css"),
-            self.sections
+            self.sections_html
         )
     }
 }
 
-fn drawn(frame: &FrameInput<'_>, slide: &ShownSlide, area: Rect) -> Buffer {
+/// Draws `frame` with `slide` on an off-screen terminal of the size of `area`.
+fn render_slide(frame: &FrameInput<'_>, slide: &ShownSlide, area: Rect) -> Buffer {
     let frame = FrameInput {
         slide: Some(slide),
         ..*frame
@@ -133,35 +150,40 @@ fn drawn(frame: &FrameInput<'_>, slide: &ShownSlide, area: Rect) -> Buffer {
     drawn.buffer.clone()
 }
 
-fn svg_of(frame: &FrameInput<'_>, buffer: &Buffer) -> String {
-    let (ground, ink) = grounds(frame.pane_input.view.theme);
-    picture::svg(buffer, ground, ink)
+/// Converts `buffer` to SVG, with the default colours of the frame's theme.
+fn to_themed_svg(frame: &FrameInput<'_>, buffer: &Buffer) -> String {
+    let (background, foreground) = grounds(frame.pane_input.view.theme);
+    picture::svg(buffer, background, foreground)
 }
 
-/// Returns the cluster of a slide as SVG, without its text and without empty rows at its ends.
-fn cluster_of(frame: &FrameInput<'_>, slide: &ShownSlide) -> String {
-    let blank = ShownSlide {
+/// Renders only the cluster of a slide as SVG, without the slide's text.
+fn render_cluster_svg(frame: &FrameInput<'_>, slide: &ShownSlide) -> String {
+    let slide_without_text = ShownSlide {
         hides_counts: slide.hides_counts,
         is_picture: true,
         ..ShownSlide::default()
     };
-    let servers = u16::try_from(frame.pane_input.snapshot.nodes.len()).unwrap_or(0);
+    let server_count = u16::try_from(frame.pane_input.snapshot.nodes.len()).unwrap_or(0);
+    let extra_rows = server_count.saturating_sub(SERVERS_IN_CLUSTER_AREA);
     let area = Rect {
-        height: CLUSTER.height + servers.saturating_sub(5),
-        ..CLUSTER
+        height: CLUSTER_AREA.height + extra_rows,
+        ..CLUSTER_AREA
     };
-    let mut buffer = drawn(frame, &blank, area);
 
-    let columns = usize::from(area.width);
-    let is_filled = |row: &[ratatui::buffer::Cell]| row.iter().any(|cell| cell.symbol() != " ");
-    let first = buffer.content.chunks(columns).position(is_filled).unwrap_or(0);
-    let end = buffer
-        .content
-        .chunks(columns)
-        .rposition(is_filled)
-        .map_or(first, |last| last + 1);
-    buffer.content.truncate(end * columns);
-    buffer.content.drain(..first * columns);
-    buffer.area.height = u16::try_from(end - first).unwrap_or(0);
-    svg_of(frame, &buffer)
+    let mut buffer = render_slide(frame, &slide_without_text, area);
+    trim_blank_rows(&mut buffer);
+    to_themed_svg(frame, &buffer)
+}
+
+/// Removes the blank rows at the top and at the bottom of `buffer`.
+fn trim_blank_rows(buffer: &mut Buffer) {
+    let width = usize::from(buffer.area.width);
+    let has_content = |row: &[Cell]| row.iter().any(|cell| cell.symbol() != " ");
+    let first_row = buffer.content.chunks(width).position(has_content).unwrap_or(0);
+    let last_row = buffer.content.chunks(width).rposition(has_content);
+    let end_row = last_row.map_or(first_row, |row| row + 1);
+
+    buffer.content.truncate(end_row * width);
+    buffer.content.drain(..first_row * width);
+    buffer.area.height = u16::try_from(end_row - first_row).unwrap_or(0);
 }

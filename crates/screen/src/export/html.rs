@@ -1,7 +1,7 @@
-//! The text of a slide as HTML, for the web page and for printing.
+//! Renders the text of a slide as HTML, for the web page and for printing.
 //!
-//! A lesson is untrusted. All tags and attributes are written here, every word of the lesson is escaped, and
-//! the only addresses are pictures that contain their own data.
+//! A lesson is untrusted input. All tags and attributes come from this module, all text of the
+//! lesson is escaped, and the only URLs are `data:` URLs of pictures.
 
 use std::fmt::Write as _;
 
@@ -13,142 +13,178 @@ use raft_play_files::__private::slides::{
 
 use crate::state::slide::ShownSlide;
 
-/// The form in which pictures are written.
+/// What the `src` attribute of a picture contains.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum PictureExportMode {
-    /// The picture itself, if it can be shown.
+    /// The picture's data, if it can be shown.
     Included,
-    /// Only its size. That is enough to notice a change.
+    /// Only the picture's size in bytes. That is enough to detect a change.
     Counted,
 }
 
 struct SlideHtmlWriter {
     html: String,
-    pictures: PictureExportMode,
-    /// The number of choices that are buttons.
-    buttons: usize,
+    picture_mode: PictureExportMode,
+    /// How many choices of the current block are rendered as buttons.
+    button_count: usize,
 }
 
-pub(crate) fn of_slide(slide: &ShownSlide, pictures: PictureExportMode) -> String {
+/// Renders the text blocks of a slide as an HTML fragment, without the slide's title.
+pub(crate) fn of_slide(slide: &ShownSlide, picture_mode: PictureExportMode) -> String {
     let mut writer = SlideHtmlWriter {
         html: String::new(),
-        pictures,
-        buttons: 0,
+        picture_mode,
+        button_count: 0,
     };
 
-    // Only the last question of a slide is open.
-    let question = slide
+    // Only the last question of a slide can be answered, so only its choices become buttons.
+    let last_question = slide
         .blocks
         .iter()
         .rposition(|block| matches!(block, TextBlock::Choices(_)));
-    for (place, block) in slide.blocks.iter().enumerate() {
-        writer.buttons = if Some(place) == question { slide.choices } else { 0 };
-        writer.block(block);
+
+    for (index, block) in slide.blocks.iter().enumerate() {
+        writer.button_count = if Some(index) == last_question {
+            slide.choices
+        } else {
+            0
+        };
+        writer.write_block(block);
     }
     writer.html
 }
 
 impl SlideHtmlWriter {
-    /// `tag` can have attributes after its name.
-    fn within(&mut self, tag: &str, content: impl FnOnce(&mut Self)) {
+    /// Writes an opening tag, the content, and the closing tag. `tag` can include attributes, e.g.
+    /// `p class="centre"`.
+    fn write_element(&mut self, tag: &str, write_content: impl FnOnce(&mut Self)) {
+        let tag_name = tag.split(' ').next().unwrap_or(tag);
+
         self.html.extend(["<", tag, ">"]);
-        content(self);
-        self.html
-            .extend(["</", tag.split(' ').next().unwrap_or(tag), ">"]);
+        write_content(self);
+        self.html.extend(["</", tag_name, ">"]);
     }
 
-    fn blocks(&mut self, blocks: &[TextBlock]) {
+    fn write_blocks(&mut self, blocks: &[TextBlock]) {
         for block in blocks {
-            self.block(block);
+            self.write_block(block);
         }
     }
 
-    fn block(&mut self, block: &TextBlock) {
+    fn write_block(&mut self, block: &TextBlock) {
         match block {
-            TextBlock::Heading(text) => self.within("h3", |this| this.text(text)),
-            TextBlock::Paragraph(text) if matches!(text[..], [TextSpan::Picture(_)]) => {
-                self.within("p class=\"centre\"", |this| this.text(text));
+            TextBlock::Heading(text) => self.write_element("h3", |writer| writer.write_spans(text)),
+            TextBlock::Paragraph(text) => {
+                let is_lone_picture = matches!(text[..], [TextSpan::Picture(_)]);
+                let tag = if is_lone_picture {
+                    "p class=\"centre\""
+                } else {
+                    "p"
+                };
+                self.write_element(tag, |writer| writer.write_spans(text));
             }
-            TextBlock::Paragraph(text) => self.within("p", |this| this.text(text)),
             TextBlock::List { start, items } => {
-                let tag = start.map_or_else(|| "ul".to_owned(), |start| format!("ol start=\"{start}\""));
-                self.within(&tag, |this| items.iter().for_each(|item| this.item(item)));
+                let tag = match start {
+                    Some(first_number) => format!("ol start=\"{first_number}\""),
+                    None => "ul".to_owned(),
+                };
+                self.write_element(&tag, |writer| writer.write_list_items(items));
             }
-            TextBlock::Table { columns, rows } => self.within("table", |this| this.rows(columns, rows)),
-            TextBlock::Code(lines) => self.within("pre", |this| this.html += &encode_text(&lines.join("\n"))),
-            TextBlock::Quotation(blocks) => self.within("blockquote", |this| this.blocks(blocks)),
-            TextBlock::Choices(choices) => self.within("ul class=\"choices\"", |this| this.choices(choices)),
+            TextBlock::Table { columns, rows } => {
+                self.write_element("table", |writer| writer.write_table_rows(columns, rows));
+            }
+            TextBlock::Code(lines) => {
+                self.write_element("pre", |writer| writer.html += &encode_text(&lines.join("\n")));
+            }
+            TextBlock::Quotation(blocks) => {
+                self.write_element("blockquote", |writer| writer.write_blocks(blocks));
+            }
+            TextBlock::Choices(choices) => {
+                self.write_element("ul class=\"choices\"", |writer| writer.write_choices(choices));
+            }
         }
     }
 
-    fn item(&mut self, item: &ListItem) {
-        let tag = match item.is_crossed {
-            Some(true) => "li class=\"crossed\"",
-            Some(false) => "li class=\"uncrossed\"",
-            None => "li",
-        };
-        self.within(tag, |this| this.blocks(&item.blocks));
+    fn write_list_items(&mut self, items: &[ListItem]) {
+        for item in items {
+            let tag = match item.is_crossed {
+                Some(true) => "li class=\"crossed\"",
+                Some(false) => "li class=\"uncrossed\"",
+                None => "li",
+            };
+            self.write_element(tag, |writer| writer.write_blocks(&item.blocks));
+        }
     }
 
-    fn rows(&mut self, columns: &[ColumnAlignment], rows: &[Vec<RichText>]) {
-        for (place, cells) in rows.iter().enumerate() {
-            let name = if place == 0 { "th" } else { "td" };
-            self.within("tr", |this| {
-                for (cell, alignment) in cells.iter().zip(columns) {
+    /// Writes the rows of a table. The first row is the header.
+    fn write_table_rows(&mut self, alignments: &[ColumnAlignment], rows: &[Vec<RichText>]) {
+        for (row_index, cells) in rows.iter().enumerate() {
+            let cell_tag = if row_index == 0 { "th" } else { "td" };
+            self.write_element("tr", |writer| {
+                for (cell, alignment) in cells.iter().zip(alignments) {
                     let class = match alignment {
                         ColumnAlignment::Left => "",
                         ColumnAlignment::Centre => " class=\"centre\"",
                         ColumnAlignment::Right => " class=\"end\"",
                     };
-                    this.within(&format!("{name}{class}"), |this| this.text(cell));
+                    writer.write_element(&format!("{cell_tag}{class}"), |writer| writer.write_spans(cell));
                 }
             });
         }
     }
 
-    fn choices(&mut self, choices: &[QuestionChoice]) {
-        let mut letters = ('a'..='z').take(self.buttons);
-        for QuestionChoice { text, verdict, .. } in choices {
-            let (tag, mark) = match verdict {
+    /// Writes the choices of a question as list items. The first `button_count` choices are buttons
+    /// that press the keys `a`, `b` and so on.
+    fn write_choices(&mut self, choices: &[QuestionChoice]) {
+        let mut button_keys = ('a'..='z').take(self.button_count);
+        for choice in choices {
+            let (item_tag, mark) = match choice.verdict {
                 Some(ChoiceVerdict::Right) => ("li class=\"is-right\"", "✓ "),
                 Some(ChoiceVerdict::Wrong) => ("li class=\"is-wrong\"", "✗ "),
                 None => ("li", ""),
             };
-            self.within(tag, |this| {
-                this.html += mark;
-                match letters.next() {
-                    Some(letter) => {
-                        this.within(&format!("button data-do=\"{letter}\""), |this| this.text(text));
-                    }
-                    None => this.text(text),
+            let button_key = button_keys.next();
+
+            self.write_element(item_tag, |writer| {
+                writer.html += mark;
+                if let Some(key) = button_key {
+                    let button_tag = format!("button data-do=\"{key}\"");
+                    writer.write_element(&button_tag, |writer| writer.write_spans(&choice.text));
+                } else {
+                    writer.write_spans(&choice.text);
                 }
             });
         }
     }
 
-    fn text(&mut self, text: &[TextSpan]) {
-        for span in text {
+    fn write_spans(&mut self, spans: &[TextSpan]) {
+        for span in spans {
             match span {
-                TextSpan::Words(words, style) => self.words(words, &tags_of(style)),
+                TextSpan::Words(text, style) => self.write_text_in_tags(text, &tags_for_style(style)),
                 TextSpan::Break => self.html += "<br>",
-                TextSpan::Picture(picture) => self.picture(picture),
+                TextSpan::Picture(picture) => self.write_picture(picture),
             }
         }
     }
 
-    fn words(&mut self, words: &str, tags: &[String]) {
+    /// Writes escaped text inside nested elements, e.g. `<b><i>text</i></b>` for `["b", "i"]`.
+    fn write_text_in_tags(&mut self, text: &str, tags: &[String]) {
         match tags.split_first() {
-            Some((tag, inner)) => self.within(tag, |this| this.words(words, inner)),
-            None => self.html += &encode_text(words),
+            Some((outer_tag, inner_tags)) => {
+                self.write_element(outer_tag, |writer| writer.write_text_in_tags(text, inner_tags));
+            }
+            None => self.html += &encode_text(text),
         }
     }
 
-    fn picture(&mut self, picture: &SlidePicture) {
+    /// Writes an `<img>` element, or a placeholder text if the picture has no file.
+    fn write_picture(&mut self, picture: &SlidePicture) {
         let Some(file) = &picture.file else {
-            return self.words(&picture.label(), &["span class=\"missing\"".to_owned()]);
+            self.write_text_in_tags(&picture.label(), &["span class=\"missing\"".to_owned()]);
+            return;
         };
 
-        let source = match self.pictures {
+        let source = match self.picture_mode {
             PictureExportMode::Included => file.address(),
             PictureExportMode::Counted => file.bytes().to_string(),
         };
@@ -158,26 +194,30 @@ impl SlideHtmlWriter {
     }
 }
 
-fn tags_of(style: &TextStyle) -> Vec<String> {
-    let styles = [
+/// Returns the HTML tags of a text style, outermost first, e.g. `["b", "code"]` for bold code.
+fn tags_for_style(style: &TextStyle) -> Vec<String> {
+    let mut tags = Vec::new();
+
+    // A lesson is untrusted, so a link only shows its URL as a tooltip.
+    if let Some(address) = &style.address {
+        let address = encode_double_quoted_attribute(address);
+        tags.push(format!("u title=\"{address}\""));
+    }
+
+    let is_right = style.verdict == Some(ChoiceVerdict::Right);
+    let is_wrong = style.verdict == Some(ChoiceVerdict::Wrong);
+    let optional_tags = [
         (style.is_bold, "b"),
         (style.is_italic, "i"),
         (style.is_struck, "s"),
         (style.is_code, "code"),
-        (
-            style.verdict == Some(ChoiceVerdict::Right),
-            "b class=\"is-right\"",
-        ),
-        (
-            style.verdict == Some(ChoiceVerdict::Wrong),
-            "b class=\"is-wrong\"",
-        ),
+        (is_right, "b class=\"is-right\""),
+        (is_wrong, "b class=\"is-wrong\""),
     ];
-    let link = style.address.as_deref().map(encode_double_quoted_attribute);
-    let link = link.map(|address| format!("u title=\"{address}\""));
-
-    let styles = styles.into_iter().filter(|(is_on, _)| *is_on);
-    link.into_iter()
-        .chain(styles.map(|(_, tag)| tag.to_owned()))
-        .collect()
+    for (applies, tag) in optional_tags {
+        if applies {
+            tags.push(tag.to_owned());
+        }
+    }
+    tags
 }

@@ -94,7 +94,7 @@ pub enum Action {
     Help,
     /// Shows the next or the previous note.
     TurnNotes(Step),
-    /// Begins a lecture: one that is part of the program, a file, or names of scenes.
+    /// Begins a lecture. The text names an included lecture, a file, or a list of scenes.
     Lecture(String),
     /// Begins the course, or acts in it.
     Learn(Learn),
@@ -102,9 +102,9 @@ pub enum Action {
     Logs(State),
     /// Changes the logs at the cursor.
     EditLogs(LogEdit),
-    /// Asks if something can happen.
+    /// Asks whether an outcome is still possible.
     Possible(possible::Question),
-    /// Asks about the entry or the server at the cursor.
+    /// Asks whether this outcome is possible for the entry or the server at the cursor.
     PossibleHere(Outcome),
     /// Shows or hides the notes.
     ShowNotes(bool),
@@ -114,7 +114,7 @@ pub enum Action {
     CycleZoom,
     /// Switches the large layout for lecture halls on or off.
     TogglePresenter,
-    /// Shows the state with the field names of the paper, or the logs again.
+    /// Switches between the logs and the servers' state with the paper's field names.
     ToggleFields,
     /// Zooms this pane. `None` shows all panes.
     Zoom(Option<Pane>),
@@ -297,7 +297,7 @@ pub enum MessageVerb {
 }
 
 impl MessageVerb {
-    /// Returns the command for this action.
+    /// Returns the simulator command that applies this action to `message`.
     pub fn command(self, message: MessageId) -> Command {
         match self {
             Self::Drop => Command::Drop(message),
@@ -398,7 +398,7 @@ pub struct Size {
     pub height: u16,
 }
 
-/// Why the program exits. It always saves the cluster as `last` before.
+/// Why the program exits. In every case, it first saves the cluster as `last`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// The user quit.
@@ -424,7 +424,8 @@ impl Exit {
 }
 
 impl Verb {
-    /// Returns the command for this action. It depends on the server's current state.
+    /// Returns the simulator command that applies this action to `node`. `Restart` thaws a server
+    /// that is frozen.
     pub fn command(self, node: &NodeView) -> Command {
         match self {
             Self::Crash => Command::Crash(node.id),

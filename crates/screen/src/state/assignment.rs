@@ -1,12 +1,12 @@
-//! The task that the user is solving, for the panel of both hosts.
+//! The homework task that the user is solving. The terminal and the web page show it in a panel.
 
 use raft_play_files::homework::Question;
 use serde::Serialize;
 
 use super::overlay::{ProgressRow, TaskProgress};
 
-/// A task and how far it is solved. It does not say if an answer is right, because the user could guess
-/// the answer then.
+/// A task and the user's progress in it. It never says whether an answer is right, because the user
+/// could then find the answer by guessing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Assignment {
@@ -46,53 +46,76 @@ pub struct Asked {
 }
 
 impl Asked {
-    /// Says what is amiss with the form of an answer. It never depends on the right answer.
-    pub(crate) fn remark(&self, text: &str) -> Option<String> {
-        self.question.check(text).err()
+    /// Returns a message if `answer` has the wrong format. It never depends on the right answer.
+    pub(crate) fn remark(&self, answer: &str) -> Option<String> {
+        self.question.check(answer).err()
+    }
+
+    /// Returns the question's row in the task panel. Questions are numbered from 1.
+    fn to_progress_row(&self, number: usize) -> ProgressRow {
+        let is_answered = !self.answer.is_empty();
+
+        // The row spells out its status, so that its sign is not mistaken for a verdict.
+        let status = if is_answered { "Answered" } else { "No answer yet" };
+        let detail = if is_answered {
+            format!("Your answer, not checked here: {}", self.answer)
+        } else {
+            format!("{}: :answer {number} …", self.expects)
+        };
+
+        ProgressRow {
+            is_done: is_answered,
+            text: format!("{status}: {}", self.text),
+            detail,
+        }
     }
 }
 
 impl Assignment {
-    /// Returns the rows of the panel, and what to do next.
+    /// Builds the task panel: a summary, and a row for each problem, goal and question.
     pub(crate) fn progress(&self) -> TaskProgress {
-        let open = self.goals.iter().find(|(_, is_met)| !is_met);
-        let unanswered = self.questions.iter().position(|asked| asked.answer.is_empty());
-        let next = match (self.problems.first(), open, unanswered.map(|place| place + 1)) {
-            (Some(problem), ..) => format!("Problem: {problem}"),
-            (None, Some((goal, _)), _) => format!("Not yet: {goal}"),
-            (None, None, Some(number)) => format!("Question {number} has no answer: :answer {number} …"),
-            (None, None, None) => format!(":hand-in saves your solution as {}", self.file),
-        };
-        let row = |is_done: bool, text: &str, detail: String| ProgressRow {
+        let row_without_detail = |text: &str, is_done: bool| ProgressRow {
             is_done,
             text: text.to_owned(),
-            detail,
+            detail: String::new(),
         };
-        let problems = self
-            .problems
-            .iter()
-            .map(|problem| row(false, problem, String::new()));
-        let goals = self
-            .goals
-            .iter()
-            .map(|(goal, is_met)| row(*is_met, goal, String::new()));
-        let questions = self.questions.iter().zip(1..).map(|(asked, number)| {
-            // The sign before the row must not look like a verdict about the answer.
-            let (state, detail) = match asked.answer.as_str() {
-                "" => ("No answer yet", format!("{}: :answer {number} …", asked.expects)),
-                answer => ("Answered", format!("Your answer, not checked here: {answer}")),
-            };
-            row(
-                !asked.answer.is_empty(),
-                &format!("{state}: {}", asked.text),
-                detail,
-            )
-        });
-        let met = self.goals.iter().filter(|(_, is_met)| *is_met).count();
-        TaskProgress {
-            summary: format!("{met} of {} goals met. {next}", self.goals.len()),
-            title: format!("Your task at {}", self.used),
-            rows: problems.chain(goals).chain(questions).collect(),
+
+        let mut rows = Vec::new();
+        for problem in &self.problems {
+            rows.push(row_without_detail(problem, false));
         }
+        for (goal, is_met) in &self.goals {
+            rows.push(row_without_detail(goal, *is_met));
+        }
+        for (question, number) in self.questions.iter().zip(1..) {
+            rows.push(question.to_progress_row(number));
+        }
+
+        let met_count = self.goals.iter().filter(|(_, is_met)| *is_met).count();
+        let next_step = self.describe_next_step();
+        TaskProgress {
+            summary: format!("{met_count} of {} goals met. {next_step}", self.goals.len()),
+            title: format!("Your task at {}", self.used),
+            rows,
+        }
+    }
+
+    /// Tells the user what to do next. Returns e.g. `Question 2 has no answer: :answer 2 …`.
+    fn describe_next_step(&self) -> String {
+        if let Some(problem) = self.problems.first() {
+            return format!("Problem: {problem}");
+        }
+        if let Some((goal, _)) = self.goals.iter().find(|(_, is_met)| !is_met) {
+            return format!("Not yet: {goal}");
+        }
+        if let Some(index) = self
+            .questions
+            .iter()
+            .position(|question| question.answer.is_empty())
+        {
+            let number = index + 1;
+            return format!("Question {number} has no answer: :answer {number} …");
+        }
+        format!(":hand-in saves your solution as {}", self.file)
     }
 }

@@ -1,4 +1,5 @@
-//! The panel of the course: the text of a step, and the learner's actions. Both hosts draw it.
+//! The course panel: the text of a step, and the learner's actions. Both the terminal and the web
+//! page draw it.
 
 use std::collections::BTreeMap;
 
@@ -19,9 +20,9 @@ pub enum Learn {
     Begin(Option<(usize, usize)>),
     /// Begins a quiz with this seed. `None` takes the seed of the cluster.
     Quiz(Option<u64>),
-    /// Goes on.
+    /// Advances the course.
     Next,
-    /// Restores the picture before. In a level, takes the last move back.
+    /// Restores the previous picture. In a level, undoes the last move.
     Back,
     /// Chooses a prediction if one is asked for. Otherwise selects a server.
     Number(usize),
@@ -31,13 +32,13 @@ pub enum Learn {
     Hint,
     /// Does the step for the learner.
     Show,
-    /// Pauses or resumes what is being played.
+    /// Pauses or resumes the playback.
     Pause,
-    /// Plays it up to the next event.
+    /// Advances the playback to the next event.
     Step,
     /// Opens or closes the glossary.
     Words,
-    /// Opens or closes the map.
+    /// Opens or closes the map of chapters.
     Chapters,
     /// Moves the selection in the open list.
     Move(Step),
@@ -49,7 +50,7 @@ pub enum Learn {
     Rules,
     /// Begins a drill, with the seed of the cluster.
     Drill,
-    /// In the map, asks whether to forget the progress. Forgets it if it is repeated at once.
+    /// In the map, asks whether to delete the progress. A second `Reset` in a row deletes it.
     Reset,
 }
 
@@ -90,7 +91,7 @@ impl Tool {
         Self::Deliver,
     ];
 
-    /// The tools that the core introduces.
+    /// The tools that the core of the course introduces.
     pub(crate) const OF_CORE: [Self; 6] = [
         Self::Write,
         Self::Crash,
@@ -100,90 +101,92 @@ impl Tool {
         Self::Repair,
     ];
 
+    /// Returns the tool that a key activates, e.g. `Crash` for `c`.
     pub(crate) fn of_key(key: char) -> Option<Self> {
         Self::ALL
             .into_iter()
             .find(|tool| tool.button().key.starts_with(key))
     }
 
-    /// Returns the tool that gives this command, and the server that must be selected for it.
+    /// Returns the tool that produces this command, and the server that must be selected for it.
     pub(crate) fn of(command: &Command) -> Option<(Self, Option<NodeId>)> {
-        Some(match command {
-            Command::Propose { to, .. } | Command::ProposeIn { to, .. } => (Self::Write, *to),
-            Command::Read { at, .. } => (Self::Read, *at),
-            Command::Crash(id) => (Self::Crash, Some(*id)),
-            Command::CutPower(id) => (Self::CutPower, Some(*id)),
-            Command::Restart(id) => (Self::Restart, Some(*id)),
-            Command::FireTimer(id) => (Self::Timer, Some(*id)),
+        match command {
+            Command::Propose { to, .. } | Command::ProposeIn { to, .. } => Some((Self::Write, *to)),
+            Command::Read { at: server, .. } => Some((Self::Read, *server)),
+            Command::Crash(id) => Some((Self::Crash, Some(*id))),
+            Command::CutPower(id) => Some((Self::CutPower, Some(*id))),
+            Command::Restart(id) => Some((Self::Restart, Some(*id))),
+            Command::FireTimer(id) => Some((Self::Timer, Some(*id))),
+            // The tool can only isolate a single server, which is the first group.
             Command::Partition(groups) => match groups.first()?[..] {
-                [id] => (Self::CutOff, Some(id)),
-                _ => return None,
+                [id] => Some((Self::CutOff, Some(id))),
+                _ => None,
             },
-            Command::Heal => (Self::Repair, None),
-            Command::Deliver(_) => (Self::Deliver, None),
-            _ => return None,
-        })
+            Command::Heal => Some((Self::Repair, None)),
+            Command::Deliver(_) => Some((Self::Deliver, None)),
+            _ => None,
+        }
     }
 
-    /// False for a tool that acts on the network.
+    /// True if the tool acts on a server, and false if it acts on the network.
     pub(crate) fn needs_server(self) -> bool {
         !matches!(self, Self::Repair | Self::Deliver)
     }
 
-    /// Returns the [obstacle](Self::obstacle), with advice for the learner who has met it.
+    /// Returns why the tool has no effect on a server, with advice if it works on another one, e.g.
+    /// `S1 is running already. Select S3 with its digit, or click it.`
     pub(crate) fn refusal(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
-        let obstacle = self.obstacle(id, cluster)?;
+        let reason = self.obstacle(id, cluster)?;
         if !self.needs_server() {
-            return Some(obstacle);
+            return Some(reason);
         }
 
-        let ids = cluster.nodes.iter().map(|node| node.id);
-        let fitting: Vec<NodeId> = ids.filter(|id| self.obstacle(*id, cluster).is_none()).collect();
-        Some(match fitting[..] {
-            [] => obstacle,
-            [only] => format!("{obstacle} Select {only} with its digit, or click it."),
-            _ => format!("{obstacle} Select another server with its digit, or click it."),
+        let suitable_servers: Vec<NodeId> = cluster
+            .nodes
+            .iter()
+            .map(|node| node.id)
+            .filter(|server| self.obstacle(*server, cluster).is_none())
+            .collect();
+        Some(match suitable_servers[..] {
+            [] => reason,
+            [server] => format!("{reason} Select {server} with its digit, or click it."),
+            _ => format!("{reason} Select another server with its digit, or click it."),
         })
     }
 
-    /// Returns why the tool can do nothing at a server, or `None` if it can.
+    /// Returns why the tool has no effect on a server, e.g. `S2 is down.`, or `None` if it works.
     pub(crate) fn obstacle(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
         let is_up = cluster.node(id).is_some_and(NodeView::is_up);
-        let place = cluster.node(id).map(|node| cluster.place_in(id, node));
-        let leads = cluster.leaders().iter().any(|leader| leader.id == id);
-        let is_alone = cluster
+        let membership = cluster.node(id).map(|node| cluster.place_in(id, node));
+        let is_leader = cluster.leaders().iter().any(|leader| leader.id == id);
+        let is_isolated = cluster
             .nodes
             .iter()
             .all(|node| node.id == id || cluster.cut.contains(&(id, node.id)));
 
         Some(match self {
             Self::Restart if is_up => format!("{id} is running already."),
-            Self::CutOff if is_alone => format!("{id} is already cut off."),
+            Self::CutOff if is_isolated => format!("{id} is already cut off."),
             Self::Repair if cluster.cut.is_empty() => "No link is cut.".to_owned(),
-            Self::Deliver if stuck(cluster).is_none() => "No message is stuck.".to_owned(),
+            Self::Deliver if find_held_message(cluster).is_none() => "No message is stuck.".to_owned(),
             Self::Write | Self::Read | Self::Crash | Self::CutPower | Self::Timer if !is_up => {
                 format!("{id} is down.")
             }
-            Self::Write if !leads => format!("{id} is not the leader, so it refuses writes."),
-            Self::Read if !leads => format!("{id} is not the leader, so it refuses reads."),
-            Self::Timer if leads => format!("{id} leads, so it has no timer."),
-            Self::Timer if place == Some(Place::Outsider) => {
+            Self::Write if !is_leader => format!("{id} is not the leader, so it refuses writes."),
+            Self::Read if !is_leader => format!("{id} is not the leader, so it refuses reads."),
+            Self::Timer if is_leader => format!("{id} leads, so it has no timer."),
+            Self::Timer if membership == Some(Place::Outsider) => {
                 format!("{id} is removed, so it starts no election.")
             }
-            Self::Timer if place == Some(Place::Learner) => {
+            Self::Timer if membership == Some(Place::Learner) => {
                 format!("In this level, {id} can't start an election.")
             }
             _ => return None,
         })
     }
 
-    /// Returns the command for a server. A write sets `x` to `value`.
+    /// Returns the command that applies the tool to a server. A write sets `x` to `value`.
     pub(crate) fn command(self, id: NodeId, value: u64, cluster: &ClusterView) -> Command {
-        let others = cluster
-            .nodes
-            .iter()
-            .map(|node| node.id)
-            .filter(|other| *other != id);
         match self {
             Self::Write => Command::Propose {
                 to: Some(id),
@@ -198,14 +201,21 @@ impl Tool {
             Self::CutPower => Command::CutPower(id),
             Self::Restart => Command::Restart(id),
             Self::Timer => Command::FireTimer(id),
-            Self::CutOff => Command::Partition(vec![vec![id], others.collect()]),
+            Self::CutOff => {
+                let all_servers = cluster.nodes.iter().map(|node| node.id);
+                let other_servers = all_servers.filter(|server| *server != id).collect();
+                Command::Partition(vec![vec![id], other_servers])
+            }
             Self::Repair => Command::Heal,
-            // Without one, the cluster refuses the command.
-            Self::Deliver => Command::Release(stuck(cluster).unwrap_or(MessageId(u64::MAX))),
+            Self::Deliver => {
+                // If no message is held, an unknown ID makes the cluster refuse the command.
+                let message = find_held_message(cluster).unwrap_or(MessageId(u64::MAX));
+                Command::Release(message)
+            }
         }
     }
 
-    /// Returns the key and the name of the tool.
+    /// Returns the tool's key and label.
     pub(crate) fn button(self) -> Button {
         let (key, label) = match self {
             Self::Write => ("n", "Write"),
@@ -222,13 +232,16 @@ impl Tool {
     }
 }
 
-fn stuck(cluster: &ClusterView) -> Option<MessageId> {
-    let mut messages = cluster.messages.iter();
-    let held = messages.find(|message| matches!(message.whereabouts, Whereabouts::Held { .. }));
-    held.map(|message| message.id)
+/// Returns the first message that is held back. The course calls such a message "stuck".
+fn find_held_message(cluster: &ClusterView) -> Option<MessageId> {
+    cluster
+        .messages
+        .iter()
+        .find(|message| matches!(message.whereabouts, Whereabouts::Held { .. }))
+        .map(|message| message.id)
 }
 
-/// The course at one moment.
+/// Everything that the course panel shows at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
@@ -259,11 +272,11 @@ pub struct Panel {
     pub buttons: Vec<Button>,
     /// The list that covers the picture.
     pub list: Option<List>,
-    /// The introduced words.
+    /// The vocabulary that the course has introduced so far.
     pub(crate) knows: IntroducedVocabulary,
-    /// The name of the whole: the core, the quiz, a story, or the goal of a level.
+    /// The name of the current activity: the core, the quiz, a story, or the goal of a level.
     pub(crate) heading: String,
-    /// The current part of the core or step of a story, from 1, and their number.
+    /// The number of the current part of the core or step of a story, from 1, and the total.
     pub(crate) part: Option<(usize, usize)>,
     /// The action that the step asks for, as a button that also selects its server.
     pub(crate) task: Option<Button>,
@@ -271,7 +284,7 @@ pub struct Panel {
     #[serde(skip)]
     pub(crate) marks: Option<DecisionAnnotations>,
     pub(crate) level: Option<LevelProgressPanel>,
-    /// It takes the place of the picture.
+    /// The current drill question, which replaces the picture.
     pub(crate) drill: Option<DrillPanel>,
 }
 
@@ -281,10 +294,11 @@ pub(crate) struct DrillPanel {
     pub(crate) cards: [DrillCard; 2],
     pub(crate) question: String,
     pub(crate) choices: Vec<DrillCardValue>,
-    /// The right choice and that of the learner, by index. Both are `None` before the answer.
+    /// The index of the right choice. `None` until the learner answers.
     pub(crate) right: Option<usize>,
+    /// The index of the learner's choice. `None` until the learner answers.
     pub(crate) chosen: Option<usize>,
-    /// Empty before the answer.
+    /// The steps of Figure 2 that lead to the right choice. Empty until the learner answers.
     pub(crate) steps: Vec<drill::Figure2Step>,
     /// The names of Figure 2 that no earlier question has used. Empty after the answer.
     pub(crate) names: Vec<DrillGlossaryEntry>,
@@ -293,28 +307,30 @@ pub(crate) struct DrillPanel {
 }
 
 impl Panel {
-    /// Returns the harm that the picture shows.
+    /// Returns the text of the paragraph that reports a broken guarantee of Raft, if there is one.
     pub(crate) fn harm(&self) -> Option<&str> {
-        let found = self.paragraphs.iter().find(|own| own.kind == ParagraphKind::Harm);
-        found.map(|paragraph| paragraph.text.as_str())
+        self.paragraphs
+            .iter()
+            .find(|paragraph| paragraph.kind == ParagraphKind::Harm)
+            .map(|paragraph| paragraph.text.as_str())
     }
 }
 
-/// How far the learner is in a level.
+/// The learner's progress in a level.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LevelProgressPanel {
     pub(crate) rule: String,
-    /// The harm that wins the level, with true if it has happened.
+    /// The parts of the harm that wins the level, each with true if it has happened.
     pub(crate) parts: Vec<(String, bool)>,
     pub(crate) moves: usize,
     pub(crate) best: usize,
-    /// The words for a win.
+    /// The message that announces a win.
     pub(crate) won: Option<String>,
     /// The number of lines in the Story before the first move.
     #[serde(skip)]
     pub(crate) prepared: usize,
-    /// The tools that can do nothing with the selected server after the current turn, each with the reason.
+    /// The tools that have no effect on the selected server after the current turn, and why.
     #[serde(skip)]
     pub(crate) refusals: BTreeMap<Tool, String>,
 }
@@ -347,7 +363,7 @@ pub enum ParagraphKind {
     Right,
     /// The prediction was wrong.
     Wrong,
-    /// A promise of Raft is broken.
+    /// A guarantee of Raft is broken.
     Harm,
 }
 
@@ -393,10 +409,10 @@ pub struct List {
     /// The selected row, by index.
     pub chosen: usize,
     pub(crate) title: String,
-    /// The meaning of its signs.
+    /// Explains the symbols in the rows.
     pub(crate) legend: &'static str,
     /// The name that opens the selected chapter.
     pub(crate) name: Option<String>,
-    /// The address of the paper.
+    /// The URL of the Raft paper.
     pub(crate) link: Option<&'static str>,
 }

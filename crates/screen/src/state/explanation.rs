@@ -16,8 +16,8 @@ use crate::describe::message;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::find;
 
-/// Later than every line.
-const END: VirtualTime = VirtualTime::from_nanos(u64::MAX);
+/// A time after every line of the Story, for searches without a time limit.
+const END_OF_TIME: VirtualTime = VirtualTime::from_nanos(u64::MAX);
 
 /// Something on the screen that can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +48,16 @@ pub struct Because {
     pub asked_in: Option<AskedIn>,
 }
 
+impl Because {
+    fn new(description: String, cause: Cause) -> Self {
+        Self {
+            thing: description,
+            cause,
+            asked_in: None,
+        }
+    }
+}
+
 /// The view in which the user asked for the explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AskedIn {
@@ -66,14 +76,25 @@ pub enum Cause {
     Untold(String),
 }
 
-/// Returns the thing to explain for an event that the user can choose next.
+impl Cause {
+    /// Returns the Story line as the cause, or the `fallback` sentence if no line was found.
+    fn from_line_or(line: Option<usize>, fallback: impl Into<String>) -> Self {
+        match line {
+            Some(line) => Self::Line(line),
+            None => Self::Untold(fallback.into()),
+        }
+    }
+}
+
+/// Returns what to explain when the user asks about a row of the message list.
 pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
     match choice {
         Choice::Message(id) => Explainable::Message(id),
+        // For disk activity, explain the server's last entry if that is not durable yet.
         Choice::Write(node) | Choice::Snapshot(node) => match cluster.node(node) {
-            Some(view) if view.durable < view.log.last_index() => Explainable::Entry {
+            Some(server) if server.durable < server.log.last_index() => Explainable::Entry {
                 node,
-                index: view.log.last_index(),
+                index: server.log.last_index(),
             },
             Some(_) | None => Explainable::Node(node),
         },
@@ -81,59 +102,55 @@ pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
     }
 }
 
-/// Finds the cause of a thing's state. `passed` is the story up to now.
+/// Finds the cause of the subject's current state. `past_lines` is the Story up to now.
 ///
 /// # Errors
 ///
-/// Returns a message for the user if the thing doesn't exist.
+/// Returns a message for the user if the subject doesn't exist.
 pub(crate) fn explain(
-    thing: Explainable,
+    subject: Explainable,
     cluster: &ClusterView,
     names: &ServerNames,
-    passed: &[StoryLine],
+    past_lines: &[StoryLine],
 ) -> Result<Because, String> {
-    let node = |id| {
-        let found = cluster.node(id);
-        found.ok_or_else(|| super::prompt::missing_server(cluster, names, id))
+    let find_node = |id| {
+        cluster
+            .node(id)
+            .ok_or_else(|| super::prompt::missing_server(cluster, names, id))
     };
-    let (thing, cause) = match thing {
+
+    match subject {
         Explainable::Message(id) => {
             let message = message::find(cluster, id).ok_or_else(|| format!("{id} has already arrived"))?;
-            of_message(message, names, passed)
+            Ok(explain_message(message, names, past_lines))
         }
-        Explainable::Entry { node: id, index } => of_entry(node(id)?, names, index, passed)?,
-        Explainable::Node(id) => of_node(node(id)?, names, passed),
-        Explainable::Vote(id) => of_vote(node(id)?, names, passed),
-    };
-    Ok(Because {
-        thing,
-        cause,
-        asked_in: None,
-    })
+        Explainable::Entry { node: id, index } => explain_entry(find_node(id)?, names, index, past_lines),
+        Explainable::Node(id) => Ok(explain_role(find_node(id)?, names, past_lines)),
+        Explainable::Vote(id) => Ok(explain_vote(find_node(id)?, names, past_lines)),
+    }
 }
 
-/// Returns the last line of a node, up to a time, whose effect satisfies `is_it`.
-fn last_line(
-    passed: &[StoryLine],
+/// Returns the index of a server's last Story line, up to the time `until`, whose state change
+/// satisfies `is_cause`.
+fn find_causing_line(
+    past_lines: &[StoryLine],
     node: NodeId,
     until: VirtualTime,
-    is_it: impl Fn(Made) -> bool,
+    is_cause: impl Fn(Made) -> bool,
 ) -> Option<usize> {
-    let made_it =
-        |line: &StoryLine| line.node == Some(node) && line.at <= until && line.made.is_some_and(&is_it);
-    passed.iter().rposition(made_it)
+    past_lines
+        .iter()
+        .rposition(|line| line.node == Some(node) && line.at <= until && line.made.is_some_and(&is_cause))
 }
 
-fn or_untold(line: Option<usize>, sentence: impl Into<String>) -> Cause {
-    line.map_or_else(|| Cause::Untold(sentence.into()), Cause::Line)
+/// True if a server changed its role, or was stopped or started.
+fn is_role_change(change: Made) -> bool {
+    change == Made::Standing
 }
 
-fn is_standing(made: Made) -> bool {
-    made == Made::Standing
-}
-
-fn holds(made: Made, index: LogIndex) -> bool {
-    matches!(made, Made::Entries { first, last } if first <= index && index <= last)
+/// True if the change put the entry at `index` into a server's log.
+fn adds_entry(change: Made, index: LogIndex) -> bool {
+    matches!(change, Made::Entries { first, last } if first <= index && index <= last)
 }
 
 /// The steps of Figure 2 that a message in flight would take.
@@ -141,130 +158,148 @@ fn holds(made: Made, index: LogIndex) -> bool {
 pub(crate) struct MessageArrivalPreview {
     receiver: NodeId,
     steps: Vec<Figure2Step>,
-    lacks_rule: bool,
+    /// True if the user has switched off a rule of Raft.
+    has_disabled_rule: bool,
 }
 
 impl MessageArrivalPreview {
-    /// Returns `None` for anything but a message that Figure 2 alone decides.
-    pub(crate) fn of(thing: Explainable, cluster: &ClusterView) -> Option<Self> {
-        let Explainable::Message(id) = thing else {
+    /// Previews how the receiver would handle a message if it arrived now. Returns `None` unless
+    /// `subject` is a message whose outcome Figure 2 alone decides.
+    pub(crate) fn of(subject: Explainable, cluster: &ClusterView) -> Option<Self> {
+        let Explainable::Message(id) = subject else {
             return None;
         };
         let envelope = &message::find(cluster, id)?.envelope;
         Some(Self {
             receiver: envelope.to,
             steps: DrillCase::steps_on_arrival(envelope, cluster)?,
-            lacks_rule: cluster.settings.rules.broken().next().is_some(),
+            has_disabled_rule: cluster.settings.rules.broken().next().is_some(),
         })
     }
 
-    /// Returns its lines, each with true if it is the deciding step.
+    /// Formats a heading, e.g. `Figure 2 at S2, if it arrived now:`, and a numbered line for each
+    /// step. Each line comes with true if it is the deciding step.
     pub(crate) fn lines(&self, names: &ServerNames) -> Vec<(String, bool)> {
-        let mut lines = vec![(
-            format!("Figure 2 at {}, if it arrived now:", names.of(self.receiver)),
-            false,
-        )];
+        let heading = format!("Figure 2 at {}, if it arrived now:", names.of(self.receiver));
+        let mut lines = vec![(heading, false)];
+
         for (number, step) in (1..).zip(&self.steps) {
-            let sign = if step.decides { "▸" } else { "" };
-            // The steps speak only of terms, indices and servers, never of a command.
-            let step_in_words = names.replace_usual_names(&format!("{} {}", step.question, step.finding));
-            lines.push((format!("{sign}{number}. {step_in_words}"), step.decides));
+            let marker = if step.decides { "▸" } else { "" };
+            // Replacing names is safe: steps mention terms, indices and servers, never commands.
+            let step_text = names.replace_usual_names(&format!("{} {}", step.question, step.finding));
+            lines.push((format!("{marker}{number}. {step_text}"), step.decides));
         }
-        if self.lacks_rule {
-            lines.push((
-                "A rule is off here, so the server may act otherwise.".to_owned(),
-                false,
-            ));
+
+        if self.has_disabled_rule {
+            let warning = "A rule is off here, so the server may act otherwise.";
+            lines.push((warning.to_owned(), false));
         }
         lines
     }
 }
 
-fn of_message(message: &MessageView, names: &ServerNames, passed: &[StoryLine]) -> (String, Cause) {
+/// Explains why a message was sent. The description is e.g.
+/// `Vote granted from S2 to S1, sent at … s: yes`.
+fn explain_message(message: &MessageView, names: &ServerNames, past_lines: &[StoryLine]) -> Because {
     let envelope = &message.envelope;
-    let (from, to) = (envelope.from, envelope.to);
-    let line = |is_it: &dyn Fn(Made) -> bool| last_line(passed, from, message.sent, is_it);
-    let untold = "The Story leaves out heartbeats and their responses.";
-    let cause = match &envelope.message {
-        Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => {
-            or_untold(line(&|made| made == Made::Vote { candidate: to }), untold)
-        }
-        Message::AppendEntries(request) if !request.entries.is_empty() => {
-            // The leader sends entries from before its election because it was elected.
-            let last = request.entries.last_index();
-            or_untold(line(&|made| is_standing(made) || holds(made, last)), untold)
-        }
-        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            or_untold(line(&|made| holds(made, *through)), untold)
-        }
-        Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { .. }) => {
-            or_untold(line(&|made| made == Made::Misfit), untold)
-        }
-        Message::InstallSnapshot(_) => {
-            or_untold(line(&|made| made == Made::Sending { follower: to }), untold)
-        }
-        Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) | Message::InstallSnapshotResponse(_) => Cause::Untold(format!(
-            "This is {}'s response to {}. The Story leaves it out.", names.of(from), names.of(to)
-        )),
-        Message::Forward(_) | Message::ForwardResponse(_) => Cause::Untold(
-            "This message forwards a client's request to the leader, or returns the answer. The Story leaves it out."
-                .to_owned(),
-        ),
-        Message::Gossip(_) => Cause::Untold(
-            "Servers exchange their addresses regularly. The Story leaves this out.".to_owned(),
-        ),
-        // A server sends the other requests because of its role.
-        _ => or_untold(line(&is_standing), untold),
-    };
-    let says = message::says(&envelope.message);
-    (
-        format!(
-            "{} from {} to {}, sent at {} s: {says}",
-            message::name(&envelope.message),
-            names.of(envelope.from),
-            names.of(envelope.to),
-            message.sent
-        ),
-        cause,
-    )
+    let cause = find_message_cause(message, names, past_lines);
+    let summary = message::says(&envelope.message);
+    let description = format!(
+        "{} from {} to {}, sent at {} s: {summary}",
+        message::name(&envelope.message),
+        names.of(envelope.from),
+        names.of(envelope.to),
+        message.sent
+    );
+    Because::new(description, cause)
 }
 
-fn of_entry(
+/// Finds the Story line that made the sender send a message, or says why the Story has none.
+fn find_message_cause(message: &MessageView, names: &ServerNames, past_lines: &[StoryLine]) -> Cause {
+    let sender = message.envelope.from;
+    let receiver = message.envelope.to;
+    let last_sender_change = |is_cause: &dyn Fn(Made) -> bool| {
+        let line = find_causing_line(past_lines, sender, message.sent, is_cause);
+        Cause::from_line_or(line, "The Story leaves out heartbeats and their responses.")
+    };
+
+    match &message.envelope.message {
+        Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => {
+            last_sender_change(&|change| change == Made::Vote { candidate: receiver })
+        }
+        Message::AppendEntries(request) if !request.entries.is_empty() => {
+            // If the entries are older than the leader's election, the election is the cause.
+            let last_index = request.entries.last_index();
+            last_sender_change(&|change| is_role_change(change) || adds_entry(change, last_index))
+        }
+        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
+            last_sender_change(&|change| adds_entry(change, *through))
+        }
+        Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { .. }) => {
+            last_sender_change(&|change| change == Made::Misfit)
+        }
+        Message::InstallSnapshot(_) => {
+            last_sender_change(&|change| change == Made::Sending { follower: receiver })
+        }
+        Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm)
+        | Message::InstallSnapshotResponse(_) => Cause::Untold(format!(
+            "This is {}'s response to {}. The Story leaves it out.",
+            names.of(sender),
+            names.of(receiver)
+        )),
+        Message::Forward(_) | Message::ForwardResponse(_) => Cause::Untold(
+            "This message forwards a client's request to the leader, or returns the answer. \
+             The Story leaves it out."
+                .to_owned(),
+        ),
+        Message::Gossip(_) => {
+            Cause::Untold("Servers exchange their addresses regularly. The Story leaves this out.".to_owned())
+        }
+        // A server sends the other requests because of its role.
+        _ => last_sender_change(&is_role_change),
+    }
+}
+
+/// Explains how an entry got into a server's log. The description is e.g.
+/// `entry 3 of S1, of term 2`. Returns a message for the user if the log ends before `index`.
+fn explain_entry(
     node: &NodeView,
     names: &ServerNames,
     index: LogIndex,
-    passed: &[StoryLine],
-) -> Result<(String, Cause), String> {
-    let id = node.id;
-    let name = names.of(id);
-    if index < node.log.first_index() {
+    past_lines: &[StoryLine],
+) -> Result<Because, String> {
+    let name = names.of(node.id);
+
+    let is_compacted = index < node.log.first_index();
+    if is_compacted {
         let cause = Cause::Untold(format!(
             "{name} discarded this entry, because its snapshot contains it (§7)."
         ));
-        return Ok((format!("entry {index} of {name}"), cause));
+        return Ok(Because::new(format!("entry {index} of {name}"), cause));
     }
-    let term = node.log.term_at(index);
-    let term = term.ok_or_else(|| {
-        format!(
-            "{name}'s log has no entry {index}: it ends at {}",
-            node.log.last_index()
-        )
-    })?;
-    let line = last_line(passed, id, END, |made| holds(made, index));
-    let untold = if index > node.durable {
+
+    let Some(term) = node.log.term_at(index) else {
+        let last_index = node.log.last_index();
+        return Err(format!(
+            "{name}'s log has no entry {index}: it ends at {last_index}"
+        ));
+    };
+
+    let line = find_causing_line(past_lines, node.id, END_OF_TIME, |change| {
+        adds_entry(change, index)
+    });
+    let fallback = if index > node.durable {
         format!("{name} has just got this entry, and is writing it to its disk.")
     } else {
         format!("{name} had this entry before the Story begins.")
     };
-    Ok((
-        format!("entry {index} of {name}, of term {term}"),
-        or_untold(line, untold),
-    ))
+    let description = format!("entry {index} of {name}, of term {term}");
+    Ok(Because::new(description, Cause::from_line_or(line, fallback)))
 }
 
-fn of_node(node: &NodeView, names: &ServerNames, passed: &[StoryLine]) -> (String, Cause) {
-    let id = node.id;
-    let name = names.of(id);
+/// Explains why a server has its role. The description is e.g. `S1: leader, term 3`.
+fn explain_role(node: &NodeView, names: &ServerNames, past_lines: &[StoryLine]) -> Because {
+    let name = names.of(node.id);
     let role = match (&node.role, node.condition) {
         (_, Condition::Down) => "down",
         (_, Condition::Frozen) => "frozen",
@@ -273,30 +308,29 @@ fn of_node(node: &NodeView, names: &ServerNames, passed: &[StoryLine]) -> (Strin
         (RoleView::PreCandidate { .. }, Condition::Up) => "pre-candidate",
         (RoleView::Follower { .. }, Condition::Up) => "follower",
     };
+    let description = format!("{name}: {role}, term {}", node.term);
+
     // A follower may have entered its current term by granting a vote.
-    let is_it = |made| is_standing(made) || matches!(made, Made::Vote { .. });
-    let line = last_line(passed, id, END, is_it);
-    let untold =
-        "Servers start as followers, and remain followers while they hear from a leader (§5.2).".to_owned();
-    (
-        format!("{name}: {role}, term {}", node.term),
-        or_untold(line, untold),
-    )
+    let is_cause = |change| is_role_change(change) || matches!(change, Made::Vote { .. });
+    let line = find_causing_line(past_lines, node.id, END_OF_TIME, is_cause);
+    let fallback = "Servers start as followers, and remain followers while they hear from a leader (§5.2).";
+    Because::new(description, Cause::from_line_or(line, fallback))
 }
 
-fn of_vote(node: &NodeView, names: &ServerNames, passed: &[StoryLine]) -> (String, Cause) {
-    let (id, term) = (node.id, node.term);
-    let name = names.of(id);
-    let Some(vote) = node.vote else {
+/// Explains a server's vote in its current term. The description is e.g. `S2's vote in term 3: S1`.
+fn explain_vote(node: &NodeView, names: &ServerNames, past_lines: &[StoryLine]) -> Because {
+    let name = names.of(node.id);
+    let term = node.term;
+    let Some(candidate) = node.vote else {
         let cause = Cause::Untold(format!("{name} has not voted in term {term}."));
-        return (format!("{name}'s vote in term {term}"), cause);
+        return Because::new(format!("{name}'s vote in term {term}"), cause);
     };
-    let line = last_line(passed, id, END, |made| {
-        made == Made::Vote { candidate: vote } || vote == id && is_standing(made)
-    });
-    let untold = format!("{name} voted before the Story begins.");
-    (
-        format!("{name}'s vote in term {term}: {}", names.of(vote)),
-        or_untold(line, untold),
-    )
+    let description = format!("{name}'s vote in term {term}: {}", names.of(candidate));
+
+    // A server votes for itself when it becomes a candidate.
+    let is_self_vote = candidate == node.id;
+    let is_cause = |change| change == Made::Vote { candidate } || (is_self_vote && is_role_change(change));
+    let line = find_causing_line(past_lines, node.id, END_OF_TIME, is_cause);
+    let fallback = format!("{name} voted before the Story begins.");
+    Because::new(description, Cause::from_line_or(line, fallback))
 }

@@ -1,5 +1,5 @@
-//! Hints for new users: the five steps of the README's tour. Each hint asks for an action, and the next hint
-//! appears when the user has done it.
+//! Hints for new users: the five steps of the README's tour. Each hint asks for an action, and the
+//! next hint appears when the user has done it.
 
 use raft_consensus::types::NodeId;
 use raft_play_files::lesson::Step;
@@ -14,93 +14,130 @@ pub(crate) const PURPOSE: &str = "Raft keeps the same data on several servers, e
 /// The most commands of a user who still gets hints.
 const COMMANDS_MAX: usize = 8;
 
-/// The position of the hint that asks the user to open an explanation.
-const ASK_WHY: usize = 2;
+// The index of each hint in the tour.
+const ELECTION_HINT: usize = 0;
+const WRITE_HINT: usize = 1;
+const EXPLANATION_HINT: usize = 2;
+const CRASH_HINT: usize = 3;
+const PARTITION_HINT: usize = 4;
 
 /// The hints for a user's first cluster.
 #[derive(Clone, Debug, Default)]
 pub struct FirstSteps {
-    reached: usize,
-    /// The number of commands that were compared with the hints.
-    commands: usize,
-    /// The leader that the user has stopped.
-    stopped: Option<NodeId>,
-    has_asked_why: bool,
-    has_parted: bool,
+    /// The index of the furthest hint that the user has reached.
+    furthest_hint: usize,
+    /// The number of commands that were already compared with the hints.
+    checked_commands: usize,
+    /// The first leader that the user has stopped.
+    stopped_leader: Option<NodeId>,
+    has_opened_explanation: bool,
+    has_partitioned: bool,
 }
 
 impl FirstSteps {
     /// Creates the hints and the notes that show them.
     pub fn new(cluster: &ClusterView) -> (Self, Notes) {
         let notes = Notes {
-            steps: steps(cluster, None),
+            steps: build_hints(cluster, None),
             ..Notes::default()
         };
         (Self::default(), notes)
     }
 
-    /// Shows the next hint when the user has done what the current one asks for, or something that a
-    /// later one asks for. Does nothing while the user reads an earlier hint again.
+    /// Updates the hints in `notes` to match the cluster. Advances when the user has done what the
+    /// current hint or a later one asks for, unless the user is rereading an earlier hint.
     pub fn follow(&mut self, cluster: &ClusterView, last_leader: Option<NodeId>, notes: &mut Notes) {
-        let is_up = |id| cluster.node(id).is_some_and(NodeView::is_up);
-        self.stopped = self.stopped.or(last_leader.filter(|id| !is_up(*id)));
-        notes.steps = steps(cluster, self.stopped.filter(|id| !is_up(*id)));
+        let is_stopped = |id: &NodeId| !cluster.node(*id).is_some_and(NodeView::is_up);
+        if self.stopped_leader.is_none() {
+            self.stopped_leader = last_leader.filter(is_stopped);
+        }
+        let leader_to_restart = self.stopped_leader.filter(is_stopped);
+        notes.steps = build_hints(cluster, leader_to_restart);
 
-        self.reached = self.reached.max(notes.current);
-        if notes.current != self.reached {
+        // The user can also page through the hints by hand.
+        self.furthest_hint = self.furthest_hint.max(notes.current);
+        let is_rereading = notes.current != self.furthest_hint;
+        if is_rereading {
             return;
         }
 
-        let is_due = [
-            true,
-            !cluster.leaders().is_empty(),
-            cluster.nodes.iter().any(has_committed_value),
-            self.has_asked_why || self.stopped.is_some(),
-            self.stopped.is_some_and(is_up) || !cluster.partition.is_empty(),
-        ];
-        self.reached = self
-            .reached
-            .max(is_due.iter().rposition(|is_due| *is_due).unwrap_or(0));
-        self.has_parted |= !cluster.partition.is_empty();
-        notes.current = self.reached;
+        self.furthest_hint = self.furthest_hint.max(self.latest_unlocked_hint(cluster));
+        self.has_partitioned |= !cluster.partition.is_empty();
+        notes.current = self.furthest_hint;
     }
 
-    /// Notes that the user reads an explanation. That completes a step only if its hint has asked for it.
+    /// Returns the index of the last hint whose precondition holds.
+    fn latest_unlocked_hint(&self, cluster: &ClusterView) -> usize {
+        let is_up = |id| cluster.node(id).is_some_and(NodeView::is_up);
+        let has_restarted_leader = self.stopped_leader.is_some_and(is_up);
+
+        if has_restarted_leader || !cluster.partition.is_empty() {
+            PARTITION_HINT
+        } else if self.has_opened_explanation || self.stopped_leader.is_some() {
+            CRASH_HINT
+        } else if cluster.nodes.iter().any(has_committed_value) {
+            EXPLANATION_HINT
+        } else if !cluster.leaders().is_empty() {
+            WRITE_HINT
+        } else {
+            ELECTION_HINT
+        }
+    }
+
+    /// Records that the user has opened an explanation. That only counts while a hint asks for it.
     pub(crate) fn note_explanation(&mut self) {
-        self.has_asked_why |= self.reached == ASK_WHY;
+        if self.furthest_hint == EXPLANATION_HINT {
+            self.has_opened_explanation = true;
+        }
     }
 
-    /// True if the user has completed the tour, or has done something else. Must be called before
-    /// [`follow`](Self::follow), which turns to the next hint.
+    /// Checks the commands since the last call, and returns true if the user has completed the tour
+    /// or has left it. Must be called before [`follow`](Self::follow), which advances the hints.
     pub(crate) fn is_over(
         &mut self,
         cluster: &ClusterView,
         leader: Option<NodeId>,
         commands: &[TimedCommand],
     ) -> bool {
-        let new = &commands[self.commands.min(commands.len())..];
-        self.commands = commands.len();
+        let first_unchecked = self.checked_commands.min(commands.len());
+        self.checked_commands = commands.len();
+        let has_unexpected_command = commands[first_unchecked..]
+            .iter()
+            .any(|timed| !self.is_expected_command(&timed.command, leader));
 
-        let belongs_to_tour = |timed: &TimedCommand| match timed.command {
-            Command::Propose { .. } | Command::Restart(_) => true,
-            Command::Crash(id) => self.reached >= ASK_WHY && self.stopped.is_none() && Some(id) == leader,
-            Command::Partition(_) => self.reached > ASK_WHY && !self.has_parted,
-            _ => false,
-        };
-        let has_healed = self.has_parted && cluster.partition.is_empty();
+        // Healing the partition is the last step of the tour.
+        let has_healed = self.has_partitioned && cluster.partition.is_empty();
         let has_broken_rule = cluster.settings.rules.broken().next().is_some();
-        has_healed || has_broken_rule || commands.len() > COMMANDS_MAX || !new.iter().all(belongs_to_tour)
+        has_healed || has_broken_rule || commands.len() > COMMANDS_MAX || has_unexpected_command
+    }
+
+    /// True if `command` fits the tour at the current hint.
+    fn is_expected_command(&self, command: &Command, leader: Option<NodeId>) -> bool {
+        match command {
+            Command::Propose { .. } | Command::Restart(_) => true,
+            Command::Crash(id) => {
+                let is_first_leader_crash = self.stopped_leader.is_none() && Some(*id) == leader;
+                self.furthest_hint >= EXPLANATION_HINT && is_first_leader_crash
+            }
+            Command::Partition(_) => self.furthest_hint >= CRASH_HINT && !self.has_partitioned,
+            _ => false,
+        }
     }
 }
 
 /// Returns true if the node knows that a client's command is committed.
 fn has_committed_value(node: &NodeView) -> bool {
-    let mut committed = node.log.iter().take_while(|(index, _)| *index <= node.commit);
-    committed.any(|(_, entry)| entry.payload.command().is_some())
+    node.log
+        .iter()
+        .take_while(|(index, _)| *index <= node.commit)
+        .any(|(_, entry)| entry.payload.command().is_some())
 }
 
-/// `down` is the leader that the user has stopped, while it is not running.
-fn steps(cluster: &ClusterView, down: Option<NodeId>) -> Vec<Step> {
+/// Returns the five hints, worded for the current state of the cluster, e.g.
+/// ``S1 leads term 1. Press `n` to write a value.``
+///
+/// `leader_to_restart` is the leader that the user has stopped, as long as it is not running.
+fn build_hints(cluster: &ClusterView, leader_to_restart: Option<NodeId>) -> Vec<Step> {
     let election = format!(
         "{}, no leader. The first to time out asks for votes.",
         servers(cluster.nodes.len())
@@ -112,8 +149,8 @@ fn steps(cluster: &ClusterView, down: Option<NodeId>) -> Vec<Step> {
         ),
         None => "There is no leader now. Wait for the next election.".to_owned(),
     };
-    let why = "Press `Enter` to see why that happened, then `Esc`.".to_owned();
-    let crash = match down {
+    let explanation = "Press `Enter` to see why that happened, then `Esc`.".to_owned();
+    let crash = match leader_to_restart {
         Some(id) => format!("Wait for a new leader. Then press `r` to restart {id}."),
         None => "Press `c` to crash the leader. Who wins the election?".to_owned(),
     };
@@ -123,6 +160,6 @@ fn steps(cluster: &ClusterView, down: Option<NodeId>) -> Vec<Step> {
         "Press `n`, wait for a new leader, then heal with `h`."
     };
 
-    let steps = [election, write, why, crash, partition.to_owned()];
-    steps.map(Step::from).to_vec()
+    let hints = [election, write, explanation, crash, partition.to_owned()];
+    hints.map(Step::from).to_vec()
 }

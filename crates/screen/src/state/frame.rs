@@ -1,4 +1,5 @@
-//! Everything that a picture needs. The terminal, the page, `:export` and recordings all draw a [`FrameInput`].
+//! The input for drawing one frame. The terminal, the web page, `:export` and recordings all draw a
+//! [`FrameInput`].
 
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::StateComparisonSide;
@@ -14,51 +15,58 @@ use crate::cluster::simulated::LostMessage;
 use crate::describe::faults::{FaultLabel, faults};
 use crate::describe::why::RowExplanation;
 
-/// The content of one picture. A new fact that a pane shows is a field here.
+/// Everything that one frame shows. If a pane needs more data, add a field here.
 #[derive(Clone, Copy)]
 pub(crate) struct FrameInput<'a> {
     /// The cluster, its story and the view. Most panes need nothing else.
     pub(crate) pane_input: PaneInput<'a>,
-    /// The servers whose disks have their own settings.
+    /// The servers whose disks have custom settings.
     pub(crate) disks: &'a DiskOverrides,
-    /// The last changes of a user's state, and the mistake of the state machine.
+    /// The latest changes in a custom state machine, and its mistake if one was found.
     pub(crate) machine: &'a StateMachineFacts,
     /// The messages that were lost recently.
     pub(crate) lost: &'a [LostMessage],
     /// Both branches of the last comparison. `None` if the frame has only a `PaneInput`.
     pub(crate) compared: Option<&'a [ComparedBranch; 2]>,
-    /// True if the run is that of a failed test of the Go lab.
+    /// True if the run comes from a failed test of the Go lab.
     pub(crate) has_failed: bool,
     /// The slide of a lecture or a lesson. It takes the place of the notes.
     pub(crate) slide: Option<&'a ShownSlide>,
     /// The search in the help or in the list of saves.
     pub(crate) search: Option<&'a SearchSession>,
-    /// The steps of Figure 2, if the open explanation is that of a message.
+    /// The steps of Figure 2, if a message is being explained.
     pub(crate) arrival: Option<&'a MessageArrivalPreview>,
-    /// The chain of causes, if the open explanation is that of a row.
+    /// The chain of causes, if a row of the Story is being explained.
     pub(crate) explanation: Option<&'a RowExplanation>,
-    /// True if the user's work is in no save, because saving fails.
+    /// True if the user's work is unsaved, because saving fails.
     pub(crate) is_unsaved: bool,
     /// True if the prompt for a save shows the earlier name, which typing replaces.
     pub(crate) offers_name: bool,
 }
 
 impl<'a> FrameInput<'a> {
-    /// True if its slide shows nothing of the cluster.
+    /// True if the frame has a slide that hides the cluster.
     pub(crate) fn shows_only_text(&self) -> bool {
         self.slide.is_some_and(ShownSlide::is_only_text)
     }
 
-    /// Returns all that a session knows. The application adds the state of its activity and its dialogs.
+    /// Builds the frame for the session's current moment. The caller adds the state of its activity
+    /// and its dialogs.
     pub(crate) fn of<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
+        let clients = if view.tab == Tab::Clients {
+            Some(session.clients())
+        } else {
+            None
+        };
         let input = PaneInput {
             snapshot: session.snapshot(),
             story: session.story(),
             journey: session.journey(),
             view,
-            clients: (view.tab == Tab::Clients).then(|| session.clients()),
+            clients,
             disk: session.disk(),
         };
+
         Self {
             disks: session.own_disks(),
             machine: session.machine_facts(),
@@ -69,7 +77,8 @@ impl<'a> FrameInput<'a> {
         }
     }
 
-    /// Like [`of`](Self::of), at the moment of an explained step if the session shows one.
+    /// Builds the frame for the moment that the user sees. That is the moment of an explained step
+    /// if the session previews one, or else the current moment.
     pub(crate) fn shown<W: Playable>(session: &'a Session<W>, view: &'a View) -> Self {
         let mut frame = Self::of(session, view);
         if let Some(moment_preview) = session.moment_preview() {
@@ -84,12 +93,12 @@ impl<'a> FrameInput<'a> {
 
     /// Returns a frame that has only a `PaneInput`.
     pub(crate) fn plain(input: PaneInput<'a>) -> Self {
-        static NONE: DiskOverrides = DiskOverrides::new();
+        static NO_DISK_OVERRIDES: DiskOverrides = DiskOverrides::new();
         static NO_FACTS: StateMachineFacts = StateMachineFacts::none();
 
         Self {
             pane_input: input,
-            disks: &NONE,
+            disks: &NO_DISK_OVERRIDES,
             machine: &NO_FACTS,
             lost: &[],
             compared: None,
@@ -103,14 +112,15 @@ impl<'a> FrameInput<'a> {
         }
     }
 
-    /// Returns the two states that show a mistake of the state machine, while its banner is there.
+    /// Returns the two states whose difference shows a mistake of the state machine. Returns `None`
+    /// unless the violation's banner is visible.
     pub(crate) fn sides(&self) -> Option<&'a [StateComparisonSide; 2]> {
-        self.machine
-            .sides()
-            .filter(|_| self.pane_input.violation().is_some())
+        let states = self.machine.sides()?;
+        let is_banner_visible = self.pane_input.violation().is_some();
+        if is_banner_visible { Some(states) } else { None }
     }
 
-    /// Returns the faults of links, disks and clocks that are on.
+    /// Returns a label for each active fault of a link, a disk or a clock.
     pub(crate) fn faults(&self) -> Vec<FaultLabel> {
         faults(self.pane_input.snapshot, self.disks)
     }

@@ -1,7 +1,8 @@
 //! Everything that a user can ask for.
 //!
-//! [`Action`] is released and exhaustive, so it can't grow. A new kind of action is a variant of
-//! [`PaletteIntent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
+//! [`Action`] is released and exhaustive, so it can't grow. A new kind of action becomes a variant
+//! of [`PaletteIntent`] and a palette command. Keys and other programs reach it through
+//! [`Action::Words`].
 
 use raft_play_files::__private::language::WaitCommand;
 use raft_play_files::__private::slides::SlideAddress;
@@ -22,17 +23,18 @@ pub(crate) enum PaletteIntent {
     EndFaults,
     /// Opens something that no [`Action`] can name.
     Open(Opening),
-    /// Begins the run again, as plain Figure 2 if true.
+    /// Restarts the run. If the value is true, the servers follow plain Figure 2.
     Figure2(bool),
-    /// Asks a question that can use a lecturer's names, or that is not understood.
+    /// Asks if something can happen. The question is kept as text, because it may use a lecturer's
+    /// server names, or may not parse.
     Possible(String),
     /// Opens the help with the results of this search.
     Help(String),
     /// Lets time run.
     Wait(WaitCommand),
-    /// Begins the run again with this seed.
+    /// Restarts the run with this seed.
     Seed(u64),
-    /// Puts a slide at this moment, or deletes the last one.
+    /// Adds a slide with this text at the current moment. `None` deletes the last slide.
     Note(Option<String>),
     /// Goes to this slide of a lecture.
     Slide(SlideAddress),
@@ -43,7 +45,8 @@ pub(crate) enum PaletteIntent {
 }
 
 impl PaletteIntent {
-    /// Returns the action with the same effect. `line` is the line of the palette that asked for it.
+    /// Converts the intent to an action. If no action expresses it, the result reruns `line`, the
+    /// palette line from which the intent was parsed.
     pub(crate) fn into_action(self, line: &str) -> Action {
         match self {
             Self::Action(action) => action,

@@ -1,4 +1,4 @@
-//! The event at which time stands, and what the picture says about it.
+//! Finds the event at which time is stopped, and the headline and marks that describe it.
 
 use raft_simulator::__private::explain::EventReason;
 use raft_simulator::__private::story::{StyledSentence, of_event, plain};
@@ -14,117 +14,130 @@ impl PaneInput<'_> {
         !self.view.notes.hidden && !self.view.notes.steps.is_empty()
     }
 
-    /// True if an event could give away the answer to the open question. A question that shows what is committed
-    /// is about the future.
+    /// True if showing an event could give away the answer to the open question. A question that
+    /// shows what is committed is about the future, so it hides nothing.
     fn hides_events(&self) -> bool {
         let notes = &self.view.notes;
-        notes.ask()
-            && notes
-                .steps
-                .get(notes.current)
-                .is_some_and(|step| !step.shows_commits)
+        notes.ask() && notes.current_step().is_some_and(|step| !step.shows_commits)
     }
 
-    /// True while the user goes from event to event, also on the way to the next one.
+    /// True while the user steps from event to event, including while time runs to the next one.
     pub(crate) fn is_stepping(&self) -> bool {
-        let has_stepped = self.journey.cursor.is_some() && self.view.pace == Pace::Paused;
-        (has_stepped || self.view.pace == Pace::ToNextLine) && !self.hides_events()
+        let is_paused_at_step = self.journey.cursor.is_some() && self.view.pace == Pace::Paused;
+        let is_running_to_step = self.view.pace == Pace::ToNextLine;
+        (is_paused_at_step || is_running_to_step) && !self.hides_events()
     }
 
-    /// True if `↑` and `↓` move by rows. On a blackboard each decision matters, and a presenter has no Story.
+    /// True if `↑` and `↓` move by rows of the Story, and false if they move by single events.
     pub(crate) fn steps_by_rows(&self) -> bool {
-        let is_by_events =
-            self.story.labels().is_some() || self.view.presents || self.snapshot.settings.manual;
-        !is_by_events && self.story.filter().is_none()
+        // With typed logs each decision matters, and the presenter layout has no Story.
+        let has_typed_logs = self.story.labels().is_some();
+        let steps_by_events = has_typed_logs || self.view.presents || self.snapshot.settings.manual;
+        !steps_by_events && self.story.filter().is_none()
     }
 
-    /// Returns the row that `Enter` explains. `None` if it explains a single event.
+    /// Returns the Story row that `Enter` explains, or `None` if `Enter` explains a single event.
     pub(crate) fn subject(&self) -> Option<usize> {
         let story = self.story;
-        let passed = self.journey.passed(story.len());
         if story.filter().is_some() {
             return None;
         }
-
-        let violation = self
-            .view
-            .violation
-            .as_ref()
-            .and_then(|_| subject::violation(story, passed));
-        if let Some(row) = story.chosen_row().or(violation) {
+        if let Some(row) = story.chosen_row() {
             return Some(row);
         }
-        let is_at_event = self.journey.cursor.is_some() || self.event().is_some();
-        subject::latest(story, passed).filter(|_| !is_at_event)
+
+        let past_line_count = self.past_line_count();
+        if self.view.violation.is_some()
+            && let Some(row) = subject::violation(story, past_line_count)
+        {
+            return Some(row);
+        }
+
+        let is_at_event = self.journey.cursor.is_some() || self.current_event_line().is_some();
+        if is_at_event {
+            return None;
+        }
+        subject::latest(story, past_line_count)
     }
 
-    /// Returns the line of the Story at which time stands.
-    pub(super) fn event(&self) -> Option<usize> {
-        if self.view.course.is_some() {
+    /// Returns the index of the Story line at which time is stopped, if the picture may show it.
+    pub(super) fn current_event_line(&self) -> Option<usize> {
+        let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
+        let is_time_stopped =
+            is_explaining || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
+        if self.view.course.is_some() || !is_time_stopped || self.hides_events() {
             return None;
         }
 
-        let is_explained = matches!(self.view.overlay, Some(Overlay::Why(_)));
-        let stands = is_explained || self.view.pace == Pace::Paused || self.snapshot.settings.manual;
-        let here = self
-            .journey
-            .here(self.story.len())
-            .filter(|_| stands && !self.hides_events())?;
-        if self.journey.cursor.is_some() {
-            return Some(here);
+        let line = self.journey.here(self.story.len())?;
+        let has_user_selected_line = self.journey.cursor.is_some();
+        if has_user_selected_line {
+            return Some(line);
         }
 
-        // The user has not asked for this event. So only a decision displaces the situation, and never a note.
-        let is_decision = self.story.meaning(here).decision.is_some();
-        (self.story[here].at == self.snapshot.now && is_decision && !self.shows_notes()).then_some(here)
+        // The user has not asked for this event. So it replaces the usual headline only if it is a
+        // decision at this very moment, and it never replaces a note.
+        let is_decision = self.story.meaning(line).decision.is_some();
+        let is_happening_now = self.story[line].at == self.snapshot.now;
+        if is_decision && is_happening_now && !self.shows_notes() {
+            Some(line)
+        } else {
+            None
+        }
     }
 
     /// Returns the violation that has stopped time, unless the picture shows a step before it.
     pub(crate) fn violation(&self) -> Option<&Banner> {
-        let is_explained = matches!(self.view.overlay, Some(Overlay::Why(_)));
-        if is_explained && self.snapshot.broken.is_empty() {
+        let banner = self.view.violation.as_ref()?;
+
+        // An explanation can show an earlier moment, at which nothing was violated yet.
+        let is_explaining = matches!(self.view.overlay, Some(Overlay::Why(_)));
+        let is_before_violation = self.snapshot.broken.is_empty() || self.snapshot.now < banner.at;
+        if is_explaining && is_before_violation {
             return None;
         }
-        self.view
-            .violation
-            .as_ref()
-            .filter(|banner| !is_explained || banner.at <= self.snapshot.now)
+        Some(banner)
     }
 
-    /// Returns the marks, if time stands at a decision. The course chooses its own.
+    /// Returns the marks that illustrate the decision at which time is stopped, if there is one. In
+    /// the course, the panel supplies the marks.
     pub(crate) fn decision_annotations(&self) -> Option<DecisionAnnotations> {
         if let Some(panel) = &self.view.course {
             return panel.marks.clone();
         }
-        let line = self.event()?;
+        let line = self.current_event_line()?;
 
-        // The logs can be asked about something else.
-        let is_elsewhere = self.view.explained().is_some_and(|explained| explained != line);
-        if is_elsewhere || matches!(self.view.overlay, Some(Overlay::Point(_))) {
+        // Show no marks while the user asks about something else.
+        let explains_other_line = self.view.explained().is_some_and(|explained| explained != line);
+        let has_log_cursor = matches!(self.view.overlay, Some(Overlay::Point(_)));
+        if explains_other_line || has_log_cursor {
             return None;
         }
 
         DecisionAnnotations::at(line, self.snapshot, self.story)
     }
 
-    /// Tells the event at which time stands, or else the situation. It has at least one form, the longest first.
+    /// Returns the headline in several lengths, longest first, and at least one. It describes the
+    /// decision or event at which time is stopped, or else the cluster's situation.
     pub(crate) fn headlines(&self) -> Vec<StyledSentence> {
-        if let Some(decision_annotations) = self
-            .decision_annotations()
-            .filter(|own| !own.sentences.is_empty())
+        if let Some(decision) = self.decision_annotations()
+            && !decision.sentences.is_empty()
         {
-            return decision_annotations
+            return decision
                 .sentences
                 .into_iter()
                 .map(|text| vec![plain(text)])
                 .collect();
         }
-        let Some(line) = self.event() else {
+
+        let Some(line) = self.current_event_line() else {
             return vec![self.situation()];
         };
 
-        let mut forms = of_event(&self.story[line], self.story.meaning(line));
-        if let Some(EventReason::Violation(violation)) = self.story.meaning(line).cause.reason.as_deref() {
+        let facts = self.story.meaning(line);
+        let mut forms = of_event(&self.story[line], facts);
+        if let Some(EventReason::Violation(violation)) = facts.cause.reason.as_deref() {
+            // If the longest form does not fit, name the violated property.
             forms.insert(1, vec![plain(format!("Violated: {}", violation.title))]);
         }
         for form in &mut forms {

@@ -7,15 +7,15 @@ use raft_play_files::possible::{Question, State};
 use raft_play_files::quiz::Plan;
 use raft_play_files::save::SavedRun;
 
-/// Beginning of the name of an included task, in the list of saves.
+/// The prefix of an included task's name in the list of saves.
 pub(crate) const TASK: &str = "task ";
 
 /// Something that replaces the cluster on the screen.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Opening {
-    /// A new cluster, with a number of servers and a seed. Without a number, it has that of its data
-    /// folder, or five servers. Without a seed, it gets a random one.
+    /// A new cluster, with a number of servers and a seed. The default number of servers comes from
+    /// the data folder, or is five. The default seed is random.
     New(Option<u64>, Option<u64>),
     /// A row of the list of saves, or a file with a save, a task or a lecture.
     Name(String),
@@ -27,21 +27,21 @@ pub enum Opening {
     Task(TaskText),
     /// The current task again, in the variant of this student.
     Student(String),
-    /// A lecture by its name, at the numbers of a scene and a note.
+    /// A lecture by its name, starting at a scene and a note. Both are numbered from 1.
     Lecture(String, (usize, usize)),
     /// The course, at a chapter or a step. `None` continues from the stored progress.
     Course(Option<String>),
-    /// A quiz with a seed and a number of questions. Without a seed, it takes that of the current cluster.
+    /// A quiz with a seed and a number of questions. The default seed is the current cluster's.
     Quiz(Option<Plan>, usize),
     /// The story of what goes wrong without a rule.
     Without(Rule),
     /// Typed logs, and a question about them.
     Logs(State, Option<Question>),
-    /// Like [`Without`](Self::Without), by the rule's name. Some stories have no [`Rule`] of their own.
+    /// Like [`Without`](Self::Without), by the rule's name. Some stories match no [`Rule`].
     Story(String),
 }
 
-/// The parts of a page's address after `#`.
+/// The names and values in a page's URL after `#`.
 pub(crate) type UrlFragmentParams = Vec<(&'static str, String)>;
 
 impl Opening {
@@ -50,7 +50,7 @@ impl Opening {
         Self::Quiz(Some(plan), raft_play_files::__private::usual_count(plan))
     }
 
-    /// Returns the rule, if this is its story.
+    /// Returns the missing rule, if this opens the story of what goes wrong without a rule.
     pub(crate) fn rule(&self) -> Option<AnyRule> {
         match self {
             Self::Without(rule) => Some(AnyRule::Whole(*rule)),
@@ -59,49 +59,59 @@ impl Opening {
         }
     }
 
-    /// Returns the address that opens it again. It is empty if there is none.
+    /// Returns the URL parameters that open the same thing again, e.g. `[("nodes", "3")]`. Empty if
+    /// no URL can open it.
     pub(crate) fn address(&self) -> UrlFragmentParams {
-        let parts = match self {
-            Self::New(nodes, seed) => {
-                [("nodes", nodes), ("seed", seed)].map(|(name, number)| Some((name, (*number)?.to_string())))
+        let mut params = Vec::new();
+        match self {
+            Self::New(node_count, seed) => {
+                if let Some(node_count) = node_count {
+                    params.push(("nodes", node_count.to_string()));
+                }
+                if let Some(seed) = seed {
+                    params.push(("seed", seed.to_string()));
+                }
             }
             Self::Name(name) => match name.strip_prefix(TASK) {
-                Some(task) => [Some(("task", task.to_owned())), None],
-                None => [Some(("scene", name.clone())), None],
+                Some(task_name) => params.push(("task", task_name.to_owned())),
+                None => params.push(("scene", name.clone())),
             },
-            Self::Run(_) | Self::Student(_) => [None, None],
-            Self::Code(code) => [Some(("share", code.clone())), None],
-            Self::Task(text) => [Some(("task", text.name().to_owned())), None],
-            Self::Lecture(name, (scene, note)) => [
-                Some(("lecture", name.clone())),
-                ((*scene, *note) != (1, 1)).then(|| ("from", format!("{scene}.{note}"))),
-            ],
-            Self::Course(place) => [Some(("learn", place.clone().unwrap_or_default())), None],
-            Self::Quiz(seed, _) => [
-                Some(("quiz", seed.map(|plan| plan.to_string()).unwrap_or_default())),
-                None,
-            ],
-            Self::Without(rule) => [Some(("without", rule.to_string())), None],
-            Self::Story(name) => [Some(("without", name.clone())), None],
-            Self::Logs(state, question) => [
-                Some(("logs", format!("{state:#}"))),
-                question.map(|question| ("possible", question.to_string())),
-            ],
-        };
-        parts.into_iter().flatten().collect()
+            Self::Run(_) | Self::Student(_) => {}
+            Self::Code(code) => params.push(("share", code.clone())),
+            Self::Task(task) => params.push(("task", task.name().to_owned())),
+            Self::Lecture(name, (scene, note)) => {
+                params.push(("lecture", name.clone()));
+                let is_first_slide = *scene == 1 && *note == 1;
+                if !is_first_slide {
+                    params.push(("from", format!("{scene}.{note}")));
+                }
+            }
+            Self::Course(position) => params.push(("learn", position.clone().unwrap_or_default())),
+            Self::Quiz(Some(plan), _) => params.push(("quiz", plan.to_string())),
+            Self::Quiz(None, _) => params.push(("quiz", String::new())),
+            Self::Without(rule) => params.push(("without", rule.to_string())),
+            Self::Story(rule_name) => params.push(("without", rule_name.clone())),
+            Self::Logs(state, question) => {
+                params.push(("logs", format!("{state:#}")));
+                if let Some(question) = question {
+                    params.push(("possible", question.to_string()));
+                }
+            }
+        }
+        params
     }
 
-    /// Returns the command that continues the course, a story or a quiz. `None` for a cluster, which
-    /// continues from its save.
+    /// Returns the command that resumes the course, a story or a quiz, e.g. `raft-play learn`.
+    /// Returns `None` for a cluster, which resumes from its save.
     pub(crate) fn command_line(&self) -> Option<String> {
         match self {
             Self::Course(_) => Some("raft-play learn".to_owned()),
-            Self::Story(rule) => Some(format!("raft-play without {rule}")),
+            Self::Story(rule_name) => Some(format!("raft-play without {rule_name}")),
             Self::Quiz(Some(plan), count) if *count == raft_play_files::__private::usual_count(*plan) => {
                 Some(format!("raft-play quiz --seed {plan}"))
             }
-            Self::Quiz(seed, count) => {
-                Some(format!("raft-play quiz --seed {} --questions {count}", (*seed)?))
+            Self::Quiz(Some(plan), count) => {
+                Some(format!("raft-play quiz --seed {plan} --questions {count}"))
             }
             _ => None,
         }

@@ -71,7 +71,7 @@ impl Overlay {
         }
     }
 
-    /// Returns true if time stands still while this overlay is open.
+    /// Returns true if time is paused while this overlay is open.
     pub const fn pauses_time(&self) -> bool {
         !matches!(self, Self::Sliders(_) | Self::Task(_))
     }
@@ -122,7 +122,7 @@ pub enum Mode {
 }
 
 impl Mode {
-    /// Returns the mode while this overlay is open.
+    /// Returns the mode for the open overlay, or `Main` if none is open.
     pub const fn of(overlay: Option<&Overlay>) -> Self {
         match overlay {
             None => Self::Main,
@@ -144,7 +144,7 @@ impl Mode {
         }
     }
 
-    /// Returns true if letters are typed into a line.
+    /// Returns true if this mode has a text field, which receives the typed characters.
     pub const fn types(self) -> bool {
         matches!(
             self,

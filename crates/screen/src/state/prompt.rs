@@ -15,49 +15,56 @@ pub use crate::released::words::{link, no_such_node};
 
 /// Returns a partition draft that isolates `selected` from all other servers.
 pub fn partition_draft(cluster: &ClusterView, selected: NodeId) -> PartitionDraft {
-    let others = cluster
+    let other_servers = cluster
         .nodes
         .iter()
         .map(|node| node.id)
         .filter(|&id| id != selected);
     PartitionDraft {
-        groups: vec![BTreeSet::from([selected]), others.collect()],
+        groups: vec![BTreeSet::from([selected]), other_servers.collect()],
         target: 0,
     }
 }
 
 /// Moves a server into the target group. If it is there already, moves it into the next group.
 pub fn move_node(draft: &mut PartitionDraft, node: NodeId) {
-    let Some(home) = draft.groups.iter().position(|group| group.contains(&node)) else {
+    let Some(old_group) = draft.groups.iter().position(|group| group.contains(&node)) else {
         return;
     };
-    let goal = if home == draft.target {
-        (home + 1) % draft.groups.len()
+    let new_group = if old_group == draft.target {
+        (old_group + 1) % draft.groups.len()
     } else {
         draft.target
     };
-    draft.groups[home].remove(&node);
-    draft.groups[goal].insert(node);
+
+    draft.groups[old_group].remove(&node);
+    draft.groups[new_group].insert(node);
 }
 
-/// Makes another group the target. Adds a group only if no group is empty.
+/// Makes an empty group the target. Adds a group if none is empty.
 pub fn new_group(draft: &mut PartitionDraft) {
-    if let Some(empty) = draft.groups.iter().position(BTreeSet::is_empty) {
-        draft.target = empty;
+    if let Some(empty_group) = draft.groups.iter().position(BTreeSet::is_empty) {
+        draft.target = empty_group;
         return;
     }
+
     draft.groups.push(BTreeSet::new());
     draft.target = draft.groups.len() - 1;
 }
 
-/// Returns the command for a partition draft.
+/// Converts a partition draft to the command that partitions the network. Skips empty groups.
 ///
 /// # Errors
 ///
 /// Returns a message for the user if all servers are in one group.
 pub fn partition(draft: &PartitionDraft) -> Result<Command, String> {
-    let filled = draft.groups.iter().filter(|group| !group.is_empty());
-    let groups: Vec<Vec<NodeId>> = filled.map(|group| group.iter().copied().collect()).collect();
+    let groups: Vec<Vec<NodeId>> = draft
+        .groups
+        .iter()
+        .filter(|group| !group.is_empty())
+        .map(|group| group.iter().copied().collect())
+        .collect();
+
     if groups.len() < 2 {
         return Err("All servers are in one group. Move one to another group".to_owned());
     }
@@ -83,34 +90,41 @@ pub(crate) fn toggle_link(
     if from == to {
         return Err(format!("{} has no link to itself", names.of(from)));
     }
-    if are_parted(cluster, from, to) {
+    if are_partitioned(cluster, from, to) {
         return Err(format!(
             "{} and {} are already partitioned. h heals",
             names.of(from),
             names.of(to)
         ));
     }
-    let is_cut = |from, to| cluster.cut.contains(&(from, to));
-    Ok(match (one_way, is_cut(from, to), is_cut(to, from)) {
-        (true, false, _) => Command::CutOneWay { from, to },
-        (true, true, _) => Command::MendOneWay { from, to },
-        (false, true, true) => Command::Mend { from, to },
-        (false, false, _) | (false, _, false) => Command::Cut { from, to },
+
+    let is_cut = cluster.cut.contains(&(from, to));
+    let is_cut_both_ways = is_cut && cluster.cut.contains(&(to, from));
+    Ok(if one_way && is_cut {
+        Command::MendOneWay { from, to }
+    } else if one_way {
+        Command::CutOneWay { from, to }
+    } else if is_cut_both_ways {
+        Command::Mend { from, to }
+    } else {
+        Command::Cut { from, to }
     })
 }
 
-/// Returns true if the partition separates two servers.
-fn are_parted(cluster: &ClusterView, from: NodeId, to: NodeId) -> bool {
-    let partition = &cluster.partition;
-    !partition.is_empty()
-        && !partition
-            .iter()
-            .any(|group| group.contains(&from) && group.contains(&to))
+/// Returns true if a partition separates the two servers.
+fn are_partitioned(cluster: &ClusterView, from: NodeId, to: NodeId) -> bool {
+    let groups = &cluster.partition;
+    let are_in_same_group = groups
+        .iter()
+        .any(|group| group.contains(&from) && group.contains(&to));
+    !groups.is_empty() && !are_in_same_group
 }
 
-/// Returns the message for a server that doesn't exist.
+/// Returns the error for a server that doesn't exist, e.g.
+/// `There is no S7. The servers are S1 to S5`.
 pub(crate) fn missing_server(cluster: &ClusterView, names: &ServerNames, id: NodeId) -> String {
-    // Own names have no range. One of them can also be the usual name of the server that is missing.
+    // Custom names don't form a range, so they are listed. The missing server is given by its
+    // number, because its default name could be the custom name of another server.
     if !names.is_empty() {
         let servers = list_of(names, cluster.nodes.iter().map(|node| &node.id));
         return format!("There is no server {}. The servers are {servers}", id.number());
@@ -125,30 +139,42 @@ pub(crate) fn missing_server(cluster: &ClusterView, names: &ServerNames, id: Nod
     }
 }
 
-/// Applies the dialog's filter to `shelf`, the list of all saves.
-pub fn filter(dialog: &mut OpenDialog, shelf: &[OpenRow]) {
-    let needle = dialog.filter.value().trim().to_lowercase();
-    let left = shelf.iter().filter(|row| {
-        let about = row
-            .about()
-            .map(|about| format!("{} {}", about.topic, about.shows));
-        let text = format!("{} {} {}", row.name, row.title, about.unwrap_or_default()).to_lowercase();
-        // `snapshots` also finds `snapshot`.
-        let has = |word: &str| {
-            text.contains(
-                word.strip_suffix('s')
-                    .filter(|stem| stem.len() > 3)
-                    .unwrap_or(word),
-            )
-        };
-        needle.split_whitespace().all(has)
-    });
-    dialog.rows = left.cloned().collect();
-    let exact = dialog
+/// Fills the dialog with the saves that match its typed filter. Selects the save with exactly that
+/// name, or else the first one.
+pub fn filter(dialog: &mut OpenDialog, all_saves: &[OpenRow]) {
+    let query = dialog.filter.value().trim().to_lowercase();
+    dialog.rows = all_saves
+        .iter()
+        .filter(|save| matches_query(save, &query))
+        .cloned()
+        .collect();
+
+    let exact_match = dialog
         .rows
         .iter()
-        .position(|row| row.name.to_lowercase() == needle);
-    dialog.chosen = exact.unwrap_or(0);
+        .position(|save| save.name.to_lowercase() == query);
+    dialog.chosen = exact_match.unwrap_or(0);
+}
+
+/// True if each word of the lowercase `query` occurs in the save's name, title or description.
+fn matches_query(save: &OpenRow, query: &str) -> bool {
+    let description = match save.about() {
+        Some(about) => format!("{} {}", about.topic, about.shows),
+        None => String::new(),
+    };
+    let searched_text = format!("{} {} {description}", save.name, save.title).to_lowercase();
+
+    query
+        .split_whitespace()
+        .all(|word| searched_text.contains(strip_plural_suffix(word)))
+}
+
+/// Removes a final `s`, so that `snapshots` also finds `snapshot`. Short words stay unchanged.
+fn strip_plural_suffix(word: &str) -> &str {
+    match word.strip_suffix('s') {
+        Some(stem) if stem.len() > 3 => stem,
+        Some(_) | None => word,
+    }
 }
 
 /// The input history of a prompt, for `↑` and `↓`.
@@ -157,7 +183,7 @@ pub struct History {
     /// The lines, oldest first. The same line is never stored twice in a row.
     lines: Vec<String>,
     /// The line that is shown, by index. `None` if the user types a new one.
-    shown: Option<usize>,
+    shown_index: Option<usize>,
     /// The unfinished new line, stored while earlier ones are shown.
     draft: String,
 }
@@ -166,12 +192,15 @@ impl History {
     /// The maximum number of stored lines.
     const LIMIT: usize = 200;
 
-    /// Stores a line that the user has entered.
+    /// Appends a line that the user has entered, unless it is blank or repeats the previous line.
     pub fn remember(&mut self, line: &str) {
-        self.shown = None;
-        if line.trim().is_empty() || self.lines.last().is_some_and(|last| last == line) {
+        self.shown_index = None;
+
+        let is_repeated = self.lines.last().is_some_and(|last| last == line);
+        if line.trim().is_empty() || is_repeated {
             return;
         }
+
         if self.lines.len() == Self::LIMIT {
             self.lines.remove(0);
         }
@@ -181,74 +210,91 @@ impl History {
     /// Resets the position, so that `↑` starts at the newest line. Called when the user types or
     /// the prompt opens.
     pub fn restart(&mut self) {
-        self.shown = None;
+        self.shown_index = None;
     }
 
-    /// Puts the line before or after the shown one into the prompt. Returns false if no such line
-    /// exists.
-    pub fn walk(&mut self, step: Step, input: &mut Input) -> bool {
-        let goal = match (self.shown, step) {
+    /// Replaces `input` with the previous or the next line of the history. Returns false if no such
+    /// line exists.
+    pub fn walk(&mut self, direction: Step, input: &mut Input) -> bool {
+        let new_index = match (self.shown_index, direction) {
             (None, Step::Back) => self.lines.len().checked_sub(1),
-            (Some(shown), Step::Back) => shown.checked_sub(1),
-            (None, Step::Forward) => return false,
-            (Some(shown), Step::Forward) => Some(shown + 1),
+            (Some(index), Step::Back) => index.checked_sub(1),
+            (None, Step::Forward) => None,
+            (Some(index), Step::Forward) => Some(index + 1),
         };
-        let Some(goal) = goal else { return false };
-        if self.shown.is_none() {
+        let Some(new_index) = new_index else {
+            return false;
+        };
+
+        // Keep the unfinished line when the user starts to browse.
+        if self.shown_index.is_none() {
             input.value().clone_into(&mut self.draft);
         }
-        let line = self.lines.get(goal);
-        self.shown = line.map(|_| goal);
-        *input = Input::new(line.unwrap_or(&self.draft).clone());
+
+        if let Some(line) = self.lines.get(new_index) {
+            self.shown_index = Some(new_index);
+            *input = Input::new(line.clone());
+        } else {
+            // The unfinished line comes after the newest one.
+            self.shown_index = None;
+            *input = Input::new(self.draft.clone());
+        }
         true
     }
 }
 
-/// Moves the selection in a list of `count` rows. It stops at both ends.
-pub fn choose(chosen: &mut usize, count: usize, step: Step) {
-    *chosen = match step {
-        Step::Back => chosen.saturating_sub(1),
-        Step::Forward => (*chosen + 1).min(count.saturating_sub(1)),
+/// Moves the selection in a list one row up or down. It stops at both ends.
+pub fn choose(selected_row: &mut usize, row_count: usize, direction: Step) {
+    let last_row = row_count.saturating_sub(1);
+    *selected_row = match direction {
+        Step::Back => selected_row.saturating_sub(1),
+        Step::Forward => (*selected_row + 1).min(last_row),
     };
 }
 
-/// Inserts pasted text at the cursor, with `↵` between its lines. Inserts nothing if it is too long.
+/// Inserts pasted text at the cursor, with `↵` between its lines. Inserts nothing if the result
+/// would be too long.
 pub fn paste(input: &mut Input, text: &str) {
     if !has_room(input, text) {
         return;
     }
 
-    let lines = text.trim_matches(['\r', '\n']).replace("\r\n", "\n");
-    let letters = lines.chars().filter_map(|letter| match letter {
-        '\r' | '\n' | '\u{b}' | '\u{2028}' | '\u{2029}' => Some(LINE_END),
-        '\t' => Some(' '),
-        _ => (!letter.is_control()).then_some(letter),
-    });
+    let mut new_value: String = input.value().chars().take(input.cursor()).collect();
+    new_value.push_str(&to_single_line(text));
+    let new_cursor = new_value.chars().count();
+    new_value.extend(input.value().chars().skip(input.cursor()));
 
-    let mut value: String = input
-        .value()
-        .chars()
-        .take(input.cursor())
-        .chain(letters)
-        .collect();
-    let cursor = value.chars().count();
-    value.extend(input.value().chars().skip(input.cursor()));
-    *input = Input::new(value).with_cursor(cursor);
+    *input = Input::new(new_value).with_cursor(new_cursor);
 }
 
-/// True if a line has room for this text.
+/// Replaces inner line breaks with `↵` and tabs with spaces, and drops other control characters.
+/// For example, `"a\r\nb\n"` becomes `"a↵b"`.
+fn to_single_line(text: &str) -> String {
+    let text = text.trim_matches(['\r', '\n']).replace("\r\n", "\n");
+
+    let mut line = String::new();
+    for character in text.chars() {
+        match character {
+            // The last three are the vertical tab, and Unicode's line and paragraph separators.
+            '\r' | '\n' | '\u{b}' | '\u{2028}' | '\u{2029}' => line.push(LINE_END),
+            '\t' => line.push(' '),
+            _ if character.is_control() => {}
+            _ => line.push(character),
+        }
+    }
+    line
+}
+
+/// True if `input` and `text` together have at most [`PASTE_LIMIT`] characters.
 pub(crate) fn has_room(input: &Input, text: &str) -> bool {
-    input
-        .value()
-        .chars()
-        .chain(text.chars())
-        .nth(PASTE_LIMIT)
-        .is_none()
+    let mut characters = input.value().chars().chain(text.chars());
+    let first_excess_character = characters.nth(PASTE_LIMIT);
+    first_excess_character.is_none()
 }
 
-/// Stands for the end of a pasted line, because a prompt has only one.
+/// Marks a line break in pasted text, because a prompt has only one line.
 pub(crate) const LINE_END: char = '↵';
-/// The error for such a line in a place that takes only one.
+/// The error for pasted text with line breaks, if the prompt or the command takes only one line.
 pub(crate) const SEVERAL_LINES: &str = "This takes one line, but the pasted text has several. Delete each ↵.";
 
 /// The maximum length of a line after a paste, in characters. It is enough for the longest typed logs.

@@ -17,7 +17,7 @@ pub enum Servers {
     Recorded,
 }
 
-/// Condition for an action.
+/// What an action needs from the servers on the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ActionRequirement {
     Nothing,
@@ -26,16 +26,16 @@ enum ActionRequirement {
 }
 
 impl Servers {
-    /// Returns true if the user can do this with these servers.
+    /// Returns true if `action` is possible with this kind of servers.
     pub fn allow(self, action: &Action) -> bool {
-        match need_of(action) {
+        match action_requirement(action) {
             ActionRequirement::Nothing => true,
             ActionRequirement::RunningServers => self != Self::Recorded,
             ActionRequirement::Simulator => self == Self::Simulated,
         }
     }
 
-    /// Returns the message about an action that is not possible.
+    /// Returns the error message for an action that is not possible with this kind of servers.
     pub const fn refusal(self) -> &'static str {
         match self {
             Self::Simulated => ONLY_KEY_VALUE,
@@ -48,24 +48,25 @@ impl Servers {
     }
 }
 
-/// The message about something that a user's own state machine lacks.
+/// The error message for a feature that is not available with a custom state machine.
 pub(crate) const ONLY_KEY_VALUE: &str =
     "Only raft-play itself has this, because it needs the key-value store";
 
-/// The commands of the palette that are left out for a user's own state machine.
+/// The palette commands that are not available with a custom state machine.
 pub(crate) const KEY_VALUE_WORDS: [&str; 12] = [
     "answer", "drill", "grade", "hand-in", "learn", "lecture", "logs", "possible", "quiz", "share",
     "student", "without",
 ];
 
-/// True for the keys that are left out for a user's own state machine.
+/// True if the action needs the key-value store, and is not available with a custom state machine.
 pub(crate) fn needs_key_value(action: &Action) -> bool {
     matches!(action, Action::Grade | Action::Share(_) | Action::Learn(_))
 }
 
-fn need_of(action: &Action) -> ActionRequirement {
+/// Returns whether an action needs the simulator, running servers, or nothing.
+fn action_requirement(action: &Action) -> ActionRequirement {
     match action {
-        Action::Do(command) => need_of_command(command),
+        Action::Do(command) => command_requirement(command),
         Action::ProposeNext | Action::Propose { .. } | Action::Ask(Question::Propose) => {
             ActionRequirement::RunningServers
         }
@@ -112,7 +113,9 @@ fn need_of(action: &Action) -> ActionRequirement {
     }
 }
 
-fn need_of_command(command: &Command) -> ActionRequirement {
+/// Returns whether a command needs the simulator. Real servers also accept client requests, and
+/// changes of the leader or the membership.
+fn command_requirement(command: &Command) -> ActionRequirement {
     match command {
         Command::Propose { .. }
         | Command::Read { .. }
@@ -123,7 +126,7 @@ fn need_of_command(command: &Command) -> ActionRequirement {
         | Command::ForcePromote(_)
         | Command::Demote(_)
         | Command::Remove(_) => ActionRequirement::RunningServers,
-        Command::Via { command, .. } => need_of_command(command),
+        Command::Via { command, .. } => command_requirement(command),
         _ => ActionRequirement::Simulator,
     }
 }

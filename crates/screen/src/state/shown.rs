@@ -1,5 +1,5 @@
-//! The facts that the picture may show. A note can hide its answer, and the course shows only what
-//! it has introduced.
+//! Decides which facts about the cluster the picture may show. A note can hide the answer to its
+//! question, and the course shows only the concepts that it has introduced.
 
 use std::collections::BTreeSet;
 
@@ -28,31 +28,31 @@ use crate::describe::why::subject;
 use crate::describe::{content, message, request, server, situation};
 
 impl<'a> PaneInput<'a> {
-    /// Returns what is possible at the shown moment.
+    /// Returns which outcomes are still possible at the shown moment.
     pub(crate) fn outlook(&self) -> ClusterOutlook<'a> {
         self.story.outlook(self.snapshot)
     }
 
-    /// Returns the groups of the partition, or of the one that the user is drafting.
+    /// Returns the groups of the current partition, or of the partition that the user is drafting.
+    /// Their voter counts are removed if the course or a question must not show them.
     pub(crate) fn groups(&self) -> Vec<PartitionGroup> {
-        let draft = self.view.draft();
-        let partition = draft.map_or(&self.snapshot.partition, |draft| &draft.groups);
-        let is_plain = |node: &NodeView| {
-            let configuration = self.snapshot.configuration_of(node);
-            configuration
-                .is_none_or(|own| own.voters.len() == self.snapshot.nodes.len() && own.outgoing.is_none())
+        let partition = match self.view.draft() {
+            Some(draft) => &draft.groups,
+            None => &self.snapshot.partition,
         };
-        let do_all_vote = self.snapshot.nodes.iter().all(is_plain);
-        let tells_majority = match &self.view.course {
+        let all_servers_vote = self.are_all_servers_voters();
+        let shows_majority = match &self.view.course {
             Some(panel) => {
-                panel.knows.has(if do_all_vote { "majority" } else { "voter" }) && panel.choices.is_empty()
+                let required_word = if all_servers_vote { "majority" } else { "voter" };
+                panel.knows.has(required_word) && panel.choices.is_empty()
             }
             None => !self.view.notes.ask(),
         };
-        let groups = groups(self.snapshot, partition, tells_majority);
-        let is_early = self.view.vocabulary().is_some_and(|knows| !knows.has("majority"));
-        // A note can ask who votes, unless all do.
-        if is_early || !(tells_majority || do_all_vote) {
+        let groups = groups(self.snapshot, partition, shows_majority);
+
+        // A question can be about which servers vote, unless all of them do.
+        let counts_reveal_answer = !shows_majority && !all_servers_vote;
+        if !self.is_word_introduced("majority") || counts_reveal_answer {
             return groups.into_iter().map(PartitionGroup::uncounted).collect();
         }
         if self.is_level() {
@@ -61,14 +61,33 @@ impl<'a> PaneInput<'a> {
         groups
     }
 
-    /// False before the course has introduced logs.
-    pub(crate) fn has_logs(&self) -> bool {
-        self.view.vocabulary().is_none_or(|knows| knows.has("log"))
+    /// True if every known configuration has as many voters as there are servers, and is not joint.
+    fn are_all_servers_voters(&self) -> bool {
+        let cluster = self.snapshot;
+        cluster
+            .nodes
+            .iter()
+            .filter_map(|node| cluster.configuration_of(node))
+            .all(|configuration| {
+                configuration.voters.len() == cluster.nodes.len() && configuration.outgoing.is_none()
+            })
     }
 
-    /// False before the course has introduced the client.
+    /// True if the course has introduced `word`. Always true outside the course.
+    fn is_word_introduced(&self, word: &str) -> bool {
+        self.view
+            .vocabulary()
+            .is_none_or(|vocabulary| vocabulary.has(word))
+    }
+
+    /// True unless the course has yet to introduce logs.
+    pub(crate) fn has_logs(&self) -> bool {
+        self.is_word_introduced("log")
+    }
+
+    /// True unless the course has yet to introduce the client.
     pub(crate) fn has_client(&self) -> bool {
-        self.view.vocabulary().is_none_or(|knows| knows.has("client"))
+        self.is_word_introduced("client")
     }
 
     /// Returns the links that are cut within a group.
@@ -76,59 +95,73 @@ impl<'a> PaneInput<'a> {
         cut_links(self.snapshot)
     }
 
-    /// Returns the commit index of a server. `None` if it has none, or if it is hidden.
+    /// Returns the commit index of a server. Returns `None` if the server is down, or if its commit
+    /// index is unknown or must be hidden.
     pub(crate) fn commit(&self, node: &NodeView) -> Option<LogIndex> {
-        let is_shown = match self.view.vocabulary() {
-            Some(knows) => knows.has("committed"),
+        let shows_commits = match self.view.vocabulary() {
+            Some(vocabulary) => vocabulary.has("committed"),
             None => !self.view.notes.hide_answer(),
         };
-        (is_shown && node.condition != Condition::Down && !node.unknown.commit).then_some(node.commit)
+        if !shows_commits || node.condition == Condition::Down || node.unknown.commit {
+            return None;
+        }
+        Some(node.commit)
     }
 
-    /// True if the logs are those of a board, on which an entry without a command is only its term.
+    /// True if logs are drawn as on a blackboard, where an entry without a command shows only its
+    /// term. That applies to typed logs and to plain Figure 2.
     pub(crate) fn is_board(&self) -> bool {
         self.story.labels().is_some()
             || self.is_about_logs()
             || is_plain_figure_2(self.snapshot.settings.rules)
     }
 
-    /// Returns the last index that an author has typed, or 0. The course has its own picture of the logs.
+    /// Returns the last index of the initial logs if an author has typed them, or else 0.
     pub(crate) fn typed(&self) -> u64 {
-        let start = self.story.start.filter(|_| self.view.course.is_none());
-        start.map_or(0, |start| start.typed)
+        // The course draws the logs in its own way.
+        if self.view.course.is_some() {
+            return 0;
+        }
+        self.story.start.map_or(0, |start| start.typed)
     }
 
-    /// True if the logs are the subject of the picture. That never changes during a run.
+    /// True if the run began with typed logs, which makes them the subject of the picture. That
+    /// never changes during a run.
     pub(crate) fn is_about_logs(&self) -> bool {
         self.typed() > 0
     }
 
-    /// True until time first runs or the user first acts. Going back in time does not make it true again,
-    /// because the Story keeps its future.
+    /// True until time first runs or the user first acts. Going back in time does not make it true
+    /// again, because the Story keeps its future.
     pub(crate) fn is_untouched(&self) -> bool {
         let is_at_start = self
             .story
             .start
             .is_some_and(|start| start.at == self.snapshot.now);
-        is_at_start && self.view.pace == Pace::Paused && self.story.is_empty() && self.journey.past.is_none()
+        let has_history = !self.story.is_empty() || self.journey.past.is_some();
+        is_at_start && self.view.pace == Pace::Paused && !has_history
     }
 
-    /// Returns the number of entries before the first column of typed logs. They are left out, unless a
-    /// decision or the user points at them.
+    /// Returns how many entries at the start of the logs are not drawn. Typed logs can begin at a
+    /// later index, and the entries before their first column are left out.
     pub(crate) fn unwritten(&self) -> u64 {
-        let Some(labels) = self.story.labels().filter(|labels| labels.unwritten > 0) else {
+        let mut hidden_count = self.story.labels().map_or(0, |labels| labels.unwritten);
+        if hidden_count == 0 {
             return 0;
-        };
+        }
 
-        let decision_annotations = self.decision_annotations().unwrap_or_default();
-        let pointed = decision_annotations.indices().chain(self.view.finger().flatten());
-        let ends = self
-            .snapshot
-            .nodes
-            .iter()
-            .map(|node| node.log.last_index().number());
-        let before = pointed.map(|index| index.number().saturating_sub(1));
-        before.chain(ends).fold(labels.unwritten, u64::min)
+        // An entry is drawn if a decision or the user's cursor points at it.
+        let decision = self.decision_annotations().unwrap_or_default();
+        let cursor_index = self.view.finger().flatten();
+        for index in decision.indices().chain(cursor_index) {
+            hidden_count = hidden_count.min(index.number().saturating_sub(1));
+        }
+
+        // Never hide more entries than the shortest log has.
+        for node in &self.snapshot.nodes {
+            hidden_count = hidden_count.min(node.log.last_index().number());
+        }
+        hidden_count
     }
 
     /// Returns the server that the user has selected. Following the leader does not count.
@@ -139,280 +172,361 @@ impl<'a> PaneInput<'a> {
         }
     }
 
-    /// Returns what a server is doing, or else its values. The longest form is first.
+    /// Returns the detail line of a server's card in several lengths, longest first. It shows the
+    /// first of these that applies: a rival leader's voters, the server's activity, its vote, or
+    /// its values.
     pub(crate) fn details(&self, node: &NodeView) -> Vec<String> {
         if let Some(forms) = self.electors(node) {
             return forms;
         }
 
-        let names = self.story.names();
-        let mut details = server::activity(node, self.snapshot, names);
-        let is_idle = details.is_empty() || (node.condition == Condition::Down && node.failure.is_none());
-
-        if is_idle && let Some(vote) = self.shown_vote(node) {
-            let name = names.of(vote);
-            let mut forms = vec![
-                format!("voted for {name}"),
-                format!("voted {name}"),
-                format!("for {name}"),
-            ];
-            // On a small card, `for` would leave one letter of a name. A vote on a link has this sign.
-            forms.extend(names.custom_name(vote).map(|name| format!("✓{name}")));
-            return forms;
+        let activity = server::activity(node, self.snapshot, self.story.names());
+        let is_down = node.condition == Condition::Down;
+        let is_idle = activity.is_empty() || (is_down && node.failure.is_none());
+        if is_idle && let Some(candidate) = self.shown_vote(node) {
+            return self.describe_vote(candidate);
         }
-        if details.is_empty()
-            && self.story.machine_vtable().is_custom_machine()
-            && node.condition != Condition::Down
-        {
+        if !activity.is_empty() {
+            return activity;
+        }
+
+        if self.story.machine_vtable().is_custom_machine() && !is_down {
             return content::state_or_progress(node);
         }
-        if details.is_empty() && self.view.shows_values() {
-            details.push(content::values(node));
+        if self.view.shows_values() {
+            return vec![content::values(node)];
         }
-        details
+        Vec::new()
     }
 
-    /// Returns the vote of a server while its card shows it.
+    /// Describes a vote in several lengths, e.g. `voted for S1`, `voted S1` and `for S1`.
+    fn describe_vote(&self, candidate: NodeId) -> Vec<String> {
+        let names = self.story.names();
+        let name = names.of(candidate);
+        let mut forms = vec![
+            format!("voted for {name}"),
+            format!("voted {name}"),
+            format!("for {name}"),
+        ];
+
+        // On a small card, `for` would leave room for only one letter of a custom name. The check
+        // mark is the symbol that a vote has on a link.
+        if let Some(custom_name) = names.custom_name(candidate) {
+            forms.push(format!("✓{custom_name}"));
+        }
+        forms
+    }
+
+    /// Returns the candidate that a server has voted for, if the server's card shows that vote.
     pub(crate) fn shown_vote(&self, node: &NodeView) -> Option<NodeId> {
-        // Once a follower knows its leader, its values say more than its vote.
-        let is_settled =
-            matches!(node.role, RoleView::Follower { leader: Some(_) }) && !node.contents.is_empty();
-        server::deciding_vote(node, self.snapshot).filter(|_| !is_settled)
+        // Once a follower knows its leader, its values are more useful than its vote.
+        let knows_leader = matches!(node.role, RoleView::Follower { leader: Some(_) });
+        if knows_leader && !node.contents.is_empty() {
+            return None;
+        }
+        server::deciding_vote(node, self.snapshot)
     }
 
-    /// True if the picture may say what no server knows, such as "x=8 will be lost". That would answer a
-    /// question about this cluster, also one that is still to come.
+    /// True if the picture may say what no server knows, such as "x=8 will be lost". It must not
+    /// while a question about this cluster is open or still to come, because that could answer it.
     pub(crate) fn shows_verdicts(&self) -> bool {
         let notes = &self.view.notes;
-        let is_asked_later = self.story.is_asked_in_later_part && !notes.hidden;
-        self.view.course.is_none() && !notes.has_question_left() && !is_asked_later
+        let has_question_in_later_part = self.story.is_asked_in_later_part && !notes.hidden;
+        self.view.course.is_none() && !notes.has_question_left() && !has_question_in_later_part
     }
 
-    /// Returns what a server does not know about its own role.
+    /// Returns a remark about a server's leadership or membership that the server does not know.
     pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<HiddenFactRemark> {
         if !self.shows_verdicts() {
             return None;
         }
+
         let name = || self.story.names().of(node.id);
-        let of_member = HiddenFactRemark::of_member(node, self.snapshot, name());
-        HiddenFactRemark::of_leader(node, self.snapshot, name()).or(of_member)
+        let membership_remark = HiddenFactRemark::of_member(node, self.snapshot, name());
+        let leadership_remark = HiddenFactRemark::of_leader(node, self.snapshot, name());
+        leadership_remark.or(membership_remark)
     }
 
-    /// Returns all that a server does not know about itself, the most important first.
+    /// Returns remarks about all that a server does not know about itself, most important first.
     pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<HiddenFactRemark> {
         if self.view.course.is_some() {
             return Vec::new();
         }
+
         let name = || self.story.names().of(node.id);
-        let all = [
+        let remarks = [
             self.verdict_on_role(node),
             HiddenFactRemark::of_clock(node, name()),
             HiddenFactRemark::of_backlog(node, name()),
         ];
-        all.into_iter().flatten().collect()
+        remarks.into_iter().flatten().collect()
     }
 
-    /// Returns what the client does not know about a request.
-    pub(crate) fn verdict_on_request(&self, bar: &ClientBar) -> Option<HiddenFactRemark> {
-        match self.mistake(bar) {
-            Some(mistake) => Some(HiddenFactRemark::of_answer(bar, mistake)),
-            None => HiddenFactRemark::of_write(bar, self.status_of(bar)?),
+    /// Returns a remark about a request that its client does not know: that the answer is wrong, or
+    /// what has become of a write.
+    pub(crate) fn verdict_on_request(&self, request: &ClientBar) -> Option<HiddenFactRemark> {
+        if let Some(mistake) = self.mistake(request) {
+            return Some(HiddenFactRemark::of_answer(request, mistake));
         }
+
+        let status = self.status_of(request)?;
+        HiddenFactRemark::of_write(request, status)
     }
 
-    /// Returns the texts of a server in the picture.
+    /// Returns the texts on a server's card. In the course, they use only the introduced words.
     pub(crate) fn face(&self, node: &NodeView) -> ServerCardTexts {
         match self.view.vocabulary() {
-            Some(knows) => {
-                ServerCardTexts::for_learner(node, self.snapshot, knows, self.activity(node, knows))
+            Some(vocabulary) => {
+                let activity = self.activity(node, vocabulary);
+                ServerCardTexts::for_learner(node, self.snapshot, vocabulary, activity)
             }
             None => ServerCardTexts::of(node, self.snapshot, self.details(node)),
         }
     }
 
-    /// Returns what a server of the course is doing.
-    pub(crate) fn activity(&self, node: &NodeView, knows: &IntroducedVocabulary) -> String {
-        let electors = self.electors(node).and_then(|forms| forms.into_iter().next());
-        electors.unwrap_or_else(|| knows.activity(node, self.snapshot))
+    /// Describes what a server is doing, in the vocabulary of the course. If the server is one of
+    /// two leaders of a term, names its voters instead.
+    pub(crate) fn activity(&self, node: &NodeView, vocabulary: &IntroducedVocabulary) -> String {
+        if let Some(forms) = self.electors(node)
+            && let Some(longest_form) = forms.into_iter().next()
+        {
+            return longest_form;
+        }
+        vocabulary.activity(node, self.snapshot)
     }
 
-    /// If a term has two leaders, each names the votes that it has counted. Its own vote would mislead,
-    /// because a voter remembers only the last one. The longest form is first.
+    /// If a term has two leaders, names the other servers that elected this one, in several
+    /// lengths, e.g. `elected by S2`, `by S2` and `✓S2`.
+    ///
+    /// The servers' current votes would mislead, because a voter remembers only its last vote.
     pub(crate) fn electors(&self, node: &NodeView) -> Option<Vec<String>> {
-        let others: Vec<_> = self
-            .votes_of_rival(node)?
-            .iter()
-            .filter(|id| **id != node.id)
-            .collect();
-        let names = list_of(self.story.names(), others.iter().copied());
-        (!others.is_empty()).then(|| {
-            vec![
-                format!("elected by {names}"),
-                format!("by {names}"),
-                format!("✓{names}"),
-            ]
-        })
-    }
-
-    /// Returns the votes that a leader has counted, if its term has another leader.
-    pub(super) fn votes_of_rival(&self, node: &NodeView) -> Option<&'a BTreeSet<NodeId>> {
-        let is_rival =
-            |other: &NodeView| other.term == node.term && matches!(other.role, RoleView::Leader { .. });
-        if !is_rival(node) || self.snapshot.nodes.iter().filter(|other| is_rival(other)).count() < 2 {
+        let voters = self.voters_of_rival_leader(node)?;
+        let other_voters: Vec<&NodeId> = voters.iter().filter(|voter| **voter != node.id).collect();
+        if other_voters.is_empty() {
             return None;
         }
 
-        let passed = self.journey.passed(self.story.len());
-        let (_, line) = subject::wins_before(self.story, passed)
-            .find(|(winner, _)| (winner.id, winner.term) == (node.id, node.term))?;
-        match &self.story.meaning(line).event {
+        let names = list_of(self.story.names(), other_voters.iter().copied());
+        Some(vec![
+            format!("elected by {names}"),
+            format!("by {names}"),
+            format!("✓{names}"),
+        ])
+    }
+
+    /// Returns the servers whose votes elected `node`. Returns `None` unless it is one of several
+    /// leaders of the same term.
+    pub(super) fn voters_of_rival_leader(&self, node: &NodeView) -> Option<&'a BTreeSet<NodeId>> {
+        let leads_this_term =
+            |server: &NodeView| server.term == node.term && matches!(server.role, RoleView::Leader { .. });
+        if !leads_this_term(node) {
+            return None;
+        }
+        let leader_count = self
+            .snapshot
+            .nodes
+            .iter()
+            .filter(|server| leads_this_term(server))
+            .count();
+        if leader_count < 2 {
+            return None;
+        }
+
+        // The Story line that announces the win has the votes.
+        let (_, win_line) = subject::wins_before(self.story, self.past_line_count())
+            .find(|(winner, _)| winner.id == node.id && winner.term == node.term)?;
+        match &self.story.meaning(win_line).event {
             StoryEvent::Won { votes, .. } => Some(votes),
             _ => None,
         }
     }
 
-    /// Returns the latest requests, as the Story knows them now.
-    fn told_requests(&self) -> impl Iterator<Item = &'a TrackedRequest> + use<'a> {
-        self.story
-            .history()
-            .requests(self.journey.passed(self.story.len()))
+    /// Returns how many lines of the Story have happened by the shown moment.
+    pub(super) fn past_line_count(&self) -> usize {
+        self.journey.passed(self.story.len())
     }
 
-    /// Returns the write of the Story that a client has sent.
-    pub(crate) fn write_of(&self, bar: &ClientBar) -> Option<&'a TrackedRequest> {
-        let (at, _) = *bar.tries.last().filter(|_| bar.way.is_none())?;
-        self.told_requests()
-            .find(|own| own.at == at && request::is_same_write(own, bar))
+    /// Returns the latest client requests that the Story tracks, as of the shown moment.
+    fn tracked_requests(&self) -> impl Iterator<Item = &'a TrackedRequest> + use<'a> {
+        self.story.history().requests(self.past_line_count())
     }
 
-    /// Returns what has become of a write. In the course and before a question, only its answer may tell.
-    pub(crate) fn status_of(&self, bar: &ClientBar) -> Option<RequestStatus> {
+    /// Finds the Story's record of a client's write, by its last attempt. `None` for a read.
+    pub(crate) fn write_of(&self, request: &ClientBar) -> Option<&'a TrackedRequest> {
+        let is_read = request.way.is_some();
+        if is_read {
+            return None;
+        }
+
+        let (last_attempt_time, _) = *request.tries.last()?;
+        self.tracked_requests()
+            .find(|tracked| tracked.at == last_attempt_time && request::is_same_write(tracked, request))
+    }
+
+    /// Returns what has become of a client's write. Returns `None` in the course and before a
+    /// question, where only the server's answer may reveal that.
+    pub(crate) fn status_of(&self, request: &ClientBar) -> Option<RequestStatus> {
         if !self.shows_verdicts() {
             return None;
         }
-        self.write_of(bar).map(TrackedRequest::status)
+        self.write_of(request).map(TrackedRequest::status)
     }
 
-    /// Returns what has become of the write with this entry, as far as the picture may tell.
+    /// Returns what has become of the write whose entry is at `position`. While verdicts are
+    /// hidden, a write that is bound to be lost is reported as waiting.
     pub(crate) fn status_of_entry(&self, position: LogPosition) -> Option<RequestStatus> {
-        let has_entry = |request: &&TrackedRequest| {
-            request
-                .entry
-                .as_ref()
-                .is_some_and(|entry| entry.position == position)
-        };
-        match self.told_requests().find(has_entry)?.status() {
+        let write = self.tracked_requests().find(|request| {
+            let entry = request.entry.as_ref();
+            entry.is_some_and(|entry| entry.position == position)
+        })?;
+
+        match write.status() {
             RequestStatus::Doomed if !self.shows_verdicts() => Some(RequestStatus::Waits),
             status => Some(status),
         }
     }
 
-    /// States the situation in one sentence.
+    /// Describes the state of the whole cluster in one sentence, for the headline.
     pub(crate) fn situation(&self) -> StyledSentence {
-        let passed = self.journey.passed(self.story.len());
-        situation::situation(self.snapshot, self.story, passed, &|position| {
-            self.status_of_entry(position)
-        })
+        let entry_status = |position| self.status_of_entry(position);
+        situation::situation(self.snapshot, self.story, self.past_line_count(), &entry_status)
     }
 
-    /// Says why waiting will bring no leader, as a sentence without a full stop.
+    /// Explains why no leader will be elected by waiting, without a full stop. Returns e.g.
+    /// `No server is connected to a majority, so none can win`.
     pub(crate) fn why_no_winner(&self) -> Option<String> {
         let reason = self
             .outlook()
-            .leaderless(self.story.history(), self.journey.passed(self.story.len()))?;
+            .leaderless(self.story.history(), self.past_line_count())?;
         Some(situation::obstacle(reason, self.story.names()))
     }
 
-    /// Returns the server that gets a write while none leads, and refuses it as it would a real client. In a
-    /// task that would cost a move.
+    /// Returns the server that gets a write while there is no leader: the selected server if it is
+    /// up, or else the first one that is. It refuses the write, as it would for a real client.
     pub(crate) fn receiver_without_leader(&self) -> Option<NodeId> {
-        let is_free = self.view.servers == Servers::Simulated && self.view.assignment.is_none();
-        let selected = self
-            .view
-            .selected(self.snapshot)
-            .and_then(|id| self.snapshot.node(id));
-        let running = selected
-            .into_iter()
-            .chain(&self.snapshot.nodes)
-            .find(|node| node.is_up());
-        running
-            .filter(|_| is_free && self.view.course.is_none())
-            .map(|node| node.id)
+        // This only applies to free play. In a task, the refused write would cost a move.
+        let view = self.view;
+        let is_free_play =
+            view.servers == Servers::Simulated && view.assignment.is_none() && view.course.is_none();
+        if !is_free_play {
+            return None;
+        }
+
+        if let Some(selected) = view.selected(self.snapshot)
+            && self.snapshot.node(selected).is_some_and(NodeView::is_up)
+        {
+            return Some(selected);
+        }
+        let first_running = self.snapshot.nodes.iter().find(|node| node.is_up())?;
+        Some(first_running.id)
     }
 
-    /// Returns the step that the broken rule has allowed, if it has a name.
+    /// Describes the unsafe step that a disabled rule allowed, and that led to the violation.
+    /// Returns `None` if there is no violation, or no specific description of the step.
     pub(crate) fn unsafe_step(&self) -> Option<String> {
-        let row = subject::violation(self.story, self.journey.passed(self.story.len()))?;
+        let row = subject::violation(self.story, self.past_line_count())?;
         let RowContent::Violation(violation) = self.story.rows().all()[row].latest() else {
             return None;
         };
-        let unsafe_step = violation
-            .unsafe_step
-            .as_ref()
-            .filter(|own| !matches!(own, UnsafeStep::Other(_)));
-        unsafe_step.map(|own| own.words(self.story.names()))
+
+        match violation.unsafe_step.as_ref()? {
+            UnsafeStep::Other(_) => None,
+            step => Some(step.words(self.story.names())),
+        }
     }
 
-    /// Returns why the answer to a request is wrong, or `None` if it is not known to be.
-    pub(crate) fn mistake(&self, bar: &ClientBar) -> Option<&'a str> {
-        let BarEnd::Answered { at, .. } = bar.end else {
+    /// Returns why the answer to a request is wrong, e.g. `old` for a stale read. Returns `None` if
+    /// the request has no answer, or if the answer is not known to be wrong.
+    pub(crate) fn mistake(&self, request: &ClientBar) -> Option<&'a str> {
+        let BarEnd::Answered { at: answer_time, .. } = request.end else {
             return None;
         };
+
+        // The course lists the wrong answers by the labels of their requests.
         if let Some(panel) = &self.view.course {
-            let mark = panel.wrong.iter().find(|(sent, _)| *sent == request::sent(bar));
-            // An earlier request with the same words can have got the right answer.
-            let is_latest = self.view.requests.iter().rfind(|own| own.words == bar.words) == Some(bar);
-            return mark.filter(|_| is_latest).map(|(_, wrong)| wrong.as_str());
+            let (_, mistake) = panel
+                .wrong
+                .iter()
+                .find(|(label, _)| *label == request::sent(request))?;
+
+            // An earlier request with the same text may have got the right answer.
+            let latest_with_same_text = self
+                .view
+                .requests
+                .iter()
+                .rfind(|other| other.words == request.words);
+            if latest_with_same_text != Some(request) {
+                return None;
+            }
+            return Some(mistake.as_str());
+        }
+
+        // Otherwise, only a read that caused the current violation is known to be wrong.
+        let violation = self.view.violation.as_ref()?;
+        let is_read = request.way.is_some();
+        let is_stale_read_violation = violation.property == Property::ReadsSeeAcknowledged.title();
+        if is_read && is_stale_read_violation && violation.at == answer_time {
+            Some("old")
+        } else {
+            None
+        }
+    }
+
+    /// Returns the detail text of a violation, with the servers' custom names.
+    pub(crate) fn detail_of(&self, violation: &Banner) -> String {
+        let property = Property::ALL
+            .iter()
+            .find(|property| property.title() == violation.property);
+        match property {
+            Some(&property) => detail_with_names(property, &violation.detail, self.story.names()),
+            None => violation.detail.clone(),
+        }
+    }
+
+    /// Describes how the current violation harms clients, e.g. `A client has got a wrong answer`.
+    /// Returns `None` unless a rule is disabled.
+    pub(crate) fn harm(&self) -> Option<&'static str> {
+        let keeps_all_rules = self.snapshot.settings.rules.broken().next().is_none();
+        if keeps_all_rules {
+            return None;
         }
 
         let violation = self.view.violation.as_ref()?;
-        let is_about_reads = violation.property == Property::ReadsSeeAcknowledged.title();
-        (is_about_reads && violation.at == at && bar.way.is_some()).then_some("old")
-    }
-
-    /// Returns the detail of a violation, with the names of the servers.
-    pub(crate) fn detail_of(&self, banner: &Banner) -> String {
-        match Property::ALL
-            .iter()
-            .find(|property| property.title() == banner.property)
-        {
-            Some(&property) => detail_with_names(property, &banner.detail, self.story.names()),
-            None => banner.detail.clone(),
-        }
-    }
-
-    /// Returns the harm that has stopped time, if a rule is off.
-    pub(crate) fn harm(&self) -> Option<&'static str> {
-        self.snapshot.settings.rules.broken().next()?;
-        harm::words(&self.view.violation.as_ref()?.property)
+        harm::words(&violation.property)
     }
 
     /// Returns the visible messages: the selected one first, and heartbeats last.
     pub(crate) fn messages(&self) -> Vec<&'a MessageView> {
-        let knows = self.view.vocabulary();
-        let is_shown = |message: &&MessageView| knows.is_none_or(|knows| knows.shows(message, self.snapshot));
-        let mut messages: Vec<_> = self.snapshot.messages.iter().filter(is_shown).collect();
         let hidden = self.hidden_messages();
+        let mut messages: Vec<&MessageView> = self.snapshot.messages.iter().collect();
+        if let Some(vocabulary) = self.view.vocabulary() {
+            messages.retain(|message| vocabulary.shows(message, self.snapshot));
+        }
         messages.retain(|message| !hidden.contains(&message.id));
 
-        let chosen = self.chosen();
-        messages
-            .sort_by_cached_key(|message| (Some(message.id) != chosen, is_routine(message, self.snapshot)));
+        // `false` sorts before `true`.
+        let selected = self.selected_message();
+        messages.sort_by_cached_key(|message| {
+            let is_unselected = Some(message.id) != selected;
+            (is_unselected, is_routine(message, self.snapshot))
+        });
         messages
     }
 
-    /// Returns the time from which a message is drawn on its way. In a level, a message that was stuck
-    /// travels its whole way, instead of jumping to the end.
+    /// Returns the time at which a message starts to move along its link in the picture.
     pub(crate) fn departure(&self, message: &MessageView) -> VirtualTime {
         if !self.is_level() {
             return message.sent;
         }
 
+        // In a level, a message that was held travels its whole way, instead of jumping to the end.
         let link = self.snapshot.link(message.envelope.from, message.envelope.to);
-        let stuck = message.due.since(message.sent).saturating_sub(link.latency.max());
-        message.sent.after(stuck)
+        let total_delay = message.due.since(message.sent);
+        let time_held = total_delay.saturating_sub(link.latency.max());
+        message.sent.after(time_held)
     }
 
+    /// True if the learner is playing a level of the course.
     pub(crate) fn is_level(&self) -> bool {
         self.view
             .course
@@ -420,92 +534,126 @@ impl<'a> PaneInput<'a> {
             .is_some_and(|panel| panel.level.is_some())
     }
 
-    fn chosen(&self) -> Option<MessageId> {
+    /// Returns the message that is selected in the message list, if that list is open.
+    fn selected_message(&self) -> Option<MessageId> {
         match &self.view.overlay {
             Some(Overlay::Messages(list)) => list.message(self.snapshot).map(|message| message.id),
             Some(_) | None => None,
         }
     }
 
-    /// True if the message is selected in the list of messages.
+    /// True if the message is selected in the message list.
     pub(crate) fn is_chosen(&self, message: &MessageView) -> bool {
-        self.chosen() == Some(message.id)
+        self.selected_message() == Some(message.id)
     }
 
-    /// Returns how many of these servers ask for votes. The texts of the course speak of single messages, so
-    /// it draws all of them.
+    /// Rates how many of these servers ask for votes at once, which decides how many of their
+    /// messages get a label.
     pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> ElectionContention {
-        match self.view.course {
-            Some(_) => ElectionContention::None,
-            None => ElectionContention::of(servers, self.snapshot),
+        // The texts of the course refer to single messages, so it draws all of them.
+        if self.view.course.is_some() {
+            return ElectionContention::None;
         }
+        ElectionContention::of(servers, self.snapshot)
     }
 
-    /// Returns the messages among these servers that get no label, because of an election. The moves of a
-    /// level name held messages, so the course keeps their labels.
+    /// Returns the messages among these servers that are drawn without a label, to keep an election
+    /// readable.
     pub(crate) fn yielding(&self, servers: &BTreeSet<NodeId>) -> BTreeSet<MessageId> {
-        let all = &self.snapshot.messages;
-        if !all.iter().any(election::is_about_votes) {
+        let has_election = self.snapshot.messages.iter().any(election::is_about_votes);
+        if !has_election {
             return BTreeSet::new();
         }
 
-        let competes = |message: &&MessageView| {
-            let is_here = servers.contains(&message.envelope.from) && servers.contains(&message.envelope.to);
-            let is_stuck = self.view.course.is_some() && message.whereabouts != Whereabouts::OnTheWire;
-            is_here && !is_stuck && (!self.is_dot(message) || self.is_chosen(message))
-        };
+        // Collect the messages that compete for room for their labels.
         let hidden = self.hidden_messages();
-        let mut messages: Vec<&MessageView> = all.iter().filter(competes).collect();
-        messages.retain(|message| !hidden.contains(&message.id));
-        election::yielding(&messages, self.chosen(), self.contest(servers))
+        let mut competitors = Vec::new();
+        for message in &self.snapshot.messages {
+            let is_in_group =
+                servers.contains(&message.envelope.from) && servers.contains(&message.envelope.to);
+            // The moves of a level refer to held messages, so the course always labels those.
+            let always_has_label =
+                self.view.course.is_some() && message.whereabouts != Whereabouts::OnTheWire;
+            if !is_in_group || always_has_label || hidden.contains(&message.id) {
+                continue;
+            }
+
+            let wants_label = !self.is_dot(message) || self.is_chosen(message);
+            if wants_label {
+                competitors.push(message);
+            }
+        }
+
+        election::yielding(&competitors, self.selected_message(), self.contest(servers))
     }
 
-    /// True if a message is drawn as a dot, without words.
+    /// True if a message is drawn as a dot, without a label.
     pub(crate) fn is_dot(&self, message: &MessageView) -> bool {
-        is_routine(message, self.snapshot) && !self.announces_commit(message)
+        is_routine(message, self.snapshot) && !self.is_highlighted_commit_heartbeat(message)
     }
 
-    /// True for a heartbeat from which a follower learns of a commit, in the part that teaches this.
-    fn announces_commit(&self, message: &MessageView) -> bool {
+    /// True for a heartbeat that will advance its receiver's commit index, but only in the part of
+    /// the course that teaches this.
+    fn is_highlighted_commit_heartbeat(&self, message: &MessageView) -> bool {
         let Message::AppendEntries(request) = &message.envelope.message else {
             return false;
         };
 
-        let is_taught = |knows: &IntroducedVocabulary| knows.has("committed") && !knows.has("partition");
-        let learns = |to: &NodeView| to.is_up() && to.commit < request.commit.min(request.previous.index);
-        self.view.vocabulary().is_some_and(is_taught)
-            && is_routine(message, self.snapshot)
-            && self.snapshot.node(message.envelope.to).is_some_and(learns)
+        let is_teaching_commits = self
+            .view
+            .vocabulary()
+            .is_some_and(|vocabulary| vocabulary.has("committed") && !vocabulary.has("partition"));
+        if !is_teaching_commits || !is_routine(message, self.snapshot) {
+            return false;
+        }
+
+        // A follower only commits as far as the heartbeat shows that its log matches the leader's.
+        let new_commit = request.commit.min(request.previous.index);
+        let receiver = self.snapshot.node(message.envelope.to);
+        receiver.is_some_and(|receiver| receiver.is_up() && receiver.commit < new_commit)
     }
 
-    /// Returns what a message carries, in a word.
+    /// Returns the short label that says what a message carries, e.g. `x=2`, `vote?` or `1 entry`.
     pub(crate) fn carried(&self, message: &MessageView) -> String {
-        let envelope = &message.envelope;
-        match (self.view.vocabulary(), message.whereabouts) {
-            (Some(knows), Whereabouts::Held { .. }) => {
-                format!("{} stuck", knows.carried(envelope, self.snapshot))
-            }
-            _ if self.announces_commit(message) => "committed".to_owned(),
-            (Some(knows), _) => match &envelope.message {
-                // The chapter that teaches the check names the term that the follower compares.
-                Message::AppendEntries(request) if knows.has("nextIndex") && !knows.has("up-to-date") => {
-                    format!("after t{}", request.previous.term)
-                }
-                _ => knows.carried(envelope, self.snapshot),
-            },
-            (None, _) => match &envelope.message {
-                Message::AppendEntries(request) if self.is_board() && is_one_bare_entry(&request.entries) => {
-                    "1 entry".to_owned()
-                }
-                other => message::carried(other, |index, entry| match self.snapshot.node(envelope.from) {
-                    Some(sender) => content::in_log(&sender.log, index, entry, self.story),
-                    None => content::entry(entry, self.story.machine_vtable(), self.story.names()),
-                }),
-            },
+        if let Some(vocabulary) = self.view.vocabulary() {
+            return self.course_message_label(message, vocabulary);
         }
+
+        let envelope = &message.envelope;
+        if let Message::AppendEntries(request) = &envelope.message
+            && self.is_board()
+            && is_single_noop(&request.entries)
+        {
+            return "1 entry".to_owned();
+        }
+
+        message::carried(&envelope.message, |index, entry| {
+            match self.snapshot.node(envelope.from) {
+                Some(sender) => content::in_log(&sender.log, index, entry, self.story),
+                None => content::entry(entry, self.story.machine_vtable(), self.story.names()),
+            }
+        })
+    }
+
+    /// Returns the label of a message in the course, e.g. `committed` or `after t2`.
+    fn course_message_label(&self, message: &MessageView, vocabulary: &IntroducedVocabulary) -> String {
+        let envelope = &message.envelope;
+        if matches!(message.whereabouts, Whereabouts::Held { .. }) {
+            return format!("{} stuck", vocabulary.carried(envelope, self.snapshot));
+        }
+        if self.is_highlighted_commit_heartbeat(message) {
+            return "committed".to_owned();
+        }
+
+        // The chapter on the consistency check shows the term that the follower compares.
+        let is_teaching_consistency_check = vocabulary.has("nextIndex") && !vocabulary.has("up-to-date");
+        if is_teaching_consistency_check && let Message::AppendEntries(request) = &envelope.message {
+            return format!("after t{}", request.previous.term);
+        }
+        vocabulary.carried(envelope, self.snapshot)
     }
 }
 
-fn is_one_bare_entry(entries: &Entries) -> bool {
+fn is_single_noop(entries: &Entries) -> bool {
     entries.len() == 1 && entries.iter().all(|(_, entry)| entry.payload == Payload::Noop)
 }

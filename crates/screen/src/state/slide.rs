@@ -3,17 +3,18 @@
 use raft_consensus::Log;
 use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::__private::slides::{
-    ChoiceVerdict, ClusterVisibility, LecturePart, LectureSlide, PartHeading, QuestionChoice, TextBlock,
-    TextSpan, TextStyle, blocks_of_note,
+    ChoiceVerdict, ClusterVisibility, LecturePart, PartHeading, QuestionChoice, TextBlock, TextSpan,
+    TextStyle, blocks_of_note,
 };
 use raft_simulator::playground::Command;
 
 use super::view::{PaneInput, View};
 
-/// The most blocks of a text that can be a caption.
-const CAPTION_BLOCKS: usize = 4;
-/// The most letters of a title. A longer heading begins the text, where it can go on over several screens.
-const TITLE_LETTERS: usize = 120;
+/// A text with more blocks than this can't be a caption or a cover.
+const CAPTION_BLOCK_LIMIT: usize = 4;
+/// The maximum length of a title, in characters. A longer heading becomes the first block of the
+/// text, where it can continue over several screens.
+const TITLE_CHAR_LIMIT: usize = 120;
 
 /// A position in a lecture.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -52,57 +53,60 @@ pub(crate) struct ShownSlide {
     pub(crate) title: Option<String>,
     /// The title of the whole lecture.
     pub(crate) lecture: String,
-    /// Its position, from 1, and the number of all slides.
+    /// The slide's number, from 1, and the total number of slides.
     pub(crate) number: (usize, usize),
-    /// Its number as the audience sees it, which is the one for `--from` and links: `3.2`, or `3` in a deck.
+    /// The number that the audience sees, and that `--from` and links use: `3.2`, or `3` in a deck.
     pub(crate) label: String,
-    /// The same for the last slide.
+    /// The label of the last slide.
     pub(crate) last_label: String,
     pub(crate) blocks: Vec<TextBlock>,
-    /// The texts that take the same place before or after it, so that the cluster stays still.
+    /// The captions of earlier and later slides. The layout leaves room for them, so that the
+    /// cluster does not move between slides.
     pub(crate) neighbours: Vec<Vec<TextBlock>>,
-    /// The text of its last step, if it has later ones.
+    /// The complete text, if later steps reveal more of it.
     pub(crate) whole: Option<Vec<TextBlock>>,
     pub(crate) visibility: ClusterVisibility,
-    /// True if it has only a title or a statement, or opens the lecture. Its text is centred then.
+    /// True if the text is centred: it is only a title or a statement, or it opens the lecture.
     pub(crate) is_cover: bool,
-    /// True if its text is that of a scene's note, in which a page makes buttons of keys.
+    /// True if the text is a scene's note. The web page turns the keys in a note into buttons.
     pub(crate) is_note: bool,
-    /// True if the counts of copies wait until the user touches the cluster.
+    /// True if the replica counts are hidden until the user acts on the cluster.
     pub(crate) hides_counts: bool,
     /// True if a client writes while its part is played.
     pub(crate) has_writes: bool,
-    /// The number of choices among which the user can choose now.
+    /// The number of choices of the open question, or 0 if there is none.
     pub(crate) choices: usize,
-    /// True if the user has touched the cluster, or wants to see the instruments of the playground.
+    /// True if the user has acted on the cluster, or wants to see the playground's controls.
     pub(crate) is_touched: bool,
-    /// True in a picture for other slides, which names no keys.
+    /// True if the slide is exported as a picture, which shows no key hints.
     pub(crate) is_picture: bool,
     /// The part of a long text that is on the screen, from 0. It can be beyond the last one.
     pub(crate) screenful: usize,
 }
 
 impl ShownSlide {
-    /// True while an audience sees it without any instruments.
+    /// True while the slide is presented without any of the playground's controls.
     pub(crate) const fn is_bare(&self, view: &View) -> bool {
         view.presents && !self.is_touched && view.overlay.is_none()
     }
 
-    /// True while the user sees nothing of the cluster, which belongs to an earlier slide.
+    /// True while the cluster is hidden, because it belongs to an earlier slide.
     pub(crate) fn is_only_text(&self) -> bool {
         self.visibility == ClusterVisibility::Hidden && !self.is_touched
     }
 
-    /// True while the Story could answer a question about this cluster. A user who acts gets it back.
+    /// True while the Story is hidden, because it could answer a question about this cluster. It
+    /// reappears when the user acts on the cluster.
     pub(crate) fn hides_story(&self, input: &PaneInput<'_>) -> bool {
         !self.is_touched && !input.shows_verdicts()
     }
 
-    /// True if the logs are its subject, and not the servers. That is so unless they have only no-ops.
+    /// True if the slide is about the logs rather than the servers. That is the case unless the
+    /// logs only contain no-ops.
     pub(crate) fn is_about_logs(&self, input: &PaneInput<'_>) -> bool {
         let has_content = |log: &Log| {
-            log.base().index > LogIndex::GENESIS
-                || log.iter().any(|(_, entry)| entry.payload != Payload::Noop)
+            let is_compacted = log.base().index > LogIndex::GENESIS;
+            is_compacted || log.iter().any(|(_, entry)| entry.payload != Payload::Noop)
         };
         self.has_writes
             || input.is_about_logs()
@@ -111,213 +115,305 @@ impl ShownSlide {
 }
 
 impl LectureSlides<'_> {
-    /// Returns the content at a position.
-    pub(crate) fn shown(&self, at: SlidePosition, chosen: Option<ChosenAnswer>) -> ShownSlide {
-        let part = &self.parts[at.scene];
-        let slide = &part.slides[at.note];
-        let chosen = chosen.filter(|chosen| chosen.at.scene == at.scene);
-        let blocks = blocks_at(part, at, chosen);
+    /// Builds the content of the slide at `position`. The student's answer is only shown in the
+    /// part in which it was given.
+    pub(crate) fn shown(&self, position: SlidePosition, answer: Option<ChosenAnswer>) -> ShownSlide {
+        let part = &self.parts[position.scene];
+        let slide = &part.slides[position.note];
+        let answer = answer.filter(|answer| answer.at.scene == position.scene);
+        let blocks = build_slide_blocks(part, position, answer);
 
-        let is_first_level = part.heading.as_ref().is_some_and(|heading| heading.level == 1);
-        let visibility = if at.is_played && slide.plays() {
+        let title = match &part.heading {
+            Some(heading) if fits_as_title(heading) => Some(heading.text.clone()),
+            Some(_) | None => None,
+        };
+        let visibility = if position.is_played && slide.plays() {
             ClusterVisibility::Shown
         } else {
             slide.visibility
         };
-        let may_be_cover = part.heading.is_none() || (at.scene == 0 && is_first_level);
-        let is_cover = blocks.is_empty() || (may_be_cover && is_brief(&blocks));
 
-        let last = part.slides.len() - 1;
-        let continues = |later: &&LectureSlide| match (&later.blocks, &slide.blocks) {
-            (Some(later), Some(own)) => later.start == own.start && later.end > own.end,
-            _ => false,
-        };
-        let whole = part.slides[last..].iter().find(continues);
+        // A cover has no cluster. It is a lone title, or a brief text that has no heading or opens
+        // the lecture.
+        let has_top_level_heading = part.heading.as_ref().is_some_and(|heading| heading.level == 1);
+        let opens_lecture = position.scene == 0 && has_top_level_heading;
+        let is_brief_statement = (part.heading.is_none() || opens_lecture) && is_brief(&blocks);
+        let is_cover = visibility == ClusterVisibility::Hidden && (blocks.is_empty() || is_brief_statement);
 
         ShownSlide {
-            at,
-            title: part
-                .heading
-                .as_ref()
-                .filter(|heading| is_title(heading))
-                .map(|heading| heading.text.clone()),
+            at: position,
+            title,
             lecture: self.title.to_owned(),
-            number: self.number(at),
+            number: self.slide_number_and_total(position),
             blocks,
-            whole: whole.map(|_| blocks_at(part, SlidePosition { note: last, ..at }, None)),
+            whole: build_fully_revealed_blocks(part, position),
             visibility,
-            is_cover: is_cover && visibility == ClusterVisibility::Hidden,
+            is_cover,
             is_note: slide.blocks.is_none(),
             hides_counts: slide.is_authored,
-            has_writes: has_writes(part),
+            has_writes: has_client_writes(part),
             ..ShownSlide::default()
         }
     }
 
-    /// Returns the texts of a part that can be captions.
+    /// Returns all texts of a part that can be shown as captions above the cluster.
     pub(crate) fn captions(&self, scene: usize) -> Vec<Vec<TextBlock>> {
         let part = &self.parts[scene];
-        let mut captions = Vec::new();
+        let mut texts = Vec::new();
         for (note, slide) in part.slides.iter().enumerate() {
-            if slide
+            let is_too_long = slide
                 .blocks
                 .as_ref()
-                .is_some_and(|blocks| blocks.len() > CAPTION_BLOCKS)
-            {
+                .is_some_and(|blocks| blocks.len() > CAPTION_BLOCK_LIMIT);
+            if is_too_long {
                 continue;
             }
 
-            let mut at = SlidePosition {
+            let position = |is_played| SlidePosition {
                 scene,
                 note,
-                is_played: false,
+                is_played,
             };
-            captions.push(blocks_at(part, at, None));
-            at.is_played = true;
-            captions.extend(slide.note.then.is_some().then(|| blocks_at(part, at, None)));
+            texts.push(build_slide_blocks(part, position(false), None));
+
+            // A note can have a second text, which appears after it is played.
+            if slide.note.then.is_some() {
+                texts.push(build_slide_blocks(part, position(true), None));
+            }
         }
-        captions.retain(|blocks| is_caption(blocks));
-        captions
+
+        texts.retain(|blocks| is_caption(blocks));
+        texts
     }
 
-    /// Returns the choices at a position, if a student can be right or wrong there.
-    pub(crate) fn open_choices(&self, at: SlidePosition) -> Option<&[QuestionChoice]> {
-        let part = &self.parts[at.scene];
-        let (_, choices) = question_of(part, at.note).filter(|_| !at.is_played)?;
-        choices.iter().any(|choice| choice.is_right).then_some(choices)
+    /// Returns the choices of the question that a student can answer at `position`. Returns `None`
+    /// if the slide was played already, or if the author has marked no choice as right.
+    pub(crate) fn open_choices(&self, position: SlidePosition) -> Option<&[QuestionChoice]> {
+        let part = &self.parts[position.scene];
+        let (_, choices) = find_new_question(part, position.note)?;
+
+        let has_right_choice = choices.iter().any(|choice| choice.is_right);
+        if position.is_played || !has_right_choice {
+            return None;
+        }
+        Some(choices)
     }
 
-    fn number(&self, at: SlidePosition) -> (usize, usize) {
+    /// Returns the number of the slide at `position`, from 1, and the total number of slides.
+    fn slide_number_and_total(&self, position: SlidePosition) -> (usize, usize) {
+        // In a deck, each part counts as one slide.
         if self.is_deck {
-            return (at.scene + 1, self.parts.len());
+            return (position.scene + 1, self.parts.len());
         }
-        let count = |parts: &[LecturePart]| parts.iter().map(|part| part.slides.len()).sum::<usize>();
-        (count(&self.parts[..at.scene]) + at.note + 1, count(self.parts))
+
+        let count_slides = |parts: &[LecturePart]| parts.iter().map(|part| part.slides.len()).sum::<usize>();
+        let slides_in_earlier_parts = count_slides(&self.parts[..position.scene]);
+        (
+            slides_in_earlier_parts + position.note + 1,
+            count_slides(self.parts),
+        )
     }
 }
 
-/// True if a text can be above the cluster, provided that it needs few lines.
+/// True if a text can be shown above the cluster: it has only a few blocks of prose, and no
+/// pictures. The caller must check that it needs few lines.
 pub(crate) fn is_caption(blocks: &[TextBlock]) -> bool {
-    let has_picture = |block: &TextBlock| matches!(block, TextBlock::Paragraph(text) if text.iter().any(TextSpan::is_picture));
-    blocks.len() <= CAPTION_BLOCKS && blocks.iter().all(|block| block.is_prose() && !has_picture(block))
+    let has_picture = |block: &TextBlock| match block {
+        TextBlock::Paragraph(spans) => spans.iter().any(TextSpan::is_picture),
+        _ => false,
+    };
+    blocks.len() <= CAPTION_BLOCK_LIMIT && blocks.iter().all(|block| block.is_prose() && !has_picture(block))
 }
 
-fn has_writes(part: &LecturePart) -> bool {
-    let runs = part.slides.iter().filter_map(|slide| slide.run.as_ref());
-    runs.flat_map(|run| &run.commands)
+/// True if a client proposes a value in any run of this part.
+fn has_client_writes(part: &LecturePart) -> bool {
+    part.slides
+        .iter()
+        .filter_map(|slide| slide.run.as_ref())
+        .flat_map(|run| &run.commands)
         .any(|timed| matches!(timed.command, Command::Propose { .. }))
 }
 
-fn is_title(heading: &PartHeading) -> bool {
-    heading.text.chars().nth(TITLE_LETTERS).is_none()
+/// True if the heading has at most [`TITLE_CHAR_LIMIT`] characters.
+fn fits_as_title(heading: &PartHeading) -> bool {
+    heading.text.chars().nth(TITLE_CHAR_LIMIT).is_none()
 }
 
-/// True for a few short paragraphs and headings.
+/// True if a text has only a few short paragraphs and headings.
 fn is_brief(blocks: &[TextBlock]) -> bool {
-    const BYTES: usize = 160;
+    const SHORT_BLOCK_BYTES: usize = 160;
 
-    let bytes = |span: &TextSpan| match span {
-        TextSpan::Words(words, _) => words.len(),
+    let span_bytes = |span: &TextSpan| match span {
+        TextSpan::Words(text, _) => text.len(),
         TextSpan::Break | TextSpan::Picture(_) => 0,
     };
     let is_short = |block: &TextBlock| match block {
-        TextBlock::Heading(text) | TextBlock::Paragraph(text) => {
-            text.iter().map(bytes).sum::<usize>() <= BYTES
+        TextBlock::Heading(spans) | TextBlock::Paragraph(spans) => {
+            spans.iter().map(span_bytes).sum::<usize>() <= SHORT_BLOCK_BYTES
         }
         _ => false,
     };
-    blocks.len() <= CAPTION_BLOCKS && blocks.iter().all(is_short)
+    blocks.len() <= CAPTION_BLOCK_LIMIT && blocks.iter().all(is_short)
 }
 
-/// Returns the number of a part's blocks that earlier slides have shown.
-fn seen_before(part: &LecturePart, note: usize) -> usize {
-    let earlier = part.slides[..note].iter().rev();
-    earlier
-        .filter_map(|slide| slide.blocks.as_ref())
-        .map(|blocks| blocks.end)
-        .next()
-        .unwrap_or(0)
-}
-
-/// Returns the last choices that are new on a slide, with their index among the part's blocks.
-fn question_of(part: &LecturePart, note: usize) -> Option<(usize, &[QuestionChoice])> {
-    let end = part.slides[note].blocks.as_ref()?.end;
-    (seen_before(part, note)..end)
+/// Returns the index of the first block of a part that no slide before `slide_index` has shown.
+fn first_new_block(part: &LecturePart, slide_index: usize) -> usize {
+    let earlier_slides = &part.slides[..slide_index];
+    let previous_blocks = earlier_slides
+        .iter()
         .rev()
-        .find_map(|place| match &part.blocks[place] {
-            TextBlock::Choices(choices) => Some((place, &choices[..])),
-            _ => None,
-        })
+        .find_map(|slide| slide.blocks.as_ref());
+    previous_blocks.map_or(0, |blocks| blocks.end)
 }
 
-fn blocks_at(part: &LecturePart, at: SlidePosition, chosen: Option<ChosenAnswer>) -> Vec<TextBlock> {
-    let slide = &part.slides[at.note];
-    let Some(range) = slide.blocks.clone() else {
-        let answer = slide.note.then.as_ref().filter(|_| at.is_played);
-        return blocks_of_note(answer.unwrap_or(&slide.note.show));
+/// Finds the last question that is new on a slide. Returns its index among the part's blocks, and
+/// its choices.
+fn find_new_question(part: &LecturePart, slide_index: usize) -> Option<(usize, &[QuestionChoice])> {
+    let end = part.slides[slide_index].blocks.as_ref()?.end;
+    for block_index in (first_new_block(part, slide_index)..end).rev() {
+        if let TextBlock::Choices(choices) = &part.blocks[block_index] {
+            return Some((block_index, choices));
+        }
+    }
+    None
+}
+
+/// A question, together with the choice that the student has made.
+#[derive(Clone, Copy)]
+struct AnsweredQuestion<'a> {
+    /// The slide that asks the question, by index in its part.
+    slide_index: usize,
+    /// The question's index among the part's blocks.
+    block_index: usize,
+    choices: &'a [QuestionChoice],
+    chosen_index: usize,
+}
+
+/// Looks up the question that `answer` belongs to.
+fn find_answered_question(part: &LecturePart, answer: ChosenAnswer) -> Option<AnsweredQuestion<'_>> {
+    let slide_index = answer.at.note;
+    let (block_index, choices) = find_new_question(part, slide_index)?;
+    Some(AnsweredQuestion {
+        slide_index,
+        block_index,
+        choices,
+        chosen_index: answer.choice,
+    })
+}
+
+/// Builds the text of the slide at `position`, including the verdicts on closed questions.
+fn build_slide_blocks(
+    part: &LecturePart,
+    position: SlidePosition,
+    answer: Option<ChosenAnswer>,
+) -> Vec<TextBlock> {
+    let slide = &part.slides[position.note];
+
+    // A scene's note has no blocks. It has a text, and can have a second one for after its run.
+    let Some(block_range) = slide.blocks.clone() else {
+        return match &slide.note.then {
+            Some(text_after_run) if position.is_played => blocks_of_note(text_after_run),
+            Some(_) | None => blocks_of_note(&slide.note.show),
+        };
     };
 
-    let asked = chosen.and_then(|chosen| question_of(part, chosen.at.note).map(|own| (own, chosen)));
-    let answered = if at.is_played {
-        range.end
+    let answered_question = answer.and_then(|answer| find_answered_question(part, answer));
+    let mut blocks = part.blocks[block_range.clone()].to_vec();
+
+    // The questions of earlier slides are closed, and so are this slide's once it is played.
+    let end_of_closed_blocks = if position.is_played {
+        block_range.end
     } else {
-        seen_before(part, at.note)
+        first_new_block(part, position.note)
     };
-    let mut blocks = part.blocks[range.clone()].to_vec();
-    for (place, block) in (range.start..answered).zip(&mut blocks) {
+    for (block_index, block) in (block_range.start..end_of_closed_blocks).zip(&mut blocks) {
         if let TextBlock::Choices(choices) = block {
-            let own = asked.filter(|((question, _), _)| *question == place);
-            mark(choices, own.map(|(_, chosen)| chosen.choice));
+            let chosen_index = answered_question
+                .filter(|question| question.block_index == block_index)
+                .map(|question| question.chosen_index);
+            mark_choice_verdicts(choices, chosen_index);
         }
     }
 
+    // The slide after a question begins with its solution.
     if let Some(solution) = &slide.solution {
-        let own = asked.filter(|(_, chosen)| chosen.at.note + 1 == at.note);
-        let own = own.map(|((_, choices), chosen)| (chosen.choice, choices[chosen.choice].is_right));
-        begin_with(&mut blocks, verdict_on(own, solution));
+        let previous_question =
+            answered_question.filter(|question| question.slide_index + 1 == position.note);
+        prepend_spans(&mut blocks, format_solution(solution, previous_question));
     }
-    if let Some(heading) = part
-        .heading
-        .as_ref()
-        .filter(|heading| range.start == 0 && !is_title(heading))
+
+    // A heading that is too long for a title begins the part's text.
+    if let Some(heading) = &part.heading
+        && block_range.start == 0
+        && !fits_as_title(heading)
     {
         blocks.insert(0, TextBlock::Heading(vec![TextSpan::plain(&heading.text)]));
     }
     blocks
 }
 
-fn mark(choices: &mut [QuestionChoice], chosen: Option<usize>) {
-    for (place, choice) in choices.iter_mut().enumerate() {
+/// Builds the text of the part's last slide, if that extends the text of the slide at `position`.
+fn build_fully_revealed_blocks(part: &LecturePart, position: SlidePosition) -> Option<Vec<TextBlock>> {
+    let last_slide_index = part.slides.len() - 1;
+    let current_range = part.slides[position.note].blocks.as_ref()?;
+    let last_range = part.slides[last_slide_index].blocks.as_ref()?;
+
+    let extends_current_text = last_range.start == current_range.start && last_range.end > current_range.end;
+    if !extends_current_text {
+        return None;
+    }
+
+    let last_position = SlidePosition {
+        note: last_slide_index,
+        ..position
+    };
+    Some(build_slide_blocks(part, last_position, None))
+}
+
+/// Marks all right choices, and the student's choice if it is wrong.
+fn mark_choice_verdicts(choices: &mut [QuestionChoice], chosen_index: Option<usize>) {
+    for (index, choice) in choices.iter_mut().enumerate() {
         choice.verdict = if choice.is_right {
             Some(ChoiceVerdict::Right)
+        } else if chosen_index == Some(index) {
+            Some(ChoiceVerdict::Wrong)
         } else {
-            (chosen == Some(place)).then_some(ChoiceVerdict::Wrong)
+            None
         };
     }
 }
 
-/// Returns the solution of a question, after a word on the student's choice.
-fn verdict_on(chosen: Option<(usize, bool)>, solution: &str) -> Vec<TextSpan> {
-    let span = |words: String, verdict| {
+/// Formats the solution of a question. If the student has answered it, a verdict comes first, e.g.
+/// `✗ Not B.` or `✓ Right:`.
+fn format_solution(solution: &str, question: Option<AnsweredQuestion<'_>>) -> Vec<TextSpan> {
+    let styled_span = |text: String, verdict| {
         let style = TextStyle {
             verdict: Some(verdict),
             ..TextStyle::default()
         };
-        TextSpan::Words(words, style)
+        TextSpan::Words(text, style)
     };
 
-    let own = chosen.map(|(place, is_right)| match ('A'..='Z').nth(place) {
-        Some(letter) if !is_right => span(format!("✗ Not {letter}. "), ChoiceVerdict::Wrong),
-        Some(_) | None => span("✓ Right: ".to_owned(), ChoiceVerdict::Right),
-    });
-    own.into_iter()
-        .chain([span(format!("{solution} "), ChoiceVerdict::Right)])
-        .collect()
+    let mut spans = Vec::new();
+    if let Some(question) = question {
+        let is_right = question.choices[question.chosen_index].is_right;
+        let chosen_letter = ('A'..='Z').nth(question.chosen_index);
+        spans.push(match chosen_letter {
+            Some(letter) if !is_right => styled_span(format!("✗ Not {letter}. "), ChoiceVerdict::Wrong),
+            Some(_) | None => styled_span("✓ Right: ".to_owned(), ChoiceVerdict::Right),
+        });
+    }
+    spans.push(styled_span(format!("{solution} "), ChoiceVerdict::Right));
+    spans
 }
 
-fn begin_with(blocks: &mut Vec<TextBlock>, spans: Vec<TextSpan>) {
+/// Inserts `spans` at the start of a text: into its first block if that is a paragraph, or else as
+/// a new paragraph.
+fn prepend_spans(blocks: &mut Vec<TextBlock>, spans: Vec<TextSpan>) {
     match blocks.first_mut() {
-        Some(TextBlock::Paragraph(text)) => drop(text.splice(..0, spans)),
+        Some(TextBlock::Paragraph(paragraph)) => {
+            paragraph.splice(..0, spans);
+        }
         _ => blocks.insert(0, TextBlock::Paragraph(spans)),
     }
 }

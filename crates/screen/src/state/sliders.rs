@@ -9,7 +9,7 @@ use crate::cluster::story::Step;
 /// A setting that a slider changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Slider {
-    /// How long messages travel, at least. They take up to half as long again.
+    /// The minimum latency of a message. The maximum is 50 % higher.
     #[default]
     Latency,
     /// Share of lost messages, in percent.
@@ -54,135 +54,153 @@ impl Slider {
         }
     }
 
-    /// Returns the setting, in milliseconds or percent.
+    /// Reads the slider's current value from `settings`, in milliseconds or percent.
     pub fn value(self, settings: &Settings) -> u64 {
         let timeout = settings.election_timeout;
         match self {
-            Self::Latency => millis(settings.link.latency.min()),
+            Self::Latency => to_millis(settings.link.latency.min()),
             Self::Loss => u64::from(settings.link.loss_ppm / PPM_PER_PERCENT),
-            Self::Timeout => millis(timeout.min()),
-            Self::Spread => millis(timeout.max().saturating_sub(timeout.min())),
-            Self::Heartbeat => millis(settings.heartbeat),
+            Self::Timeout => to_millis(timeout.min()),
+            Self::Spread => to_millis(timeout.max().saturating_sub(timeout.min())),
+            Self::Heartbeat => to_millis(settings.heartbeat),
         }
     }
 
-    /// Returns the setting with its unit: `10–15 ms`.
+    /// Formats the current value with its unit, e.g. `10–15 ms` or `5 %`.
     pub fn text(self, settings: &Settings) -> String {
-        let span = |span: Span| format!("{}–{} ms", millis(span.min()), millis(span.max()));
+        let format_range = |range: Span| format!("{}–{} ms", to_millis(range.min()), to_millis(range.max()));
         match self {
-            Self::Latency => span(settings.link.latency),
+            Self::Latency => format_range(settings.link.latency),
             Self::Loss => format!("{} %", self.value(settings)),
-            Self::Timeout => span(settings.election_timeout),
+            Self::Timeout => format_range(settings.election_timeout),
             Self::Spread | Self::Heartbeat => format!("{} ms", self.value(settings)),
         }
     }
 
-    /// Returns the last stop up to the setting.
+    /// Returns the index of the highest stop up to the current value, or 0 if there is none.
     pub fn stop(self, settings: &Settings) -> usize {
         let value = self.value(settings);
-        let after = self.stops().partition_point(|stop| *stop <= value);
-        after.saturating_sub(1)
+        let stops_reached = self.stops().partition_point(|stop| *stop <= value);
+        stops_reached.saturating_sub(1)
     }
 
-    /// Returns the next or the previous slider.
+    /// Returns the next or the previous slider. At either end of the list, returns this one.
     #[must_use]
-    pub fn neighbour(self, step: Step) -> Self {
-        let at = Self::ALL.iter().position(|known| *known == self);
-        let mut at = at.unwrap_or_default();
-        super::prompt::choose(&mut at, Self::ALL.len(), step);
-        Self::ALL[at]
+    pub fn neighbour(self, direction: Step) -> Self {
+        let mut index = Self::ALL.iter().position(|slider| *slider == self).unwrap_or(0);
+        super::prompt::choose(&mut index, Self::ALL.len(), direction);
+        Self::ALL[index]
     }
 
     /// Returns the command that moves the slider to the next or the previous stop. Returns `None` at
     /// the end.
-    pub fn moved(self, settings: &Settings, step: Step) -> Option<Command> {
+    pub fn moved(self, settings: &Settings, direction: Step) -> Option<Command> {
         let value = self.value(settings);
-        let stops = self.stops().iter().copied();
-        let next = match step {
-            Step::Back => stops.rev().find(|place| *place < value),
-            Step::Forward => stops.into_iter().find(|place| *place > value),
+        let mut stops = self.stops().iter().copied();
+        let new_value = match direction {
+            Step::Back => stops.rfind(|stop| *stop < value)?,
+            Step::Forward => stops.find(|stop| *stop > value)?,
         };
-        next.map(|value| self.set(settings, value))
+        Some(self.set(settings, new_value))
     }
 
-    /// Returns the command that sets the value, in milliseconds or percent.
+    /// Returns the command that sets this slider to `value`, in milliseconds or percent. The other
+    /// sliders keep their values.
     pub fn set(self, settings: &Settings, value: u64) -> Command {
-        let link = |change: LinkSettings| Command::Link {
+        let set_all_links = |link_settings: LinkSettings| Command::Link {
             from: None,
             to: None,
-            settings: change,
+            settings: link_settings,
         };
-        let timeout = |min_ms, spread_ms| Command::ElectionTimeout {
+        let set_election_timeout = |min_ms, spread_ms| Command::ElectionTimeout {
             min_ms,
             max_ms: min_ms + spread_ms,
         };
+
         match self {
-            Self::Latency => link(LinkSettings {
-                latency: Span::of_millis(value, value + value.div_ceil(2)),
-                ..settings.link
-            }),
-            Self::Loss => link(LinkSettings {
-                loss_ppm: u32::try_from(value.min(100)).unwrap_or(100) * PPM_PER_PERCENT,
-                ..settings.link
-            }),
-            Self::Timeout => timeout(value, Self::Spread.value(settings)),
-            Self::Spread => timeout(Self::Timeout.value(settings), value),
+            Self::Latency => {
+                let max_latency = value + value.div_ceil(2);
+                set_all_links(LinkSettings {
+                    latency: Span::of_millis(value, max_latency),
+                    ..settings.link
+                })
+            }
+            Self::Loss => {
+                let percent = u32::try_from(value.min(100)).unwrap_or(100);
+                set_all_links(LinkSettings {
+                    loss_ppm: percent * PPM_PER_PERCENT,
+                    ..settings.link
+                })
+            }
+            Self::Timeout => set_election_timeout(value, Self::Spread.value(settings)),
+            Self::Spread => set_election_timeout(Self::Timeout.value(settings), value),
             Self::Heartbeat => Command::Heartbeat { every_ms: value },
         }
     }
 }
 
+/// Parts per million in one percent.
 const PPM_PER_PERCENT: u32 = 10_000;
 
-fn millis(duration: Duration) -> u64 {
+/// A warning appears if a follower misses all heartbeats of an election timeout with at least this
+/// probability.
+const MISSED_HEARTBEATS_WARNING_PROBABILITY: f64 = 0.05;
+
+fn to_millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Returns why no leader can last with these settings, or `None` if one can (§5.6: broadcastTime ≪
-/// electionTimeout).
+/// Returns a warning if these settings prevent a stable leader (§5.6: broadcastTime ≪
+/// electionTimeout), e.g.
+/// `No leader lasts: followers often lose 2 heartbeats in a row, and start an election`.
 pub fn instability(settings: &Settings) -> Option<String> {
-    let timeout = millis(settings.election_timeout.min());
-    let latency = millis(settings.link.latency.max());
-    let sync = millis(settings.disk.latency.max());
-    let broadcast = 2 * latency + sync;
-    let heartbeat = millis(settings.heartbeat);
-    let spread = Slider::Spread.value(settings);
-    if broadcast >= timeout {
-        return Some(format!(
-            "No leader lasts: a broadcast can take {broadcast} ms, but followers wait only {timeout} ms for it (§5.6)"
-        ));
-    }
-    if heartbeat + latency >= timeout {
-        return Some(format!(
-            "No leader lasts: a heartbeat can arrive after {} ms, but followers wait only {timeout} ms",
-            heartbeat + latency
-        ));
-    }
-    // A follower starts an election if it misses all heartbeats of an election timeout.
-    let heartbeats = timeout.saturating_sub(latency) / heartbeat.max(1);
-    let missed =
-        (f64::from(settings.link.loss_ppm) / 1e6).powi(i32::try_from(heartbeats).unwrap_or(i32::MAX));
-    if missed >= OFTEN {
-        return Some(format!(
-            "No leader lasts: followers often lose {heartbeats} heartbeats in a row, and start an election"
-        ));
-    }
-    (spread <= latency + sync).then(|| {
-        format!(
-            "Votes are often split: timeouts differ by up to {spread} ms, but a vote request takes {} ms (§5.2)",
-            latency + sync
-        )
-    })
-}
+    // Assume the worst case. All times are in milliseconds.
+    let timeout = to_millis(settings.election_timeout.min());
+    let latency = to_millis(settings.link.latency.max());
+    let disk_sync = to_millis(settings.disk.latency.max());
+    let heartbeat_interval = to_millis(settings.heartbeat);
 
-/// Probability from which a follower often misses all heartbeats of an election timeout.
-const OFTEN: f64 = 0.05;
+    // A broadcast is a round trip, plus a disk sync at the receiver.
+    let broadcast_time = 2 * latency + disk_sync;
+    if broadcast_time >= timeout {
+        return Some(format!(
+            "No leader lasts: a broadcast can take {broadcast_time} ms, but followers wait only {timeout} ms for it (§5.6)"
+        ));
+    }
+
+    let heartbeat_gap = heartbeat_interval + latency;
+    if heartbeat_gap >= timeout {
+        return Some(format!(
+            "No leader lasts: a heartbeat can arrive after {heartbeat_gap} ms, but followers wait only {timeout} ms"
+        ));
+    }
+
+    // A follower starts an election if it misses all heartbeats of an election timeout.
+    let heartbeats_per_timeout = timeout.saturating_sub(latency) / heartbeat_interval.max(1);
+    let loss_probability = f64::from(settings.link.loss_ppm) / 1e6;
+    let exponent = i32::try_from(heartbeats_per_timeout).unwrap_or(i32::MAX);
+    if loss_probability.powi(exponent) >= MISSED_HEARTBEATS_WARNING_PROBABILITY {
+        return Some(format!(
+            "No leader lasts: followers often lose {heartbeats_per_timeout} heartbeats in a row, and start an election"
+        ));
+    }
+
+    // Votes split if other servers time out before the first candidate's request reaches them.
+    let spread = Slider::Spread.value(settings);
+    let vote_request_time = latency + disk_sync;
+    if spread <= vote_request_time {
+        return Some(format!(
+            "Votes are often split: timeouts differ by up to {spread} ms, but a vote request takes {vote_request_time} ms (§5.2)"
+        ));
+    }
+    None
+}
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn changed(command: &Command, settings: &Settings) -> Settings {
+    fn apply_command(command: &Command, settings: &Settings) -> Settings {
         let mut settings = settings.clone();
         match command {
             Command::Link { settings: link, .. } => settings.link = *link,
@@ -200,8 +218,9 @@ mod tests {
         for slider in Slider::ALL {
             let mut settings = Settings::default();
             while let Some(command) = slider.moved(&settings, Step::Back) {
-                settings = changed(&command, &settings);
+                settings = apply_command(&command, &settings);
             }
+
             for stop in slider.stops() {
                 assert_eq!(slider.value(&settings), *stop, "{slider:?}");
                 for other in Slider::ALL.into_iter().filter(|other| *other != slider) {
@@ -212,7 +231,7 @@ mod tests {
                     );
                 }
                 if let Some(command) = slider.moved(&settings, Step::Forward) {
-                    settings = changed(&command, &settings);
+                    settings = apply_command(&command, &settings);
                 }
             }
             assert_eq!(slider.moved(&settings, Step::Forward), None);
@@ -221,9 +240,9 @@ mod tests {
 
     #[test]
     fn settings_without_a_stable_leader_cause_a_warning() {
-        let with = |slider: Slider, value| {
+        let warning_for = |slider: Slider, value| {
             let settings = Settings::default();
-            instability(&changed(&slider.set(&settings, value), &settings))
+            instability(&apply_command(&slider.set(&settings, value), &settings))
         };
         assert_eq!(instability(&Settings::default()), None);
         for (slider, value, reason) in [
@@ -233,10 +252,10 @@ mod tests {
             (Slider::Loss, 50, "lose 2 heartbeats in a row"),
             (Slider::Spread, 5, "timeouts differ by up to 5 ms"),
         ] {
-            let warning = with(slider, value).unwrap_or_else(|| panic!("{slider:?} {value}"));
+            let warning = warning_for(slider, value).unwrap_or_else(|| panic!("{slider:?} {value}"));
             assert!(warning.contains(reason), "{warning}");
         }
-        assert_eq!(with(Slider::Latency, 20), None);
-        assert_eq!(with(Slider::Loss, 10), None);
+        assert_eq!(warning_for(Slider::Latency, 20), None);
+        assert_eq!(warning_for(Slider::Loss, 10), None);
     }
 }

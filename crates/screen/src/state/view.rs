@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::__private::slides::{INCLUDED, lecture_title};
-use raft_play_files::lesson::CommandKind;
+use raft_play_files::lesson::{self, CommandKind};
 use raft_play_files::save::topic;
 use raft_play_files::save::topic::About;
 use raft_simulator::playground::{ClientBar, ClientsView, ClusterView, DiskRecords};
@@ -177,43 +177,55 @@ impl Tab {
         }
     }
 
-    /// Returns the next tab for these servers. The last one is followed by the first.
+    /// Returns the next tab that is available for these servers. The first tab follows the last.
     #[must_use]
     pub fn next(self, servers: Servers) -> Self {
-        let at = Self::ALL.iter().position(|tab| *tab == self).unwrap_or(0);
-        let mut later = Self::ALL.iter().cycle().skip(at + 1).take(Self::ALL.len());
-        let next = later.find(|tab| servers.allow(&Action::ShowTab(**tab)));
-        next.copied().unwrap_or(self)
+        let current_index = Self::ALL.iter().position(|tab| *tab == self).unwrap_or(0);
+        for offset in 1..=Self::ALL.len() {
+            let tab = Self::ALL[(current_index + offset) % Self::ALL.len()];
+            if servers.allow(&Action::ShowTab(tab)) {
+                return tab;
+            }
+        }
+        self
     }
 }
 
 impl View {
-    /// Returns the current speed. The automatic speed is higher if the current note waits for
-    /// something that takes long. In presentations it is lower while important messages are in
-    /// flight, because an audience needs more time to find them.
+    /// Returns the speed at which time runs at this moment. That is the user's setting, unless the
+    /// setting is automatic and the notes, the welcome screen or a presentation need another speed.
     pub fn speed_now(&self, cluster: &ClusterView) -> Speed {
-        let note = self
-            .notes
-            .steps
-            .get(self.notes.current)
-            .filter(|_| self.speed == Speed::Auto);
-        let awaited = note.and_then(|note| note.until.as_ref());
-        let seconds = awaited.map_or(0, |condition| condition.expected_time(cluster).as_secs());
-        let is_first_screen = self.welcomes && cluster.nodes.iter().all(|node| node.term.number() == 0);
-        let denominator = match seconds {
-            // A newcomer reads the screen before the first election.
-            0 if is_first_screen && self.speed == Speed::Auto => 25,
-            0 if self.presents && self.speed == Speed::Auto && self.speed.ratio(cluster) == Some((1, 40)) => {
-                100
-            }
-            0 => return self.speed,
-            1..=3 => 2,
-            _ => 1,
-        };
-        Speed::Times {
-            numerator: 1,
-            denominator,
+        /// The ratio of the automatic speed while important messages are in flight.
+        const BUSY_RATIO: (u32, u32) = (1, 40);
+
+        if self.speed != Speed::Auto {
+            return self.speed;
         }
+        let slower_than_real_time = |factor| Speed::Times {
+            numerator: 1,
+            denominator: factor,
+        };
+
+        // Speed up if the current note waits for something that takes long.
+        let awaited = self.notes.current_step().and_then(|step| step.until.as_ref());
+        let wait_seconds = awaited.map_or(0, |condition| condition.expected_time(cluster).as_secs());
+        if wait_seconds > 3 {
+            return slower_than_real_time(1);
+        }
+        if wait_seconds > 0 {
+            return slower_than_real_time(2);
+        }
+
+        // Give a newcomer time to read the screen before the first election.
+        if self.welcomes && cluster.nodes.iter().all(|node| node.term.number() == 0) {
+            return slower_than_real_time(25);
+        }
+
+        // An audience needs more time to find the important messages.
+        if self.presents && self.speed.ratio(cluster) == Some(BUSY_RATIO) {
+            return slower_than_real_time(100);
+        }
+        self.speed
     }
 }
 
@@ -233,9 +245,13 @@ pub struct Palette {
 }
 
 impl Palette {
-    /// Returns the candidate that Enter runs.
+    /// Returns the index of the candidate that Enter runs: the selected one, or else the first one
+    /// if it matches the line exactly.
     pub fn highlighted(&self) -> Option<usize> {
-        self.selected.or(self.is_exact.then_some(0))
+        if self.selected.is_none() && self.is_exact {
+            return Some(0);
+        }
+        self.selected
     }
 }
 
@@ -284,22 +300,22 @@ pub struct OpenRow {
 }
 
 impl OpenRow {
-    const LECTURE: &str = "lecture";
+    const LECTURE_ORIGIN: &str = "lecture";
 
-    /// Returns the rows of the included lectures in Markdown.
+    /// Returns a row for each Markdown lecture that is included in the program.
     pub(crate) fn lectures() -> [Self; INCLUDED.len()] {
         INCLUDED.map(|(name, _)| Self {
             name: name.to_owned(),
             title: lecture_title(name).unwrap_or_default(),
-            origin: Self::LECTURE.to_owned(),
+            origin: Self::LECTURE_ORIGIN.to_owned(),
         })
     }
 
     pub(crate) fn is_lecture(&self) -> bool {
-        self.origin == Self::LECTURE
+        self.origin == Self::LECTURE_ORIGIN
     }
 
-    /// Returns its origin for the user. Programs know that of a task as `exercise`.
+    /// Returns the origin as the user sees it. Programs know a task as `exercise`.
     pub(crate) fn shown_origin(&self) -> &str {
         if self.origin == "exercise" {
             "task"
@@ -308,14 +324,18 @@ impl OpenRow {
         }
     }
 
-    /// True if it is the user's work, and no part of the program.
+    /// True if the row is a save of the user, and not something that the program provides.
     pub(crate) fn is_own(&self) -> bool {
-        !["included", "exercise", "upload", Self::LECTURE].contains(&self.origin.as_str())
+        let built_in_origins = ["included", "exercise", "upload", Self::LECTURE_ORIGIN];
+        !built_in_origins.contains(&self.origin.as_str())
     }
 
-    /// Returns the description of an included scene.
+    /// Returns the description of an included scene, or `None` for other rows.
     pub(crate) fn about(&self) -> Option<About> {
-        topic::about(&self.name).filter(|_| self.origin == "included")
+        if self.origin != "included" {
+            return None;
+        }
+        topic::about(&self.name)
     }
 }
 
@@ -341,7 +361,7 @@ pub struct SaveDialog {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notes {
     /// The steps.
-    pub steps: Vec<raft_play_files::lesson::Step>,
+    pub steps: Vec<lesson::Step>,
     /// The current step, by index.
     pub current: usize,
     /// True if the answer to the current step's question is shown.
@@ -351,40 +371,50 @@ pub struct Notes {
 }
 
 impl Notes {
-    /// True if the current step asks a question, and its answer is not shown yet. The picture must not
-    /// say then how many servers are a majority.
-    pub fn ask(&self) -> bool {
-        let step = self.steps.get(self.current);
-        step.is_some_and(raft_play_files::lesson::Step::is_question) && !self.is_answered && !self.hidden
+    pub(super) fn current_step(&self) -> Option<&lesson::Step> {
+        self.steps.get(self.current)
     }
 
-    /// True if a question is open, or a later step has one.
+    /// True if the notes show a question whose answer is not revealed yet. Meanwhile, the picture
+    /// must not say how many servers are a majority.
+    pub fn ask(&self) -> bool {
+        let is_question = self.current_step().is_some_and(lesson::Step::is_question);
+        is_question && !self.is_answered && !self.hidden
+    }
+
+    /// True if the notes are visible, and a question is open or follows in a later step.
     pub(crate) fn has_question_left(&self) -> bool {
-        let mut later = self.steps.iter().skip(self.current + 1);
-        self.ask() || (!self.hidden && later.any(raft_play_files::lesson::Step::is_question))
+        if self.hidden {
+            return false;
+        }
+
+        let mut later_steps = self.steps.iter().skip(self.current + 1);
+        self.ask() || later_steps.any(lesson::Step::is_question)
     }
 
     /// True if the picture must not show what is committed, because that can be the hidden answer.
     pub fn hide_answer(&self) -> bool {
-        let step = self.steps.get(self.current);
-        self.ask() && step.is_some_and(|step| step.asks() && !step.shows_commits)
+        let Some(step) = self.current_step() else {
+            return false;
+        };
+        self.ask() && step.asks() && !step.shows_commits
     }
 
     /// Goes to the next or the previous step. If the step hides an answer, going forward shows the
-    /// answer first.
-    pub fn turn(&mut self, step: Step) {
-        let asks = self
-            .steps
-            .get(self.current)
-            .is_some_and(raft_play_files::lesson::Step::asks);
-        match step {
-            Step::Forward if asks && !self.is_answered => self.is_answered = true,
+    /// answer first, and going back hides it again.
+    pub fn turn(&mut self, direction: Step) {
+        let has_answer = self.current_step().is_some_and(lesson::Step::asks);
+        match direction {
+            Step::Forward if has_answer && !self.is_answered => self.is_answered = true,
             Step::Back if self.is_answered => self.is_answered = false,
             Step::Forward | Step::Back => {
-                let before = self.current;
-                super::prompt::choose(&mut self.current, self.steps.len(), step);
-                // After the last answer, there is nothing else to show.
-                self.is_answered &= self.current == before;
+                let previous_index = self.current;
+                super::prompt::choose(&mut self.current, self.steps.len(), direction);
+
+                // At the last step the position does not change, and its answer stays visible.
+                if self.current != previous_index {
+                    self.is_answered = false;
+                }
             }
         }
     }
@@ -475,12 +505,13 @@ impl View {
         self.course.as_ref().map(|panel| &panel.knows)
     }
 
-    /// Returns the requests in the picture. Their answers would give a hidden answer away.
+    /// Returns the client requests to draw. Empty while their responses could give away the answer
+    /// to a question.
     pub(crate) fn shown_requests(&self) -> &[ClientBar] {
         if self.shows_values() { &self.requests } else { &[] }
     }
 
-    /// True if the picture shows the values of the servers. They tell what is committed.
+    /// True if the picture may show the servers' values, which reveal what is committed.
     pub(crate) fn shows_values(&self) -> bool {
         self.course.is_some() || !self.notes.hide_answer()
     }
@@ -489,45 +520,60 @@ impl View {
     /// with the highest term.
     pub fn proposal_goal(&self, cluster: &ClusterView) -> Option<NodeId> {
         let leaders = cluster.leaders();
-        let leads = |id: &NodeId| leaders.iter().any(|leader| leader.id == *id);
-        let selected = self.selected(cluster).filter(leads);
-        selected.or(leaders.first().map(|leader| leader.id))
+        if let Some(selected) = self.selected(cluster)
+            && leaders.iter().any(|leader| leader.id == selected)
+        {
+            return Some(selected);
+        }
+        leaders.first().map(|leader| leader.id)
     }
 
-    /// Returns the selected server, or `None` if there are no servers.
+    /// Returns the selected server: the user's choice if it exists, else the followed leader, else
+    /// the first server. Returns `None` if there are no servers.
     pub fn selected(&self, cluster: &ClusterView) -> Option<NodeId> {
-        let leader = || self.followed_leader(cluster);
-        let first = || cluster.nodes.first().map(|node| node.id);
-        match self.selection {
-            Selection::Node(id) if cluster.node(id).is_some() => Some(id),
-            Selection::Node(_) | Selection::Leader => leader().or_else(first),
+        if let Selection::Node(id) = self.selection
+            && cluster.node(id).is_some()
+        {
+            return Some(id);
+        }
+
+        let first_server = cluster.nodes.first().map(|node| node.id);
+        self.followed_leader(cluster).or(first_server)
+    }
+
+    /// Returns the leader that the selection follows.
+    pub fn followed_leader(&self, cluster: &ClusterView) -> Option<NodeId> {
+        let leaders = cluster.leaders();
+        let previous_leader = self.last_leader.filter(|id| cluster.node(*id).is_some());
+
+        // Stay with the previous leader while it leads, even if another server leads too.
+        let is_still_leader = leaders.iter().any(|leader| Some(leader.id) == previous_leader);
+        if is_still_leader {
+            return previous_leader;
+        }
+
+        // Otherwise move to the newest leader. Until there is one, keep the previous leader.
+        let newest_leader = leaders.first().map(|leader| leader.id);
+        newest_leader.or(previous_leader)
+    }
+
+    /// Returns true if the open overlay pauses time.
+    pub fn is_held(&self) -> bool {
+        let Some(overlay) = &self.overlay else {
+            return false;
+        };
+        match self.servers {
+            // Real servers keep running, but an explanation stays at its moment.
+            Servers::Live => overlay.explains(),
+            Servers::Simulated | Servers::Recorded => overlay.pauses_time(),
         }
     }
 
-    /// Returns the leader that the selection follows. While two servers lead, this is the one that
-    /// was followed before.
-    pub fn followed_leader(&self, cluster: &ClusterView) -> Option<NodeId> {
-        let leaders = cluster.leaders();
-        let leads = |id: &NodeId| leaders.iter().any(|leader| leader.id == *id);
-        let last = self.last_leader.filter(|id| cluster.node(*id).is_some());
-        let newest = leaders.first().map(|leader| leader.id);
-        last.filter(leads).or(newest).or(last)
-    }
-
-    /// Returns true if time stands still because of the overlay. Real servers run on, but an
-    /// explanation stays at its moment.
-    pub fn is_held(&self) -> bool {
-        self.overlay.as_ref().is_some_and(|overlay| match self.servers {
-            Servers::Live => overlay.explains(),
-            Servers::Simulated | Servers::Recorded => overlay.pauses_time(),
-        })
-    }
-
-    /// Returns true if the current task permits this kind of command.
-    pub fn permits(&self, deed: CommandKind) -> bool {
+    /// Returns true if the current task permits this kind of command, or if there is no task.
+    pub fn permits(&self, kind: CommandKind) -> bool {
         self.permitted
             .as_ref()
-            .is_none_or(|permitted| permitted.contains(&deed))
+            .is_none_or(|permitted| permitted.contains(&kind))
     }
 
     /// Returns the line of the story that is being explained, by index.
