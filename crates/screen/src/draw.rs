@@ -1,16 +1,17 @@
 //! Rendering. Each pane and overlay has its own module.
 //!
-//! A picture depends only on its `Frame`, so the screen always matches the state. The functions
-//! that place things on the screen also find what is under the mouse.
+//! The output depends only on the `FrameInput`, so the screen always matches the state. Mouse hit
+//! testing uses the same layout functions as drawing.
 //!
-//! - Places depend only on the groups and the size, so cards stay still. A group is one frame, because no
-//!   line can separate servers that alternate on a ring.
-//! - The logs get their rows first, because they alone show every server. The cards shrink or go.
-//! - Nothing covers anything, except a window that the user has opened, or a message to the user.
-//! - Marks come from the events of the algorithm. The steps of the drill would need the state before a
-//!   message, and assume that all rules are kept.
-//! - A server is put into words with `scene.story.names()`, because a lecturer can have named it. Narrow
-//!   places get their form of a name from `label`.
+//! - Positions depend only on the partition groups and the screen size, so cards stay still. Each
+//!   group gets a frame, because no line can separate servers that alternate on a ring.
+//! - The logs get their rows first, because only they show every server. The cards shrink or
+//!   disappear.
+//! - Only a window that the user has opened, or a message to the user, may cover other content.
+//! - Marks come from the events of the algorithm. The steps of the drill would need the state
+//!   before a message, and assume that all rules are kept.
+//! - Server names come from `input.story.names()`, because a lecturer may have renamed the servers.
+//!   `label` shortens names for narrow places.
 
 mod banner;
 mod cluster;
@@ -70,12 +71,15 @@ use crate::state::frame::FrameInput;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Pane, PaneInput};
 
-impl KeyHint {
-    /// Returns the hint with arrow keys in words if only ASCII can be drawn.
-    fn spelled(&self, theme: &Theme) -> Self {
-        let keys = theme.spelled(&self.keys).into_owned();
-        Self { keys, ..self.clone() }
-    }
+/// Returns the hints with their arrow keys spelled out, e.g. `Up` for `↑`, if the theme is ASCII.
+fn spell_out_arrows(hints: &[KeyHint], theme: &Theme) -> Vec<KeyHint> {
+    hints
+        .iter()
+        .map(|hint| KeyHint {
+            keys: theme.spelled(&hint.keys).into_owned(),
+            ..hint.clone()
+        })
+        .collect()
 }
 
 /// What a position on the screen shows.
@@ -106,102 +110,142 @@ pub enum Hit {
     Nothing,
 }
 
-/// Returns the name of the key at a position of the key bar. `bar` must be the one that was
-/// drawn.
-pub(crate) fn key_in(frame: &FrameInput<'_>, bar: &[KeyHint], area: Rect, place: Position) -> Option<String> {
+/// Returns the name of the key that a click on the key bar or on the course presses. `bar_hints`
+/// must be the hints that were drawn.
+pub(crate) fn key_in(
+    frame: &FrameInput<'_>,
+    bar_hints: &[KeyHint],
+    screen: Rect,
+    position: Position,
+) -> Option<String> {
     let input = &frame.pane_input;
-    let layout = Layout::of_frame(area, frame)?;
-    let keys = layout.keys;
-    if let (Some(panel), None) = (&input.view.course, &input.view.overlay) {
-        return course::key_at(input, panel, area, place);
+    let layout = Layout::of_frame(screen, frame)?;
+    if let Some(panel) = &input.view.course
+        && input.view.overlay.is_none()
+    {
+        return course::key_at(input, panel, screen, position);
     }
-    if layout.is_bare || !keys.contains(place) {
+
+    let bar_area = layout.keys;
+    if layout.is_bare || !bar_area.contains(position) {
         return None;
     }
-    let theme = Theme::of(input.view);
-    let spelled: Vec<KeyHint> = bar.iter().map(|hint| hint.spelled(&theme)).collect();
-    let bar = if input.view.ascii { &spelled } else { bar };
-    key_bar::key_at(bar, keys.width, place.x - keys.x)
+
+    // Spelled-out arrows are wider, which moves the hints after them.
+    let spelled_hints = spell_out_arrows(bar_hints, &Theme::of(input.view));
+    let drawn_hints = if input.view.ascii {
+        &spelled_hints
+    } else {
+        bar_hints
+    };
+    key_bar::key_at(drawn_hints, bar_area.width, position.x - bar_area.x)
 }
 
-/// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
-/// important first. The last hint of `bar` is always shown.
-pub(crate) fn draw_frame(frame: &FrameInput<'_>, keys: &[KeyHint], bar: &[KeyHint], canvas: &mut Canvas<'_>) {
+/// Draws the whole screen. `help_hints` are the rows of the help. `bar_hints` are the hints of the
+/// key bar, most important first. The last of them is always shown.
+pub(crate) fn draw_frame(
+    frame: &FrameInput<'_>,
+    help_hints: &[KeyHint],
+    bar_hints: &[KeyHint],
+    canvas: &mut Canvas<'_>,
+) {
     let input = &frame.pane_input;
     let theme = Theme::of(input.view)
         .for_terms_of(input.snapshot)
         .for_names(input.story.names());
+
     if input.view.ascii {
-        let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
-        draw_in_theme(frame, &spelled(keys), &spelled(bar), &theme, canvas);
+        let help_hints = spell_out_arrows(help_hints, &theme);
+        let bar_hints = spell_out_arrows(bar_hints, &theme);
+        draw_layers(frame, &help_hints, &bar_hints, &theme, canvas);
         to_ascii(canvas.buffer_mut());
     } else {
-        draw_in_theme(frame, keys, bar, &theme, canvas);
+        draw_layers(frame, help_hints, bar_hints, &theme, canvas);
     }
 }
 
-fn draw_in_theme(
+/// Draws the screen from back to front: the panes, the slide, the overlay and the toast.
+fn draw_layers(
     frame: &FrameInput<'_>,
-    keys: &[KeyHint],
-    bar: &[KeyHint],
+    help_hints: &[KeyHint],
+    bar_hints: &[KeyHint],
     theme: &Theme,
     canvas: &mut Canvas<'_>,
 ) {
     let input = &frame.pane_input;
-    let area = canvas.area();
+    let screen = canvas.area();
     let buffer = canvas.buffer_mut();
-    buffer.set_style(area, theme.base);
-    let plan = layout::plan_of(frame, area);
-    let cursor = if let Some(mut layout) = Layout::planned(area, frame, plan.as_ref()) {
-        let whole_header = layout.header;
-        if frame.is_unsaved {
-            layout.header.width -= text::width(header::UNSAVED);
-        }
-        match &input.view.course {
-            Some(panel) => course::draw(input, panel, theme, area, buffer),
-            None => draw_main(frame, theme, &layout, bar, buffer),
-        }
-        if let Some((slide, plan)) = frame.slide.zip(plan.as_ref()) {
-            slide::draw(slide, plan, theme, buffer);
-            if layout.is_bare {
-                // These logs have no frame that could carry their legend.
-                let legend = table(input, &layout)
-                    .filter(|_| layout.is_large)
-                    .map(|table| logs::hint(input, &table, theme, area.width / 5 * 3));
-                slide::draw_edges(frame, slide, plan, legend.as_deref(), theme, buffer);
-            }
-        }
-        if frame.is_unsaved {
-            header::draw_unsaved(theme, whole_header, buffer);
-        }
-        let cursor = overlays::draw(frame, theme, &layout, keys, buffer);
-        // The toast is drawn last, so that nothing covers it.
-        toast::draw(input, theme, overlays::free_row(input, &layout), buffer);
-        cursor
-    } else {
-        too_small::draw(input.view.host, theme, area, buffer);
-        None
+    buffer.set_style(screen, theme.base);
+
+    let slide_layout = layout::plan_of(frame, screen);
+    let Some(mut layout) = Layout::from_slide_layout(screen, frame, slide_layout.as_ref()) else {
+        too_small::draw(input.view.host, theme, screen, buffer);
+        return;
     };
+
+    // Reserve the right end of the header for the "not saved" warning.
+    let full_header = layout.header;
+    if frame.is_unsaved {
+        layout.header.width -= text::width(header::UNSAVED_WARNING);
+    }
+
+    match &input.view.course {
+        Some(panel) => course::draw(input, panel, theme, screen, buffer),
+        None => draw_main_screen(frame, theme, &layout, bar_hints, buffer),
+    }
+    if let (Some(slide), Some(slide_layout)) = (frame.slide, &slide_layout) {
+        slide::draw(slide, slide_layout, theme, buffer);
+        if layout.is_bare {
+            let legend = format_footer_log_legend(input, &layout, theme, screen);
+            slide::draw_title_underline(slide_layout, theme, buffer);
+            slide::draw_footer(frame, slide, slide_layout, legend.as_deref(), theme, buffer);
+        }
+    }
+    if frame.is_unsaved {
+        header::draw_unsaved_warning(theme, full_header, buffer);
+    }
+
+    let cursor = overlays::draw(frame, theme, &layout, help_hints, buffer);
+    // The toast is drawn last, so that nothing covers it.
+    toast::draw(input, theme, overlays::find_toast_row(input, &layout), buffer);
     if let Some(cursor) = cursor {
         canvas.set_cursor_position(cursor);
     }
 }
 
-fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
+/// Returns the legend of the logs for a slide's footer, in up to three fifths of the width. Only a
+/// presentation needs it there, because its logs have no frame that could show the legend.
+fn format_footer_log_legend(
+    input: &PaneInput<'_>,
+    layout: &Layout,
+    theme: &Theme,
+    screen: Rect,
+) -> Option<String> {
+    if !layout.is_large {
+        return None;
+    }
+    let table = lay_out_log_table(input, layout)?;
+    Some(logs::hint(input, &table, theme, screen.width / 5 * 3))
+}
+
+/// Draws the header, the timeline, the key bar, and each pane that has an area in `layout`.
+fn draw_main_screen(
+    frame: &FrameInput<'_>,
+    theme: &Theme,
+    layout: &Layout,
+    bar_hints: &[KeyHint],
+    buffer: &mut Buffer,
+) {
     let input = &frame.pane_input;
     let faults = frame.faults();
-    let shows_counts = !(layout.is_bare && frame.slide.is_some_and(|slide| slide.hides_counts));
+    let slide_hides_counts = layout.is_bare && frame.slide.is_some_and(|slide| slide.hides_counts);
+    let shows_counts = !slide_hides_counts;
+
     if !layout.is_bare {
-        header::draw(
-            frame,
-            &faults,
-            layout.cluster.is_some(),
-            theme,
-            layout.header,
-            buffer,
-        );
+        let has_cards = layout.cluster.is_some();
+        header::draw(frame, &faults, has_cards, theme, layout.header, buffer);
         timeline::draw(input, theme, layout.timeline, buffer);
-        key_bar::draw(input, theme, bar, layout.keys, buffer);
+        key_bar::draw(input, theme, bar_hints, layout.keys, buffer);
     }
 
     if let Some(area) = layout.banner {
@@ -211,12 +255,14 @@ fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyH
         task::draw_pane(assignment, theme, area, buffer);
     }
     if let Some(area) = layout.notes {
-        notes::draw(input, theme, area, buffer);
+        notes::draw_current_note(input, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
         notes::draw_headline(input, theme, area, buffer);
     }
-    let drawn = match layout.cluster {
+
+    // The logs leave out what the cluster pane already shows.
+    let cluster_parts = match layout.cluster {
         Some(area) => cluster::draw(input, &faults, shows_counts, theme, area, buffer),
         None => cluster::DrawnClusterParts::default(),
     };
@@ -230,21 +276,18 @@ fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyH
         if input.view.shows_fields {
             fields::draw(input, theme, area, buffer);
         } else if layout.is_large {
-            logs::draw(
-                input,
-                &LogTableLayout::of(input, area, true)
-                    .with_counts(shows_counts)
-                    .without_remarks_on(drawn.remarked),
-                theme,
-                buffer,
-            );
+            let table = LogTableLayout::of(input, area, true)
+                .with_counts(shows_counts)
+                .without_remarks_on(cluster_parts.remarked);
+            logs::draw(input, &table, theme, buffer);
         } else {
-            logs::draw_pane(input, drawn.remarked, theme, area, buffer);
-            if !drawn.has_client {
+            logs::draw_pane(input, cluster_parts.remarked, theme, area, buffer);
+            if !cluster_parts.has_client {
                 status::draw_on_edge(input, theme, pane::edge(area, area.bottom() - 1), buffer);
             }
         }
     }
+
     if let Some(area) = layout.state {
         state::draw(frame, theme, area, buffer);
     }
@@ -264,76 +307,100 @@ pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
-pub(crate) fn visible_indices(frame: &FrameInput<'_>, area: Rect) -> Option<RangeInclusive<u64>> {
-    Some(logs::in_view(&table(
-        &frame.pane_input,
-        &Layout::of_frame(area, frame)?,
-    )?))
+pub(crate) fn visible_indices(frame: &FrameInput<'_>, screen: Rect) -> Option<RangeInclusive<u64>> {
+    let layout = Layout::of_frame(screen, frame)?;
+    let table = lay_out_log_table(&frame.pane_input, &layout)?;
+    Some(logs::in_view(&table))
 }
 
-/// Returns the table of the logs, if they are visible.
-fn table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTableLayout<'a>> {
-    let area = layout.logs.filter(|_| !input.view.shows_fields)?;
-    let inner = if layout.is_large { area } else { pane::inner(area) };
-    Some(LogTableLayout::of(input, inner, true))
+/// Returns the layout of the log table, or `None` if the table is not on the screen.
+fn lay_out_log_table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTableLayout<'a>> {
+    if input.view.shows_fields {
+        return None;
+    }
+
+    // In a presentation, the pane has no frame.
+    let pane_area = layout.logs?;
+    let table_area = if layout.is_large {
+        pane_area
+    } else {
+        pane::inner(pane_area)
+    };
+    Some(LogTableLayout::of(input, table_area, true))
 }
 
-/// Returns the lines of the story that are visible on a screen of this size, by index.
-pub(crate) fn visible_lines(frame: &FrameInput<'_>, area: Rect) -> Option<Range<usize>> {
-    let pane = Layout::of_frame(area, frame)?.story?;
-    Some(story::in_view(&frame.pane_input, pane))
+/// Returns the indices of the story lines that are visible on a screen of this size.
+pub(crate) fn visible_lines(frame: &FrameInput<'_>, screen: Rect) -> Option<Range<usize>> {
+    let story_area = Layout::of_frame(screen, frame)?.story?;
+    Some(story::in_view(&frame.pane_input, story_area))
 }
 
 /// Returns the first and the last visible disk record. Records are counted from the start of the
 /// disk's log.
-pub(crate) fn visible_writes(frame: &FrameInput<'_>, area: Rect) -> Option<(u64, u64)> {
-    let pane = Layout::of_frame(area, frame)?.inspector?;
-    inspector::writes_in_view(&frame.pane_input, pane)
+pub(crate) fn visible_writes(frame: &FrameInput<'_>, screen: Rect) -> Option<(u64, u64)> {
+    let inspector_area = Layout::of_frame(screen, frame)?.inspector?;
+    inspector::writes_in_view(&frame.pane_input, inspector_area)
 }
 
-/// Returns the line of the step at a position of the open chain of causes.
-pub(crate) fn step_at(frame: &FrameInput<'_>, area: Rect, place: Position) -> Option<usize> {
-    let layout = Layout::of_frame(area, frame)?;
-    why::step_at(&frame.pane_input, frame.explanation?, layout.why?, place)
+/// Returns the line of the step at `position` in the open chain of causes.
+pub(crate) fn step_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
+    let layout = Layout::of_frame(screen, frame)?;
+    why::step_at(&frame.pane_input, frame.explanation?, layout.why?, position)
 }
 
-/// Returns the row of the Story at a position, unless a window is open.
-pub(crate) fn row_at(frame: &FrameInput<'_>, area: Rect, place: Position) -> Option<usize> {
+/// Returns the index of the story row at `position`, or `None` while a window or the course is open.
+pub(crate) fn row_at(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Option<usize> {
     let input = &frame.pane_input;
-    let layout = Layout::of_frame(area, frame)?;
-    if let (Some(why::ExplanationPosition::Chain(pane)), Some(explanation)) = (layout.why, frame.explanation)
+    let layout = Layout::of_frame(screen, frame)?;
+
+    // An open chain of causes is drawn between the rows of the story.
+    if let Some(why::ExplanationPosition::Chain(chain_area)) = layout.why
+        && let Some(explanation) = frame.explanation
     {
-        return story::opened::row_at(input, explanation, pane, place);
+        return story::opened::row_at(input, explanation, chain_area, position);
     }
 
-    let is_free = input.view.overlay.is_none() && input.view.course.is_none();
-    let pane = layout.story.filter(|_| is_free)?;
-    story::row_at(input, pane, place)
+    if input.view.overlay.is_some() || input.view.course.is_some() {
+        return None;
+    }
+    story::row_at(input, layout.story?, position)
 }
 
-/// Returns what a position on a screen of this size shows.
-pub(crate) fn hit_in(frame: &FrameInput<'_>, area: Rect, place: Position) -> Hit {
+/// Returns the mouse target at `position` on a screen of this size.
+pub(crate) fn hit_in(frame: &FrameInput<'_>, screen: Rect, position: Position) -> Hit {
     let input = &frame.pane_input;
-    let Some(layout) = Layout::of_frame(area, frame) else {
+    let Some(layout) = Layout::of_frame(screen, frame) else {
         return Hit::Nothing;
     };
-    if let Some(hit) = overlays::hit(input, &layout, area, place) {
+
+    // An overlay and the course hide the panes.
+    if let Some(hit) = overlays::hit_test(input, &layout, screen, position) {
         return hit;
     }
     if let Some(panel) = &input.view.course {
-        return course::hit(input, panel, area, place);
+        return course::hit_test(input, panel, screen, position);
     }
-    if input.view.overlay.is_none() && !layout.is_bare && layout.timeline.contains(place) {
-        return timeline::hit(input, layout.timeline, place);
+
+    let is_timeline_active = input.view.overlay.is_none() && !layout.is_bare;
+    if is_timeline_active && layout.timeline.contains(position) {
+        return timeline::hit_test(input, layout.timeline, position);
     }
-    let within = |pane: Option<Rect>| pane.filter(|pane| pane.contains(place));
-    if let Some(pane) = within(layout.cluster) {
-        cluster::hit(input, pane, place)
-    } else if let Some(pane) = within(layout.story) {
-        story::hit(input, pane, place)
-    } else if within(layout.logs).is_some() {
-        table(input, &layout).map_or(Hit::Pane(Pane::Logs), |table| logs::hit(&table, place))
-    } else if within(layout.inspector).is_some() {
+
+    let is_under_mouse = |area: Rect| area.contains(position);
+    if let Some(area) = layout.cluster
+        && is_under_mouse(area)
+    {
+        cluster::hit(input, area, position)
+    } else if let Some(area) = layout.story
+        && is_under_mouse(area)
+    {
+        story::hit(input, area, position)
+    } else if layout.logs.is_some_and(is_under_mouse) {
+        match lay_out_log_table(input, &layout) {
+            Some(table) => logs::hit(&table, position),
+            None => Hit::Pane(Pane::Logs),
+        }
+    } else if layout.inspector.is_some_and(is_under_mouse) {
         Hit::Pane(Pane::Inspector)
     } else {
         Hit::Nothing

@@ -8,20 +8,27 @@ use crate::cluster::session::Banner;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Returns the height of the banner. The mistake of a user's state machine has two states, which must both fit.
-pub(super) fn rows(input: &PaneInput<'_>, columns: u16) -> u16 {
-    let own = input
-        .view
-        .violation
-        .as_ref()
-        .filter(|_| input.story.machine_vtable().is_custom_machine());
-    let needed = own.map_or(0, |banner| {
-        wrap(&message(input, banner), columns.saturating_sub(2)).len()
-    });
-    u16::try_from(needed).unwrap_or(u16::MAX).clamp(2, 4)
+const MIN_ROWS: u16 = 2;
+const MAX_ROWS: u16 = 4;
+
+/// Returns the height of the banner. It only grows for a custom state machine, whose violation
+/// shows two states that must both fit.
+pub(super) fn measure_height(input: &PaneInput<'_>, columns: u16) -> u16 {
+    let Some(banner) = &input.view.violation else {
+        return MIN_ROWS;
+    };
+    if !input.story.machine_vtable().is_custom_machine() {
+        return MIN_ROWS;
+    }
+
+    let lines = wrap(&format_violation(input, banner), columns.saturating_sub(2));
+    u16::try_from(lines.len())
+        .unwrap_or(u16::MAX)
+        .clamp(MIN_ROWS, MAX_ROWS)
 }
 
-fn message(input: &PaneInput<'_>, banner: &Banner) -> String {
+/// Returns `✗ <harm>: <unsafe step>. Violated: <property>. <detail>`, without the unknown parts.
+fn format_violation(input: &PaneInput<'_>, banner: &Banner) -> String {
     let harm = match (input.harm(), input.unsafe_step()) {
         (Some(harm), Some(unsafe_step)) => format!("{harm}: {unsafe_step}. "),
         (Some(harm), None) => format!("{harm}. "),
@@ -40,17 +47,20 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
         return;
     };
     buffer.set_style(area, theme.alarm);
-    let message = message(input, banner);
-    let hint = format!("Enter why · {} s", banner.at);
+
+    let message = format_violation(input, banner);
     let lines = wrap_rows(&message, area.width.saturating_sub(2), area.height);
     for (row, line) in (0..area.height).zip(&lines) {
         Pen::new(buffer, area, row).skip(1).write(line, theme.alarm);
     }
-    let last = lines
-        .get(usize::from(area.height.max(1)) - 1)
-        .map_or(0, |line| width(line));
-    let mut pen = Pen::new(buffer, area, area.height.saturating_sub(1));
-    if last + width(&hint) + 4 <= area.width {
-        pen.align_right(width(&hint) + 1).write(&hint, theme.alarm);
+
+    // The hint shares the last row with the message, if both fit.
+    let hint = format!("Enter why · {} s", banner.at);
+    let last_row = area.height.saturating_sub(1);
+    let used_width = lines.get(usize::from(last_row)).map_or(0, |line| width(line));
+    if used_width + width(&hint) + 4 <= area.width {
+        Pen::new(buffer, area, last_row)
+            .align_right(width(&hint) + 1)
+            .write(&hint, theme.alarm);
     }
 }

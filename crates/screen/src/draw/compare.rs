@@ -20,139 +20,120 @@ use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{Pace, PaneInput, View};
 
 /// Width of the gap between the branches.
-const GUTTER: u16 = 3;
-/// Minimum height of the stories.
-const STORY_ROWS: u16 = 4;
-/// Width of a branch from which its Story has lifelines.
-const LIFELINES_FROM: u16 = 46;
-/// Maximum height of the cards.
-const CARD_ROWS: u16 = 13;
+const GUTTER_WIDTH: u16 = 3;
+const MIN_STORY_ROWS: u16 = 4;
+/// Minimum width of a branch whose story has lifelines.
+const MIN_WIDTH_FOR_LIFELINES: u16 = 46;
+const MAX_CARD_ROWS: u16 = 13;
 
+/// Draws two branches side by side: their titles, cards, logs, client requests and stories.
 pub fn draw(
     input: &PaneInput<'_>,
     comparison: &Comparison,
-    compared: &[ComparedBranch; 2],
+    branches: &[ComparedBranch; 2],
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
 ) {
-    let area = Rect {
+    let box_area = Rect {
         height: screen.height.saturating_sub(1),
         ..screen
     };
-    let name = match comparison.parted_at() {
-        Some(at) => format!("Comparison · equal until {at} s · {} differs", glyph::CONFLICT),
+    let box_title = match comparison.parted_at() {
+        Some(time) => format!("Comparison · equal until {time} s · {} differs", glyph::CONFLICT),
         None => "Comparison · no difference so far".to_owned(),
     };
-    let mut rest = pane::draw_box(&name, "Esc closes", theme, area, buffer);
+    let mut rest = pane::draw_box(&box_title, "Esc closes", theme, box_area, buffer);
 
-    let views = compared.each_ref().map(|side| View {
-        // Neither Story has a cursor.
+    // Give each branch a `PaneInput`, so that the usual panes can draw it.
+    let views = branches.each_ref().map(|branch| View {
+        // Neither story has a cursor.
         pace: Pace::Running,
         host: input.view.host,
-        requests: side.requests.clone(),
+        requests: branch.requests.clone(),
         ..View::default()
     });
-    let scenes = [0, 1].map(|side| PaneInput {
+    let inputs = [0, 1].map(|side| PaneInput {
         snapshot: &comparison.sides[side].snapshot,
-        story: &compared[side].story,
+        story: &branches[side].story,
         journey: &PRESENT,
         view: &views[side],
         clients: None,
         disk: None,
     });
 
-    // The logs get their rows first. The last row of a table counts copies, which is left out.
-    let most = |rows: &dyn Fn(&PaneInput<'_>) -> u16| scenes.iter().map(rows).max().unwrap_or(0);
-    let client_rows = most(&|input| {
-        if input.view.requests.is_empty() {
-            0
-        } else {
-            status::ROWS
-        }
-    });
-    let room = rest.height.saturating_sub(1 + client_rows + STORY_ROWS);
-    let log_rows = most(&|input| table::rows(input, 1) - 1).min(room);
+    // The logs get their rows before the cards. Their last row, which counts copies, is left out.
+    let has_requests = views.iter().any(|view| !view.requests.is_empty());
+    let request_rows = if has_requests { status::MAX_ROWS } else { 0 };
+    let free_rows = rest.height.saturating_sub(1 + request_rows + MIN_STORY_ROWS);
+    let [left_log_rows, right_log_rows] = inputs.each_ref().map(|input| table::rows(input, 1) - 1);
+    let log_rows = left_log_rows.max(right_log_rows).min(free_rows);
+    let card_rows = (free_rows - log_rows).min(MAX_CARD_ROWS);
 
     let names = label::cut(input.story.names(), label::ORDINARY_NAME);
-    titles(
-        comparison,
-        &names,
-        theme,
-        &BranchColumns::of(take_top(&mut rest, 1)),
-        buffer,
-    );
-    draw_cards(
-        &scenes,
-        (room - log_rows).min(CARD_ROWS),
-        &mut rest,
-        theme,
-        buffer,
-    );
-    draw_logs(
-        &scenes,
-        &BranchColumns::of(take_top(&mut rest, log_rows)),
-        theme,
-        buffer,
-    );
+    let title_columns = BranchColumns::split(take_top(&mut rest, 1));
+    draw_titles(comparison, &names, theme, &title_columns, buffer);
 
-    let clients = BranchColumns::of(take_top(&mut rest, client_rows));
-    for (input, area) in scenes.iter().zip(clients.sides) {
+    draw_cards(&inputs, card_rows, &mut rest, theme, buffer);
+
+    let log_columns = BranchColumns::split(take_top(&mut rest, log_rows));
+    draw_logs(&inputs, &log_columns, theme, buffer);
+
+    let request_columns = BranchColumns::split(take_top(&mut rest, request_rows));
+    for (input, area) in inputs.iter().zip(request_columns.sides) {
         status::draw_requests(input, theme, area, buffer);
     }
-    clients.divide(theme, buffer);
-    stories(
-        &scenes,
-        comparison,
-        compared,
-        theme,
-        &BranchColumns::of(rest),
-        buffer,
-    );
+    request_columns.draw_divider(theme, buffer);
+
+    let story_columns = BranchColumns::split(rest);
+    draw_stories(&inputs, comparison, branches, theme, &story_columns, buffer);
 }
 
-/// Draws the cards of both branches in rows that it takes from `rest`, if they fit.
-fn draw_cards(scenes: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
-    let columns = BranchColumns::of(Rect { height, ..*rest });
+/// Draws the cards of both branches in `height` rows, which it takes from the top of `rest`. Does
+/// nothing unless the cards of both branches fit with their frames.
+fn draw_cards(inputs: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
+    let columns = BranchColumns::split(Rect { height, ..*rest });
     let layouts = [0, 1]
-        .map(|side| ServerLayout::of(&scenes[side], columns.sides[side]).filter(ServerLayout::has_frames));
-    let [Some(one), Some(other)] = layouts else {
+        .map(|side| ServerLayout::of(&inputs[side], columns.sides[side]).filter(ServerLayout::has_frames));
+    let [Some(left_layout), Some(right_layout)] = layouts else {
         return;
     };
 
     take_top(rest, height);
-    for (input, layout) in scenes.iter().zip([one, other]) {
+    for (input, layout) in inputs.iter().zip([left_layout, right_layout]) {
         cluster::draw_seating(input, &layout, &[], theme, buffer);
     }
-    columns.divide(theme, buffer);
+    columns.draw_divider(theme, buffer);
 }
 
-fn draw_logs(scenes: &[PaneInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
-    let tables = [0, 1].map(|side| LogTableLayout::of(&scenes[side], columns.sides[side], false));
-    for (input, table) in scenes.iter().zip(&tables) {
+/// Draws the logs of both branches, and marks the servers whose state differs.
+fn draw_logs(inputs: &[PaneInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
+    let tables = [0, 1].map(|side| LogTableLayout::of(&inputs[side], columns.sides[side], false));
+    for (input, table) in inputs.iter().zip(&tables) {
         logs::draw(input, table, theme, buffer);
     }
 
-    // The mark is in the row that the server has on the left.
-    let [own, other] = scenes.each_ref().map(|input| input.snapshot);
-    let state = |node: &NodeView, cluster: &ClusterView| {
-        (
-            ServerStatus::of(node, cluster),
-            node.term,
-            node.commit,
-            node.log.last_position(),
-        )
-    };
+    // A server's mark goes in the row that the server has in the left table.
     for row in 0..columns.gutter.height {
-        let mut lanes = tables[0]
+        let differs = tables[0]
             .lanes
             .iter()
-            .filter(|lane| lane.area.y == columns.gutter.y + row);
-        let differs = lanes.any(|lane| {
-            other.node(lane.node.id).map(|node| state(node, other)) != Some(state(lane.node, own))
-        });
-        columns.mark(differs, theme, row, buffer);
+            .filter(|lane| lane.area.y == columns.gutter.y + row)
+            .any(|lane| server_differs(lane.node, inputs[0].snapshot, inputs[1].snapshot));
+        columns.draw_gutter_mark(differs, theme, row, buffer);
     }
+}
+
+/// Returns true if `node`, a server of `cluster`, has another state in `other_cluster`, or is
+/// missing there.
+fn server_differs(node: &NodeView, cluster: &ClusterView, other_cluster: &ClusterView) -> bool {
+    let Some(other_node) = other_cluster.node(node.id) else {
+        return true;
+    };
+    ServerStatus::of(node, cluster) != ServerStatus::of(other_node, other_cluster)
+        || node.term != other_node.term
+        || node.commit != other_node.commit
+        || node.log.last_position() != other_node.log.last_position()
 }
 
 /// The columns of the two branches, and the gap between them.
@@ -162,104 +143,123 @@ struct BranchColumns {
 }
 
 impl BranchColumns {
-    fn of(inner: Rect) -> Self {
-        let column = inner.width.saturating_sub(GUTTER) / 2;
-        let at = |x: u16, width: u16| Rect { x, width, ..inner };
+    /// Splits `area` into two halves with a gutter between them.
+    fn split(area: Rect) -> Self {
+        let left = Rect {
+            width: area.width.saturating_sub(GUTTER_WIDTH) / 2,
+            ..area
+        };
+        let gutter = Rect {
+            x: area.x + left.width,
+            width: GUTTER_WIDTH.min(area.width.saturating_sub(left.width)),
+            ..area
+        };
+        let right = Rect {
+            x: gutter.x + GUTTER_WIDTH,
+            width: area.width.saturating_sub(left.width + GUTTER_WIDTH),
+            ..area
+        };
         Self {
-            sides: [
-                at(inner.x, column),
-                at(
-                    inner.x + column + GUTTER,
-                    inner.width.saturating_sub(column + GUTTER),
-                ),
-            ],
-            gutter: at(inner.x + column, GUTTER.min(inner.width.saturating_sub(column))),
+            sides: [left, right],
+            gutter,
         }
     }
 
-    fn divide(&self, theme: &Theme, buffer: &mut Buffer) {
+    fn draw_divider(&self, theme: &Theme, buffer: &mut Buffer) {
         for row in 0..self.gutter.height {
-            self.mark(false, theme, row, buffer);
+            self.draw_gutter_mark(false, theme, row, buffer);
         }
     }
 
-    fn mark(&self, differs: bool, theme: &Theme, row: u16, buffer: &mut Buffer) {
-        let (sign, style) = if differs {
+    /// Draws `≠` in a row of the gutter if the branches differ there, and `│` otherwise.
+    fn draw_gutter_mark(&self, differs: bool, theme: &Theme, row: u16, buffer: &mut Buffer) {
+        let (symbol, style) = if differs {
             (glyph::CONFLICT, theme.warn)
         } else {
             ('│', theme.faint)
         };
-        Pen::new(buffer, self.gutter, row).skip(1).put(sign, style);
+        Pen::new(buffer, self.gutter, row).skip(1).put(symbol, style);
     }
 }
 
-fn titles(
+/// Draws the name, the time and the leaders of each branch.
+fn draw_titles(
     comparison: &Comparison,
     names: &ServerNames,
     theme: &Theme,
     columns: &BranchColumns,
     buffer: &mut Buffer,
 ) {
+    let branch_style = theme.accent.add_modifier(Modifier::BOLD);
     for (side, area) in comparison.sides.iter().zip(columns.sides) {
-        let leaders = side.snapshot.leaders();
-        let leads: Vec<String> = leaders
-            .iter()
-            .map(|leader| {
-                let name = names.of(leader.id);
-                let title = format!("{} {name} t{}", glyph::LEADER, leader.term);
-                match HiddenFactRemark::of_leader(leader, &side.snapshot, name) {
-                    Some(verdict) => format!("{title} {}", verdict.brief()),
-                    None => title,
-                }
-            })
-            .collect();
-        let leads = if leads.is_empty() {
-            "no leader".to_owned()
-        } else {
-            leads.join(" ")
-        };
+        let leaders = format_leaders(&side.snapshot, names);
         Pen::new(buffer, area, 0)
-            .write(
-                &side.branch.to_string(),
-                theme.accent.add_modifier(Modifier::BOLD),
-            )
-            .write(&format!("  {} s  {leads}", side.snapshot.now), theme.strong);
+            .write(&side.branch.to_string(), branch_style)
+            .write(&format!("  {} s  {leaders}", side.snapshot.now), theme.strong);
     }
-    columns.mark(false, theme, 0, buffer);
+    columns.draw_gutter_mark(false, theme, 0, buffer);
 }
 
-fn stories(
-    scenes: &[PaneInput<'_>; 2],
+/// Returns e.g. `★ S1 t3` or `no leader`. A leader can have a remark, e.g. that it is stale.
+fn format_leaders(cluster: &ClusterView, names: &ServerNames) -> String {
+    let mut labels = Vec::new();
+    for leader in cluster.leaders() {
+        let name = names.of(leader.id);
+        let label = format!("{} {name} t{}", glyph::LEADER, leader.term);
+        match HiddenFactRemark::of_leader(leader, cluster, name) {
+            Some(remark) => labels.push(format!("{label} {}", remark.brief())),
+            None => labels.push(label),
+        }
+    }
+
+    if labels.is_empty() {
+        "no leader".to_owned()
+    } else {
+        labels.join(" ")
+    }
+}
+
+/// Draws the story of each branch, and marks the rows that the other branch lacks.
+fn draw_stories(
+    inputs: &[PaneInput<'_>; 2],
     comparison: &Comparison,
-    compared: &[ComparedBranch; 2],
+    branches: &[ComparedBranch; 2],
     theme: &Theme,
     columns: &BranchColumns,
     buffer: &mut Buffer,
 ) {
-    for (side, input) in scenes.iter().enumerate() {
+    let has_lifelines = columns.sides[0].width >= MIN_WIDTH_FOR_LIFELINES;
+    for (side, input) in inputs.iter().enumerate() {
+        let branch = &branches[side];
+        let other_branch = &branches[1 - side];
         let mut area = columns.sides[side];
-        let marks = take_left(&mut area, 1);
-        let lifelines =
-            LifelineColumns::of(input.snapshot, area).filter(|_| columns.sides[0].width >= LIFELINES_FROM);
-        let mut title = Pen::new(buffer, area, 0);
-        if let Some(lifelines) = &lifelines {
-            lifelines.draw_numbers(theme, &mut title);
-        }
-        title.skip(1).write("Story", theme.faint);
+        let mark_column = take_left(&mut area, 1);
+        let lifelines = if has_lifelines {
+            LifelineColumns::of(input.snapshot, area)
+        } else {
+            None
+        };
 
-        let room = usize::from(area.height.saturating_sub(1));
-        for (y, row) in (1..).zip(compared[side].shown(comparison.parted_at(), room)) {
-            if !compared[side].shares(row, &compared[1 - side]) {
-                Pen::new(buffer, marks, y).put(glyph::CONFLICT, theme.warn);
+        let mut title_pen = Pen::new(buffer, area, 0);
+        if let Some(lifelines) = &lifelines {
+            lifelines.draw_numbers(theme, &mut title_pen);
+        }
+        title_pen.skip(1).write("Story", theme.faint);
+
+        let max_rows = usize::from(area.height.saturating_sub(1));
+        for (y, story_row) in (1..).zip(branch.shown(comparison.parted_at(), max_rows)) {
+            if !branch.shares(story_row, other_branch) {
+                Pen::new(buffer, mark_column, y).put(glyph::CONFLICT, theme.warn);
             }
+            let item = StoryPaneItem::Row(story_row);
             draw_item(
                 input,
-                &StoryPaneItem::Row(row),
+                &item,
                 lifelines.as_ref(),
                 theme,
                 &mut Pen::new(buffer, area, y),
             );
         }
     }
-    columns.divide(theme, buffer);
+    columns.draw_divider(theme, buffer);
 }

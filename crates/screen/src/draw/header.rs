@@ -2,7 +2,7 @@
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::{Condition, NodeView};
+use raft_simulator::playground::{ClusterView, Condition};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -11,54 +11,73 @@ use super::label;
 use super::text::{Pen, fit, width};
 use crate::cluster::speed::Speed;
 use crate::describe::faults::FaultLabel;
-use crate::describe::groups::CutLink;
 use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::key::KeyCode;
 use crate::state::frame::FrameInput;
 use crate::state::view::{Pace, PaneInput};
 
-/// A text with its style.
-type StyledText = (String, Style);
+/// Shown at the right end of the header while saving fails.
+pub(super) const UNSAVED_WARNING: &str = " ! NOT SAVED ";
 
-/// The rank from which a part gets only the room that is left.
-const SPARE: u8 = 7;
+/// Columns after each part.
+const GAP: u16 = 2;
 
-/// A part of the header.
+// The ranks of the parts. A lower rank gets room first.
+const RANK_ESSENTIAL: u8 = 0;
+const RANK_TROUBLE: u8 = 2;
+const RANK_LEADER: u8 = 3;
+const RANK_RULES: u8 = 4;
+const RANK_DETAIL: u8 = 5;
+const RANK_REMARK: u8 = 6;
+/// From this rank on, a part only gets the room that the others leave.
+const RANK_SPARE: u8 = 7;
+const RANK_SEED: u8 = 9;
+
+/// A part of the header, with wordings of several lengths.
 struct HeaderPart {
-    /// Its forms, longest first. An empty one leaves it out.
+    /// Its wordings, longest first. An empty one hides the part.
     forms: Vec<String>,
-    /// The form that is shown, by index.
-    shown: usize,
+    /// The index of the form that is drawn.
+    form_index: usize,
     style: Style,
     /// Parts with a lower rank get room first.
     rank: u8,
 }
 
 impl HeaderPart {
-    fn new(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
-        let forms = forms.into_iter().collect();
+    /// Returns a part that is always shown, at least in its shortest form.
+    fn new_required(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
         Self {
-            forms,
-            shown: 0,
+            forms: forms.into_iter().collect(),
+            form_index: 0,
             style,
             rank,
         }
     }
 
-    /// Returns a part that is left out if none of its forms fits.
-    fn optional(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
-        Self::new(rank, style, forms.into_iter().chain([String::new()]))
+    /// Returns a part that is hidden if none of its forms fits.
+    fn new_optional(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
+        let mut part = Self::new_required(rank, style, forms);
+        part.forms.push(String::new());
+        part
     }
 
-    fn columns(&self) -> u16 {
-        Some(width(&self.forms[self.shown]))
-            .filter(|columns| *columns > 0)
-            .map_or(0, |columns| columns + 2)
+    /// Returns the width of the current form with its gap, or 0 if the part is hidden.
+    fn width(&self) -> u16 {
+        width_with_gap(&self.forms[self.form_index])
     }
 }
 
-/// Draws the header. It names a stale leader only if the screen has no cards, which would say that.
+/// Returns the columns that a form takes in the header. An empty form has no gap after it.
+fn width_with_gap(form: &str) -> u16 {
+    match width(form) {
+        0 => 0,
+        columns => columns + GAP,
+    }
+}
+
+/// Draws the header. It only names stale leaders if the screen has no cards, which would show them.
 pub fn draw(
     frame: &FrameInput<'_>,
     faults: &[FaultLabel],
@@ -69,141 +88,187 @@ pub fn draw(
 ) {
     let input = &frame.pane_input;
     buffer.set_style(area, theme.bar);
-    let (safe, safe_style) = safe(input, frame.has_failed, theme);
-    let mut parts = time(input, theme);
-    parts.extend(leaders(input, theme));
+
+    let mut parts = build_time_parts(input, theme);
+    parts.extend(build_leader_parts(input, theme));
     if !has_cards {
-        parts.extend(stale_leaders(input, theme));
+        parts.extend(build_stale_leader_parts(input, theme));
     }
-    parts.extend(of_faults(faults, input.story.names(), theme));
-    parts.extend(settings(input, theme));
-    parts.extend(pressed_key(input, theme));
-    let room = area.width.saturating_sub(width(&safe));
-    draw_parts(parts, Rect { width: room, ..area }, buffer);
+    parts.extend(build_fault_parts(faults, input.story.names(), theme));
+    parts.extend(build_settings_parts(input, theme));
+    if let Some(pressed_key) = build_pressed_key_part(input, theme) {
+        parts.push(pressed_key);
+    }
+
+    // The safety status is always shown, at the right end. The parts share the remaining width.
+    let (safety, safety_style) = format_safety_status(input, frame.has_failed, theme);
+    let parts_area = Rect {
+        width: area.width.saturating_sub(width(&safety)),
+        ..area
+    };
+    draw_parts(parts, parts_area, buffer);
     Pen::new(buffer, area, 0)
-        .align_right(width(&safe) + 1)
-        .write(&safe, safe_style);
+        .align_right(width(&safety) + 1)
+        .write(&safety, safety_style);
 }
 
-/// Draws what an audience can't see in the picture: the faults, and what differs from the paper. The title of
-/// the lecture gets the rest of the row.
-pub(super) fn draw_on_slide(
+/// Draws what an audience can't see in the picture: the faults, and the settings that differ from
+/// the paper. The title of the lecture gets the rest of the row.
+pub(super) fn draw_in_slide_footer(
     frame: &FrameInput<'_>,
-    lecture: Option<&str>,
+    lecture_title: Option<&str>,
     has_cluster: bool,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
     let input = &frame.pane_input;
-    let forms =
-        lecture.map(|title| [area.width.saturating_sub(2), 40, 20].map(|most| fit(title, most).into_owned()));
-    let mut parts = vec![HeaderPart::optional(
-        SPARE,
-        theme.faint,
-        forms.into_iter().flatten(),
-    )];
-    if has_cluster {
-        // The second part is a hint for the lecturer.
-        parts.extend(
-            of_faults(&frame.faults(), input.story.names(), theme)
-                .into_iter()
-                .take(1),
-        );
-        parts.extend(settings(input, theme));
+
+    let mut parts = Vec::new();
+    if let Some(title) = lecture_title {
+        let title_widths = [area.width.saturating_sub(GAP), 40, 20];
+        let forms = title_widths.map(|max_width| fit(title, max_width).into_owned());
+        parts.push(HeaderPart::new_optional(RANK_SPARE, theme.faint, forms));
     }
+    if has_cluster {
+        // The second fault part is a hint for the lecturer, not for the audience.
+        let mut fault_parts = build_fault_parts(&frame.faults(), input.story.names(), theme);
+        fault_parts.truncate(1);
+        parts.extend(fault_parts);
+        parts.extend(build_settings_parts(input, theme));
+    }
+
     draw_parts(parts, area, buffer);
 }
 
-/// Draws as much of the parts as fits. Each has a gap after it.
+/// Draws the parts from left to right, each in the longest form that fits.
 fn draw_parts(mut parts: Vec<HeaderPart>, mut area: Rect, buffer: &mut Buffer) {
-    shorten(&mut parts, area.width);
-    area.width = area.width.saturating_sub(2);
+    choose_forms(&mut parts, area.width);
+    area.width = area.width.saturating_sub(GAP);
 
     let mut pen = Pen::new(buffer, area, 0);
-    for part in parts.iter().filter(|part| part.columns() > 0) {
-        pen.write(&part.forms[part.shown], part.style).skip(2);
+    for part in parts.iter().filter(|part| part.width() > 0) {
+        pen.write(&part.forms[part.form_index], part.style).skip(GAP);
     }
 }
 
-pub(super) const UNSAVED: &str = " ! NOT SAVED ";
-
-/// Draws the sign that saving fails, at the right end of the header.
-pub(super) fn draw_unsaved(theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the warning that saving fails, at the right end of the header.
+pub(super) fn draw_unsaved_warning(theme: &Theme, area: Rect, buffer: &mut Buffer) {
     Pen::new(buffer, area, 0)
-        .align_right(width(UNSAVED))
-        .write(UNSAVED, theme.alarm);
+        .align_right(width(UNSAVED_WARNING))
+        .write(UNSAVED_WARNING, theme.alarm);
 }
 
-/// Chooses the forms. First each part gets its shortest text, and then the longest one, by rank.
-fn shorten(parts: &mut [HeaderPart], room: u16) {
-    let mut order: Vec<usize> = (0..parts.len()).collect();
-    let ranks: Vec<u8> = parts.iter().map(|part| part.rank).collect();
-    order.sort_by_key(|place| ranks[*place]);
+/// Chooses a form for each part, so that as many parts as possible fit into `max_width` columns.
+fn choose_forms(parts: &mut [HeaderPart], max_width: u16) {
+    let mut indices_by_rank: Vec<usize> = (0..parts.len()).collect();
+    indices_by_rank.sort_by_key(|index| parts[*index].rank);
+
+    // Start with the shortest forms, which hide the optional parts.
     for part in parts.iter_mut() {
-        part.shown = part.forms.len() - 1;
+        part.form_index = part.forms.len() - 1;
     }
-    for only_empty in [true, false] {
-        for &place in order.iter().filter(|place| !only_empty || ranks[**place] < SPARE) {
-            while parts[place].shown > 0 && (!only_empty || parts[place].columns() == 0) {
-                parts[place].shown -= 1;
-                if parts.iter().map(HeaderPart::columns).sum::<u16>() > room {
-                    parts[place].shown += 1;
-                    break;
-                }
-            }
+
+    // Show the hidden parts in their shortest wording, before any part gets a longer one.
+    for &index in &indices_by_rank {
+        if parts[index].rank >= RANK_SPARE {
+            continue;
+        }
+        while parts[index].width() == 0 && next_longer_form_fits(parts, index, max_width) {
+            parts[index].form_index -= 1;
+        }
+    }
+
+    // Use the remaining room for longer wordings, and for the spare parts.
+    for &index in &indices_by_rank {
+        while next_longer_form_fits(parts, index, max_width) {
+            parts[index].form_index -= 1;
         }
     }
 }
 
-fn safe(input: &PaneInput<'_>, has_failed: bool, theme: &Theme) -> StyledText {
-    match input.violation() {
-        None if has_failed => (format!("{} test failed", glyph::DOWN), theme.bad),
-        None if !input.snapshot.broken.is_empty() => (
-            match input.snapshot.broken.len() {
-                1 => format!("{} 1 violation", glyph::DOWN),
-                count => format!("{} {count} violations", glyph::DOWN),
-            },
-            theme.bad,
-        ),
-        None if input.snapshot.nodes.iter().any(|node| node.unknown.log) && !input.snapshot.is_observed => {
-            ("partly checked".to_owned(), theme.faint)
-        }
-        None => (format!("safe {}", glyph::CHECK), theme.good),
-        Some(_) => (format!("{} VIOLATION", glyph::DOWN), theme.alarm),
+/// Returns true if `parts[index]` has a longer form, and all parts still fit with it.
+fn next_longer_form_fits(parts: &[HeaderPart], index: usize, max_width: u16) -> bool {
+    let part = &parts[index];
+    if part.form_index == 0 {
+        return false;
+    }
+
+    let total_width: u16 = parts.iter().map(HeaderPart::width).sum();
+    let longer_form = &part.forms[part.form_index - 1];
+    total_width - part.width() + width_with_gap(longer_form) <= max_width
+}
+
+/// Returns e.g. `safe ✓` or `✗ 2 violations`, and its style.
+fn format_safety_status(input: &PaneInput<'_>, has_test_failed: bool, theme: &Theme) -> (String, Style) {
+    let cluster = input.snapshot;
+    if input.violation().is_some() {
+        return (format!("{} VIOLATION", glyph::DOWN), theme.alarm);
+    }
+    if has_test_failed {
+        return (format!("{} test failed", glyph::DOWN), theme.bad);
+    }
+
+    let has_unknown_log = cluster.nodes.iter().any(|node| node.unknown.log);
+    match cluster.broken.len() {
+        0 if has_unknown_log && !cluster.is_observed => ("partly checked".to_owned(), theme.faint),
+        0 => (format!("safe {}", glyph::CHECK), theme.good),
+        1 => (format!("{} 1 violation", glyph::DOWN), theme.bad),
+        count => (format!("{} {count} violations", glyph::DOWN), theme.bad),
     }
 }
 
-/// Returns the pace, the time, the branch and the speed.
-fn time(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
-    let is_past = input.journey.past.is_some();
-    let pace = match input.view.pace {
-        _ if input.snapshot.settings.manual => (" MANUAL ".to_owned(), theme.chosen),
-        pace if is_past && (pace == Pace::Paused || input.view.is_held()) => {
-            (" PAST ".to_owned(), theme.chosen)
-        }
-        Pace::Paused => (" PAUSED ".to_owned(), theme.chosen),
-        Pace::Running if input.view.is_held() => (" PAUSED ".to_owned(), theme.chosen),
-        Pace::Running if is_past => (" REPLAY ".to_owned(), theme.good),
-        Pace::Running if input.snapshot.is_observed => (" LIVE ".to_owned(), theme.good),
-        Pace::Running => (" RUNNING ".to_owned(), theme.good),
-        Pace::ToNextLine => (" TO NEXT ".to_owned(), theme.good),
-    };
+/// Returns the parts for the pace, the time, the branch and the speed.
+fn build_time_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let (pace, pace_style) = choose_pace_label(input, theme);
     let now = format!("{} s", input.snapshot.now);
-    let of = input.journey.past.map(|past| format!("{now} of {}", past.end));
-    let branch = (!input.journey.branches.is_empty()).then(|| input.journey.branch.to_string());
-    vec![
-        HeaderPart::new(0, pace.1, [pace.0]),
-        HeaderPart::new(5, theme.strong, of.into_iter().chain([now])),
-        HeaderPart::optional(0, theme.accent, branch),
-        HeaderPart::optional(7, Style::new(), speed(input)),
-    ]
+    let time_forms = match input.journey.past {
+        Some(past) => vec![format!("{now} of {}", past.end), now],
+        None => vec![now],
+    };
+    let mut parts = vec![
+        HeaderPart::new_required(RANK_ESSENTIAL, pace_style, [pace.to_owned()]),
+        HeaderPart::new_required(RANK_DETAIL, theme.strong, time_forms),
+    ];
+
+    if !input.journey.branches.is_empty() {
+        let branch = input.journey.branch.to_string();
+        parts.push(HeaderPart::new_optional(RANK_ESSENTIAL, theme.accent, [branch]));
+    }
+    if let Some(speed) = format_speed(input) {
+        parts.push(HeaderPart::new_optional(RANK_SPARE, Style::new(), [speed]));
+    }
+    parts
 }
 
-/// Returns the speed if the user has chosen one, or if a newcomer could think that nothing moves.
-fn speed(input: &PaneInput<'_>) -> Option<String> {
+/// Returns the label that says how time moves, e.g. `PAUSED` between spaces, and its style.
+fn choose_pace_label(input: &PaneInput<'_>, theme: &Theme) -> (&'static str, Style) {
+    if input.snapshot.settings.manual {
+        return (" MANUAL ", theme.chosen);
+    }
+
+    let is_past = input.journey.past.is_some();
+    let is_held = input.view.is_held();
+    if is_past && (input.view.pace == Pace::Paused || is_held) {
+        return (" PAST ", theme.chosen);
+    }
+
+    match input.view.pace {
+        Pace::Paused => (" PAUSED ", theme.chosen),
+        Pace::Running if is_held => (" PAUSED ", theme.chosen),
+        Pace::Running if is_past => (" REPLAY ", theme.good),
+        Pace::Running if input.snapshot.is_observed => (" LIVE ", theme.good),
+        Pace::Running => (" RUNNING ", theme.good),
+        Pace::ToNextLine => (" TO NEXT ", theme.good),
+    }
+}
+
+/// Returns e.g. `speed 1/4`. The automatic speed is only shown during the welcome, because a
+/// newcomer could think that nothing moves.
+fn format_speed(input: &PaneInput<'_>) -> Option<String> {
     match input.view.speed {
-        Speed::Auto => input.view.welcomes.then(|| "slow motion".to_owned()),
+        Speed::Auto if input.view.welcomes => Some("slow motion".to_owned()),
+        Speed::Auto => None,
         Speed::Max => Some("speed max".to_owned()),
         Speed::Times {
             numerator: 1,
@@ -216,160 +281,216 @@ fn speed(input: &PaneInput<'_>) -> Option<String> {
     }
 }
 
-/// Names the faults of links, disks and clocks, and the command that ends them.
-fn of_faults(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) -> Vec<HeaderPart> {
-    let Some(first) = faults.first() else {
+/// Returns a part that lists the faults of links, disks and clocks, and a part with the command
+/// that ends them. Returns nothing if there are no faults.
+fn build_fault_parts(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) -> Vec<HeaderPart> {
+    let Some(first_fault) = faults.first() else {
         return Vec::new();
     };
-    let words: Vec<String> = faults.iter().map(|fault| fault.with_site(names)).collect();
-    let some = (1..words.len())
-        .rev()
-        .map(|count| format!(" {} +{} ", words[..count].join(", "), words.len() - count));
-    let shortest = match faults.len() {
-        1 => format!(" {} ", first.words[0]),
-        count => format!(" {count} faults "),
-    };
+    let labels: Vec<String> = faults.iter().map(|fault| fault.with_site(names)).collect();
 
-    let forms = [format!(" {} ", words.join(", "))]
-        .into_iter()
-        .chain(some)
-        .chain([shortest]);
-    let remedy = [":heal all ends faults", ":heal all"].map(str::to_owned);
+    // Each form lists one fault fewer than the one before, and counts the others: `a, b +2`.
+    let mut forms = vec![format!(" {} ", labels.join(", "))];
+    for listed_count in (1..labels.len()).rev() {
+        let omitted_count = labels.len() - listed_count;
+        forms.push(format!(
+            " {} +{omitted_count} ",
+            labels[..listed_count].join(", ")
+        ));
+    }
+    forms.push(match faults.len() {
+        1 => format!(" {} ", first_fault.words[0]),
+        count => format!(" {count} faults "),
+    });
+
+    let heal_forms = [":heal all ends faults", ":heal all"].map(str::to_owned);
     vec![
-        HeaderPart::optional(2, theme.alarm, forms),
-        HeaderPart::optional(6, theme.accent, remedy),
+        HeaderPart::new_optional(RANK_TROUBLE, theme.alarm, forms),
+        HeaderPart::new_optional(RANK_REMARK, theme.accent, heal_forms),
     ]
 }
 
-/// Shows the audience the key that the lecturer has pressed, unless it is one of a clicker.
-fn pressed_key(input: &PaneInput<'_>, theme: &Theme) -> Option<HeaderPart> {
+/// Returns a part that shows the audience the lecturer's last key, unless a clicker can send it.
+fn build_pressed_key_part(input: &PaneInput<'_>, theme: &Theme) -> Option<HeaderPart> {
     use KeyCode::{Down, Left, PageDown, PageUp, Right, Up};
-    let key = input.view.last_key.as_ref().filter(|_| input.view.presents)?;
-    let is_clicker = [PageDown, PageUp, Left, Right, Up, Down]
+
+    if !input.view.presents {
+        return None;
+    }
+    let key = input.view.last_key.as_ref()?;
+    let clicker_keys = [PageDown, PageUp, Left, Right, Up, Down];
+    if clicker_keys
         .iter()
-        .any(|own| own.to_string() == *key);
-    (!is_clicker).then(|| HeaderPart::optional(6, theme.chosen, [format!(" {} ", theme.spelled(key))]))
+        .any(|clicker_key| clicker_key.to_string() == *key)
+    {
+        return None;
+    }
+
+    let label = format!(" {} ", theme.spelled(key));
+    Some(HeaderPart::new_optional(RANK_REMARK, theme.chosen, [label]))
 }
 
-/// Returns what differs from the paper's Raft on a whole network, and the seed.
-fn settings(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+/// Returns the parts for cut links, broken rules, extensions and the seed.
+fn build_settings_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
     let cluster = input.snapshot;
     // The settings of real servers are unknown.
     if cluster.is_observed {
         return Vec::new();
     }
-    let broken: Vec<&str> = AnyRule::broken_in(cluster.settings.rules)
-        .map(AnyRule::word)
-        .collect();
-    let broken = match broken[..] {
-        [] => vec![],
-        [one] => vec![format!("rule broken: {one}"), "rule broken".to_owned()],
-        [..] => vec![
-            format!("rules broken: {}", broken.join(", ")),
-            format!("{} rules broken", broken.len()),
-        ],
-    };
-    let names = input.story.names();
-    let link = |cut: &CutLink| {
-        format!(
-            "{}{}{}",
-            names.of(cut.from),
-            if cut.is_both_ways { '–' } else { '→' },
-            names.of(cut.to)
-        )
-    };
-    let cuts: Vec<String> = input.cut_links().iter().map(link).collect();
-    let cuts = (!cuts.is_empty()).then(|| {
-        [
-            format!("cut: {}", cuts.join(" ")),
-            format!("cut links: {}", cuts.len()),
-        ]
-    });
-    let on = cluster.settings.protections;
-    // Leases normally come with CheckQuorum, so the short form can leave that out.
-    let extensions = [on.check_quorum, on.check_quorum && !on.lease].map(|names_quorum| {
-        let all = [
-            ("PreVote", on.pre_vote),
-            ("CheckQuorum", names_quorum),
-            ("leases", on.lease),
-        ];
-        let names: Vec<&str> = all
-            .into_iter()
-            .filter_map(|(name, is_on)| is_on.then_some(name))
-            .collect();
-        names.join(" + ")
-    });
-    let plain =
-        is_plain_figure_2(cluster.settings.rules).then(|| ["plain Figure 2", "Figure 2"].map(str::to_owned));
 
-    // The seed repeats a new cluster. A user who wants to write it down pauses.
-    let is_wanted = input.view.pace == Pace::Paused && input.view.title.is_none() && !input.view.presents;
-    let seed = is_wanted.then(|| format!("seed {}", cluster.seed));
+    let cut_link_style = with_screen_background(theme.wall, theme);
+    let mut parts = vec![
+        HeaderPart::new_optional(RANK_REMARK, cut_link_style, format_cut_links(input)),
+        HeaderPart::new_optional(RANK_RULES, theme.bad, format_broken_rules(cluster)),
+    ];
+    if is_plain_figure_2(cluster.settings.rules) {
+        let forms = ["plain Figure 2", "Figure 2"].map(str::to_owned);
+        parts.push(HeaderPart::new_optional(RANK_RULES, Style::new(), forms));
+    }
+    parts.push(HeaderPart::new_optional(
+        RANK_DETAIL,
+        Style::new(),
+        format_extensions(cluster),
+    ));
+
+    // The seed reproduces a new cluster. A user who wants to write it down pauses first.
+    let shows_seed = input.view.pace == Pace::Paused && input.view.title.is_none() && !input.view.presents;
+    if shows_seed {
+        let seed = format!("seed {}", cluster.seed);
+        parts.push(HeaderPart::new_optional(RANK_SEED, Style::new(), [seed]));
+    }
+    parts
+}
+
+/// Returns a long and a short form, e.g. `cut: S1–S2 S3→S4` and `cut links: 2`, or nothing if no
+/// link is cut.
+fn format_cut_links(input: &PaneInput<'_>) -> Vec<String> {
+    let names = input.story.names();
+    let mut links = Vec::new();
+    for link in input.cut_links() {
+        let connector = if link.is_both_ways { '–' } else { '→' };
+        links.push(format!("{}{connector}{}", names.of(link.from), names.of(link.to)));
+    }
+
+    if links.is_empty() {
+        return Vec::new();
+    }
     vec![
-        HeaderPart::optional(6, on_ground(theme.wall, theme), cuts.into_iter().flatten()),
-        HeaderPart::optional(4, theme.bad, broken),
-        HeaderPart::optional(4, Style::new(), plain.into_iter().flatten()),
-        HeaderPart::optional(5, Style::new(), extensions),
-        HeaderPart::optional(9, Style::new(), seed),
+        format!("cut: {}", links.join(" ")),
+        format!("cut links: {}", links.len()),
     ]
 }
 
-fn leaders(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
-    let (stale, leaders): (Vec<_>, Vec<_>) = input
+/// Returns a long and a short form, e.g. `rule broken: up-to-date-check` and `rule broken`, or
+/// nothing if all rules are kept.
+fn format_broken_rules(cluster: &ClusterView) -> Vec<String> {
+    let rules: Vec<&str> = AnyRule::broken_in(cluster.settings.rules)
+        .map(AnyRule::word)
+        .collect();
+    match rules[..] {
+        [] => vec![],
+        [rule] => vec![format!("rule broken: {rule}"), "rule broken".to_owned()],
+        [..] => vec![
+            format!("rules broken: {}", rules.join(", ")),
+            format!("{} rules broken", rules.len()),
+        ],
+    }
+}
+
+/// Returns a long and a short form, e.g. `PreVote + CheckQuorum + leases` and `PreVote + leases`.
+fn format_extensions(cluster: &ClusterView) -> [String; 2] {
+    let protections = cluster.settings.protections;
+    let list_extensions = |lists_check_quorum: bool| {
+        let mut names = Vec::new();
+        if protections.pre_vote {
+            names.push("PreVote");
+        }
+        if lists_check_quorum {
+            names.push("CheckQuorum");
+        }
+        if protections.lease {
+            names.push("leases");
+        }
+        names.join(" + ")
+    };
+
+    // Leases normally come with CheckQuorum, so the short form can leave that out.
+    let long_form = list_extensions(protections.check_quorum);
+    let short_form = list_extensions(protections.check_quorum && !protections.lease);
+    [long_form, short_form]
+}
+
+/// Returns a part such as `★ S1 leads term 3` for each leader that is not stale, or a warning if
+/// there is none.
+fn build_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let (stale_leaders, working_leaders): (Vec<_>, Vec<_>) = input
         .snapshot
         .leaders()
         .into_iter()
         .partition(|leader| is_stale(leader, input.snapshot));
-    if leaders.is_empty() {
-        let text = if stale.is_empty() {
+
+    if working_leaders.is_empty() {
+        let warning = if stale_leaders.is_empty() {
             " no leader "
         } else {
             " no working leader "
         };
-        return vec![HeaderPart::optional(
-            2,
-            on_ground(theme.warn, theme),
-            [text.to_owned()],
+        let style = with_screen_background(theme.warn, theme);
+        return vec![HeaderPart::new_optional(
+            RANK_TROUBLE,
+            style,
+            [warning.to_owned()],
         )];
     }
 
-    let part = |leader: &NodeView| {
+    let mut parts = Vec::new();
+    for leader in working_leaders {
+        let symbol = glyph::LEADER;
         let term = leader.term;
         let name = input.story.names().of(leader.id).to_string();
-        let brief = fit(&name, label::ORDINARY_NAME);
+        let short_name = fit(&name, label::ORDINARY_NAME);
         let frozen = if leader.condition == Condition::Frozen {
             " frozen"
         } else {
             ""
         };
-        let sign = glyph::LEADER;
+
         let forms = [
-            format!(" {sign} {name} leads term {term}{frozen} "),
-            format!(" {sign} {brief} t{term}{frozen} "),
+            format!(" {symbol} {name} leads term {term}{frozen} "),
+            format!(" {symbol} {short_name} t{term}{frozen} "),
         ];
-        HeaderPart::new(3, theme.term_block(term), forms)
-    };
-    leaders.into_iter().map(part).collect()
+        parts.push(HeaderPart::new_required(
+            RANK_LEADER,
+            theme.term_block(term),
+            forms,
+        ));
+    }
+    parts
 }
 
-fn stale_leaders(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
-    let mut leaders = input.snapshot.leaders();
-    leaders.retain(|leader| is_stale(leader, input.snapshot));
+/// Returns a part such as `(S1 is a stale leader)` for each stale leader.
+fn build_stale_leader_parts(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let style = with_screen_background(theme.verdict(), theme);
 
-    let part = |leader: &NodeView| {
+    let mut parts = Vec::new();
+    for leader in input.snapshot.leaders() {
+        if !is_stale(leader, input.snapshot) {
+            continue;
+        }
+
         let name = input.story.names().of(leader.id).to_string();
-        let brief = fit(&name, label::ORDINARY_NAME);
+        let short_name = fit(&name, label::ORDINARY_NAME);
         let forms = [
             format!(" ({name} is a stale leader) "),
-            format!(" ({brief}: stale) "),
+            format!(" ({short_name}: stale) "),
         ];
-        HeaderPart::optional(6, on_ground(theme.verdict(), theme), forms)
-    };
-    leaders.into_iter().map(part).collect()
+        parts.push(HeaderPart::new_optional(RANK_REMARK, style, forms));
+    }
+    parts
 }
 
-/// The colours of the text need the ground of the screen: on that of the header, amber is too pale.
-fn on_ground(style: Style, theme: &Theme) -> Style {
+/// Gives `style` the background of the screen. On the header's background, amber is too pale.
+fn with_screen_background(style: Style, theme: &Theme) -> Style {
     Style {
         bg: theme.base.bg,
         ..style

@@ -1,4 +1,4 @@
-//! The help. Its first page has the keys and signs that a first lab needs. The others have all of them.
+//! The help. Its first page has the keys and symbols for a first lab. The others list all of them.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -9,7 +9,7 @@ use super::text::{Pen, width, wrap};
 use crate::draw::theme::Theme;
 use crate::input::keymap::{KeyGroup, KeyHint, is_basic};
 
-/// The legend. Each group consists of the gap between its items, and the items.
+/// The groups of the legend. Each has a separator, and the items that it separates.
 const LEGEND: [(&str, &[&str]); 3] = [
     (
         "  ",
@@ -57,20 +57,28 @@ const BASIC_SIGNS: [&str; 6] = [
     "filled or ┃: committed",
 ];
 /// The last line of the first page.
-const WAYS_ON: [&str; 2] = [
+const FIRST_PAGE_FOOTER: [&str; 2] = [
     "↓ shows all keys and signs.",
     "/ searches: ask about Raft, or for a command.",
 ];
-/// The last line of a lecture's page.
-const WAY_ON_FROM_LECTURE: &str = "↓ shows the keys for the cluster.";
+/// The last line of the page with a lecture's keys.
+const LECTURE_PAGE_FOOTER: &str = "↓ shows the keys for the cluster.";
 
-/// Maximum width of the column of commands. A longer one gets a row of its own.
-const COMMAND_WIDTH: u16 = 22;
-/// Maximum size of the help.
-const WIDTH: u16 = 88;
-const HEIGHT: u16 = 24;
-/// Width from which the keys are shown in two columns.
-const TWO_COLUMNS: u16 = 72;
+/// The order of the groups in the full list of keys.
+const GROUP_ORDER: [KeyGroup; 6] = [
+    KeyGroup::Node,
+    KeyGroup::Network,
+    KeyGroup::Rest,
+    KeyGroup::Time,
+    KeyGroup::Look,
+    KeyGroup::Timers,
+];
+
+/// Maximum width of the column of commands. A longer command gets a separate row.
+const MAX_COMMAND_WIDTH: u16 = 22;
+const MAX_WIDTH: u16 = 88;
+const MAX_HEIGHT: u16 = 24;
+const MIN_WIDTH_FOR_TWO_COLUMNS: u16 = 72;
 
 /// The content of the pages.
 #[derive(Clone, Copy)]
@@ -85,25 +93,26 @@ pub(crate) struct HelpContent<'a> {
 impl HelpContent<'_> {
     /// Returns the number of pages on a screen of this size.
     pub(crate) fn pages(self, screen: Rect) -> usize {
-        HelpLayout::of(self, screen).pages.len()
+        HelpLayout::new(self, screen).pages.len()
     }
 }
 
-/// Returns the items of the legend that have this sign or word.
-pub(crate) fn signs_with(word: &str) -> impl Iterator<Item = &'static str> {
-    let signs = LEGEND.iter().flat_map(|(_, signs)| signs.iter().copied());
-    signs.filter(move |sign| sign.split(' ').any(|own| own == word))
+/// Returns the legend items that contain this symbol or word, e.g. `★ leader` for `★`.
+pub(crate) fn signs_with(query: &str) -> impl Iterator<Item = &'static str> {
+    let items = LEGEND.iter().flat_map(|(_, items)| items.iter().copied());
+    items.filter(move |item| item.split(' ').any(|word| word == query))
 }
 
 /// A row of the list of keys.
 #[derive(Clone)]
 enum HelpRow<'a> {
     Heading(&'a str),
+    /// Keys or a command, and the description.
     Key(&'a str, String),
 }
 
 impl<'a> HelpRow<'a> {
-    fn of(hint: &'a KeyHint) -> Self {
+    fn from_hint(hint: &'a KeyHint) -> Self {
         Self::Key(&hint.keys, hint.what.clone())
     }
 }
@@ -111,137 +120,169 @@ impl<'a> HelpRow<'a> {
 /// A page: keys in columns, and lines of the legend below them.
 struct HelpPage<'a> {
     rows: Vec<HelpRow<'a>>,
-    columns: usize,
+    column_count: usize,
     legend: Vec<String>,
 }
 
-/// The layout of the help.
+/// The content of the help, split into pages.
 struct HelpLayout<'a> {
+    /// Never empty after `new`.
     pages: Vec<HelpPage<'a>>,
-    /// The largest area for a page.
-    room: Rect,
+    /// The largest area that a page can have.
+    max_page_area: Rect,
 }
 
 impl<'a> HelpLayout<'a> {
-    fn of(help: HelpContent<'a>, screen: Rect) -> Self {
-        let room = pane::box_inner(pane::centered(screen, WIDTH, screen.height.min(HEIGHT), 0));
-        let keys = help.rows;
-        let columns = if room.width < TWO_COLUMNS { 1 } else { 2 };
+    fn new(content: HelpContent<'a>, screen: Rect) -> Self {
+        let largest_box = pane::center_horizontally(screen, MAX_WIDTH, screen.height.min(MAX_HEIGHT), 0);
         let mut layout = Self {
             pages: Vec::new(),
-            room,
+            max_page_area: pane::box_inner(largest_box),
         };
 
-        if help.lists_commands {
-            layout.add_rows(&command_rows(keys, room.width), 1);
+        if content.lists_commands {
+            layout.add_pages(&build_command_rows(content.rows, layout.max_page_area.width), 1);
         } else {
-            if !help.lecture_keys.is_empty() {
-                layout.add_rows(&command_rows(help.lecture_keys, room.width), 1);
-                layout.add_legend(vec![WAY_ON_FROM_LECTURE.to_owned()]);
-            }
+            layout.add_key_pages(content);
+        }
 
-            let basic: Vec<_> = keys
-                .iter()
-                .filter(|hint| is_basic(hint))
-                .map(HelpRow::of)
-                .collect();
-            layout.add_rows(&basic, columns);
-            layout.add_legend(fill(&BASIC_SIGNS, "  ", room.width));
-            layout.add_legend([vec![String::new()], fill(&WAYS_ON, " ", room.width)].concat());
-            layout.add_rows(&rows(keys), columns);
-            layout.add_legend(
-                LEGEND
-                    .iter()
-                    .flat_map(|(gap, signs)| fill(signs, gap, room.width))
-                    .collect(),
-            );
+        if layout.pages.is_empty() {
+            layout.pages.push(HelpPage::from_legend(Vec::new()));
         }
         layout
-            .pages
-            .resize_with(layout.pages.len().max(1), || HelpPage::with_legend(Vec::new()));
-        layout
     }
 
-    fn height(&self) -> usize {
-        usize::from(self.room.height).max(1)
-    }
-
-    /// Adds rows, from a new page on.
-    fn add_rows(&mut self, rows: &[HelpRow<'a>], columns: usize) {
-        let page = |rows: &[HelpRow<'a>]| HelpPage {
-            rows: rows.to_vec(),
-            columns,
-            legend: Vec::new(),
+    /// Adds the pages for a lecture's keys, for the basic keys, and for all keys.
+    fn add_key_pages(&mut self, content: HelpContent<'a>) {
+        let page_width = self.max_page_area.width;
+        let column_count = if page_width < MIN_WIDTH_FOR_TWO_COLUMNS {
+            1
+        } else {
+            2
         };
-        let pages = rows.chunks(columns * self.height()).map(page);
-        self.pages.extend(pages);
+
+        if !content.lecture_keys.is_empty() {
+            self.add_pages(&build_command_rows(content.lecture_keys, page_width), 1);
+            self.append_legend(vec![LECTURE_PAGE_FOOTER.to_owned()]);
+        }
+
+        let basic_rows: Vec<_> = content
+            .rows
+            .iter()
+            .filter(|hint| is_basic(hint))
+            .map(HelpRow::from_hint)
+            .collect();
+        self.add_pages(&basic_rows, column_count);
+        self.append_legend(fill(&BASIC_SIGNS, "  ", page_width));
+        self.append_legend(vec![String::new()]);
+        self.append_legend(fill(&FIRST_PAGE_FOOTER, " ", page_width));
+
+        self.add_pages(&build_grouped_key_rows(content.rows), column_count);
+        for (separator, items) in LEGEND {
+            self.append_legend(fill(items, separator, page_width));
+        }
     }
 
-    /// Adds lines below the last rows.
-    fn add_legend(&mut self, lines: Vec<String>) {
-        let height = self.height();
+    fn max_page_height(&self) -> usize {
+        usize::from(self.max_page_area.height).max(1)
+    }
+
+    /// Adds as many new pages as `rows` need.
+    fn add_pages(&mut self, rows: &[HelpRow<'a>], column_count: usize) {
+        let rows_per_page = column_count * self.max_page_height();
+        for page_rows in rows.chunks(rows_per_page) {
+            self.pages.push(HelpPage {
+                rows: page_rows.to_vec(),
+                column_count,
+                legend: Vec::new(),
+            });
+        }
+    }
+
+    /// Appends lines to the legend of the last page. Starts a new page when that one is full.
+    fn append_legend(&mut self, lines: Vec<String>) {
+        let max_height = self.max_page_height();
         for line in lines {
-            match self.pages.last_mut().filter(|page| page.height() < height) {
-                Some(page) => page.legend.push(line),
-                None => self.pages.push(HelpPage::with_legend(vec![line])),
+            match self.pages.last_mut() {
+                Some(page) if page.height() < max_height => page.legend.push(line),
+                _ => self.pages.push(HelpPage::from_legend(vec![line])),
             }
         }
     }
 
-    /// Returns the box for a page. Its upper edge stays in place while the user turns pages or types.
-    fn area(&self, page: &HelpPage<'_>, screen: Rect) -> Rect {
-        let has_gap = page.legend.is_empty() && !page.rows.is_empty();
-        let height = page.height() - usize::from(has_gap);
-        let height = u16::try_from(height).unwrap_or(u16::MAX);
-        let above = screen.height.saturating_sub(self.room.height + 2) / 2;
-        pane::centered(screen, WIDTH, height.min(self.room.height) + 2, above)
+    /// Returns the box for a page. Its upper edge stays still while the user turns pages or types.
+    fn box_area(&self, page: &HelpPage<'_>, screen: Rect) -> Rect {
+        // Without a legend, the blank row after the keys is not needed.
+        let mut content_height = page.height();
+        if page.legend.is_empty() && !page.rows.is_empty() {
+            content_height -= 1;
+        }
+
+        let max_height = self.max_page_area.height;
+        let box_height = u16::try_from(content_height).unwrap_or(u16::MAX).min(max_height) + 2;
+        let top_margin = screen.height.saturating_sub(max_height + 2) / 2;
+        pane::center_horizontally(screen, MAX_WIDTH, box_height, top_margin)
     }
 }
 
 impl HelpPage<'_> {
-    const fn with_legend(legend: Vec<String>) -> Self {
+    const fn from_legend(legend: Vec<String>) -> Self {
         Self {
             rows: Vec::new(),
-            columns: 1,
+            column_count: 1,
             legend,
         }
     }
 
-    /// Returns the row of the legend. An empty row separates it from the keys.
-    fn legend_row(&self) -> usize {
-        self.rows.len().div_ceil(self.columns) + usize::from(!self.rows.is_empty())
+    /// Returns the row in which the legend starts. A blank row separates it from the keys.
+    fn first_legend_row(&self) -> usize {
+        if self.rows.is_empty() {
+            return 0;
+        }
+        self.rows.len().div_ceil(self.column_count) + 1
     }
 
     fn height(&self) -> usize {
-        self.legend_row() + self.legend.len()
+        self.first_legend_row() + self.legend.len()
     }
 }
 
-pub fn draw(theme: &Theme, help: HelpContent<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
-    let layout = HelpLayout::of(help, screen);
-    let pages = layout.pages.len();
-    let page = page.min(pages - 1);
-    let turn = (pages > 1).then(|| format!("{} of {pages} · ↑↓ turn · ", page + 1));
-    let (name, keys) = if help.lists_commands {
+/// Draws a page of the help. If `page_index` is past the end, draws the last page.
+pub fn draw(theme: &Theme, content: HelpContent<'_>, page_index: usize, screen: Rect, buffer: &mut Buffer) {
+    let layout = HelpLayout::new(content, screen);
+    let page_count = layout.pages.len();
+    let page_index = page_index.min(page_count - 1);
+    let page = &layout.pages[page_index];
+
+    let (title, keys) = if content.lists_commands {
         ("Help: commands▏", "type to search · Esc")
     } else {
         ("Keys", "/ searches · Esc closes")
     };
+    let hint = if page_count > 1 {
+        format!("{} of {page_count} · ↑↓ turn · {keys}", page_index + 1)
+    } else {
+        keys.to_owned()
+    };
+    let inner = pane::draw_window(title, &hint, theme, layout.box_area(page, screen), buffer);
 
-    let page = &layout.pages[page];
-    let hint = turn.unwrap_or_default() + keys;
-    let inner = pane::draw_window(name, &hint, theme, layout.area(page, screen), buffer);
-    draw_columns(&page.rows, page.columns, theme, inner, buffer);
-    for (row, line) in (page.legend_row()..).zip(&page.legend) {
+    draw_key_columns(&page.rows, page.column_count, theme, inner, buffer);
+    for (row, line) in (page.first_legend_row()..).zip(&page.legend) {
         let row = u16::try_from(row).unwrap_or(u16::MAX);
         Pen::new(buffer, inner, row).write(line, theme.base);
     }
 }
 
-/// Returns the rows for a list of commands. A hint without an explanation is a heading.
-fn command_rows(commands: &[KeyHint], columns: u16) -> Vec<HelpRow<'_>> {
-    let widths = commands.iter().map(|hint| width(&hint.keys));
-    let indent = widths.filter(|width| *width <= COMMAND_WIDTH).max().unwrap_or(0);
+/// Returns the rows for a list of commands, with wrapped descriptions. A hint without a description
+/// is a heading.
+fn build_command_rows(commands: &[KeyHint], page_width: u16) -> Vec<HelpRow<'_>> {
+    let command_column_width = commands
+        .iter()
+        .map(|hint| width(&hint.keys))
+        .filter(|command_width| *command_width <= MAX_COMMAND_WIDTH)
+        .max()
+        .unwrap_or(0);
+    let description_width = page_width.saturating_sub(command_column_width + 3);
 
     let mut rows = Vec::new();
     for hint in commands {
@@ -250,63 +291,79 @@ fn command_rows(commands: &[KeyHint], columns: u16) -> Vec<HelpRow<'_>> {
             continue;
         }
 
-        let mut keys = hint.keys.as_str();
-        if width(keys) > COMMAND_WIDTH {
-            rows.push(HelpRow::Key(std::mem::take(&mut keys), String::new()));
+        // Only the first row shows the command.
+        let mut command = hint.keys.as_str();
+        if width(command) > MAX_COMMAND_WIDTH {
+            rows.push(HelpRow::Key(command, String::new()));
+            command = "";
         }
-        for line in wrap(&hint.what, columns.saturating_sub(indent + 3)) {
-            rows.push(HelpRow::Key(std::mem::take(&mut keys), line));
+        for line in wrap(&hint.what, description_width) {
+            rows.push(HelpRow::Key(command, line));
+            command = "";
         }
     }
     rows
 }
 
-fn rows(keys: &[KeyHint]) -> Vec<HelpRow<'_>> {
+/// Returns the rows for all keys, with a heading before each group that has any.
+fn build_grouped_key_rows(hints: &[KeyHint]) -> Vec<HelpRow<'_>> {
     let mut rows = Vec::new();
-    let (node, network, rest) = (KeyGroup::Node, KeyGroup::Network, KeyGroup::Rest);
-    for group in [
-        node,
-        network,
-        rest,
-        KeyGroup::Time,
-        KeyGroup::Look,
-        KeyGroup::Timers,
-    ] {
-        let mut members = keys.iter().filter(|hint| hint.group == group).peekable();
-        if members.peek().is_some() {
+    for group in GROUP_ORDER {
+        let mut group_hints = hints.iter().filter(|hint| hint.group == group).peekable();
+        if group_hints.peek().is_some() {
             rows.push(HelpRow::Heading(group.title()));
-            rows.extend(members.map(HelpRow::of));
+            rows.extend(group_hints.map(HelpRow::from_hint));
         }
     }
     rows
 }
 
-fn draw_columns(shown: &[HelpRow<'_>], columns: usize, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let split = shown.len().div_ceil(columns).max(1);
-    let share = inner.width / u16::try_from(columns).unwrap_or(1);
-    let keys = shown.iter().map(key_width).max().unwrap_or(0) + u16::from(columns == 1);
-    for (place, row) in shown.iter().enumerate() {
-        let column = u16::try_from(place / split).unwrap_or(u16::MAX);
-        let area = Rect {
-            x: inner.x + column * share,
-            width: share.saturating_sub(u16::from(columns > 1)),
-            ..inner
+/// Draws the rows in columns of equal width, filling each column from top to bottom.
+fn draw_key_columns(
+    rows: &[HelpRow<'_>],
+    column_count: usize,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    let rows_per_column = rows.len().div_ceil(column_count).max(1);
+    let column_width = area.width / u16::try_from(column_count).unwrap_or(1);
+
+    // A single column has a wider gap after its keys. Several columns need a gap between them.
+    let mut keys_width = rows.iter().map(measure_keys).max().unwrap_or(0);
+    let mut text_width = column_width;
+    if column_count == 1 {
+        keys_width += 1;
+    } else {
+        text_width = text_width.saturating_sub(1);
+    }
+
+    for (index, row) in rows.iter().enumerate() {
+        let column = u16::try_from(index / rows_per_column).unwrap_or(u16::MAX);
+        let row_in_column = u16::try_from(index % rows_per_column).unwrap_or(0);
+        let column_area = Rect {
+            x: area.x + column * column_width,
+            width: text_width,
+            ..area
         };
-        let mut pen = Pen::new(buffer, area, u16::try_from(place % split).unwrap_or(0));
+
+        let mut pen = Pen::new(buffer, column_area, row_in_column);
         match row {
             HelpRow::Heading(title) => pen.write(title, theme.strong),
-            HelpRow::Key(own, what) => pen
+            HelpRow::Key(keys, description) => pen
                 .skip(1)
-                .write(own, theme.accent)
-                .skip(keys.saturating_sub(width(own)) + 1)
-                .write(what, theme.base),
+                .write(keys, theme.accent)
+                .skip(keys_width.saturating_sub(width(keys)) + 1)
+                .write(description, theme.base),
         };
     }
 }
 
-fn key_width(row: &HelpRow<'_>) -> u16 {
+/// Returns the width that a row needs in the column of keys. A row without a description needs
+/// none, because it can use the whole line.
+fn measure_keys(row: &HelpRow<'_>) -> u16 {
     match row {
-        HelpRow::Key(keys, what) if !what.is_empty() => width(keys),
+        HelpRow::Key(keys, description) if !description.is_empty() => width(keys),
         HelpRow::Key(..) | HelpRow::Heading(_) => 0,
     }
 }

@@ -1,4 +1,4 @@
-//! The key bar: the most important keys, as far as they fit. Those that can do nothing now are dim.
+//! The key bar: as many of the most important keys as fit. Keys that would have no effect are dim.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -9,61 +9,74 @@ use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::state::view::PaneInput;
 
-/// Returns the hints that fit, each with its column. The last hint and the permanent ones are always included.
-fn placed(bar: &[KeyHint], columns: u16) -> Vec<(&KeyHint, u16)> {
-    let stays = |hint: &KeyHint| bar.last() == Some(hint) || keymap::is_permanent(hint);
-    let reserved: u16 = bar
-        .iter()
-        .filter(|hint| stays(hint))
-        .map(|hint| columns_of(hint) + 2)
-        .sum();
-    let mut spare = columns.saturating_add(1).saturating_sub(reserved);
+/// Columns between two hints.
+const GAP: u16 = 2;
 
-    let mut hints = Vec::new();
+/// Returns the hints that fit, each with its first column. The last hint and the permanent ones are
+/// always included.
+fn lay_out_hints(hints: &[KeyHint], bar_width: u16) -> Vec<(&KeyHint, u16)> {
+    let is_required = |hint: &KeyHint| hints.last() == Some(hint) || keymap::is_permanent(hint);
+    let required_width: u16 = hints
+        .iter()
+        .filter(|hint| is_required(hint))
+        .map(|hint| hint_width(hint) + GAP)
+        .sum();
+    // The bar starts at column 1, but the last hint needs no gap, so one column is gained.
+    let mut spare_width = bar_width.saturating_add(1).saturating_sub(required_width);
+
+    let mut placed_hints = Vec::new();
     let mut column = 1;
-    for hint in bar {
-        let needed = columns_of(hint) + 2;
-        if !stays(hint) {
-            let Some(left) = spare.checked_sub(needed) else {
+    for hint in hints {
+        let needed_width = hint_width(hint) + GAP;
+        if !is_required(hint) {
+            if needed_width > spare_width {
                 continue;
-            };
-            spare = left;
+            }
+            spare_width -= needed_width;
         }
-        hints.push((hint, column));
-        column += needed;
+        placed_hints.push((hint, column));
+        column += needed_width;
     }
-    hints
+    placed_hints
 }
 
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, bar: &[KeyHint], area: Rect, buffer: &mut Buffer) {
-    let idle = keymap::idle_keys(input);
-    for (hint, column) in placed(bar, area.width) {
-        let (key, what) = if idle.contains(&hint.keys) {
-            (theme.faint, theme.faint)
-        } else {
-            (theme.accent, theme.base)
-        };
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, hints: &[KeyHint], area: Rect, buffer: &mut Buffer) {
+    let idle_keys = keymap::idle_keys(input);
+    for (hint, column) in lay_out_hints(hints, area.width) {
+        let is_idle = idle_keys.contains(&hint.keys);
+        let key_style = if is_idle { theme.faint } else { theme.accent };
+        let description_style = if is_idle { theme.faint } else { theme.base };
         Pen::new(buffer, area, 0)
             .skip(column)
-            .write(&hint.keys, key)
+            .write(&hint.keys, key_style)
             .skip(1)
-            .write(&hint.what, what);
+            .write(&hint.what, description_style);
     }
 }
 
-/// Returns the name of the key at this column. If a hint has several keys, as in `↑↓ time`, its
-/// text stands for the first one. A range such as `1-9` has no first key.
-pub fn key_at(bar: &[KeyHint], columns: u16, column: u16) -> Option<String> {
-    let is_here = |(hint, start): &(&KeyHint, u16)| (*start..start + columns_of(hint)).contains(&column);
-    let (hint, start) = placed(bar, columns).into_iter().find(is_here)?;
-    if keymap::parse_key(&hint.keys).is_ok() {
+/// Returns the name of the key that a click at `column` presses.
+pub fn key_at(hints: &[KeyHint], bar_width: u16, column: u16) -> Option<String> {
+    let (hint, start) = lay_out_hints(hints, bar_width)
+        .into_iter()
+        .find(|&(hint, start)| (start..start + hint_width(hint)).contains(&column))?;
+
+    let is_single_key = keymap::parse_key(&hint.keys).is_ok();
+    if is_single_key {
         return Some(hint.keys.clone());
     }
-    let first = hint.keys.chars().next().filter(|first| *first != '1');
-    let key = hint.keys.chars().nth(usize::from(column - start)).or(first)?;
-    Some(key.to_string())
+
+    // The hint has several keys, as in `↑↓ time`. Each character is one key.
+    if let Some(clicked_key) = hint.keys.chars().nth(usize::from(column - start)) {
+        return Some(clicked_key.to_string());
+    }
+
+    // A click on the description presses the first key, except for a range such as `1-9`.
+    match hint.keys.chars().next()? {
+        '1' => None,
+        first_key => Some(first_key.to_string()),
+    }
 }
 
-fn columns_of(hint: &KeyHint) -> u16 {
+fn hint_width(hint: &KeyHint) -> u16 {
     width(&hint.keys) + 1 + width(&hint.what)
 }

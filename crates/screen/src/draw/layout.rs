@@ -1,11 +1,14 @@
 //! Screen layout: which panes are visible, and where.
 //!
-//! The logs get their rows first, because they alone show every server. The cluster and the story
+//! The logs get their rows first, because only they show every server. The cluster and the story
 //! share the rest. Below 40×12 nothing is drawn.
 //!
-//! Room follows the subject. Typed logs get at least half of the screen, and a large screen gets larger
-//! logs. Their size depends on the screen, and not on the notes or the time, so that they stay still. An
-//! empty story leaves its room to the cluster, until the user begins.
+//! The subject of the picture gets the most room. Logs that the user has typed get at least half of
+//! the screen, and a large screen gets larger logs. Their size depends on the screen, and not on
+//! the notes or the time, so that they stay still. An empty story leaves its room to the cluster
+//! until the user acts.
+//!
+//! The *pitch* of the logs is the number of rows from one server's log to the next.
 
 mod explained;
 
@@ -15,7 +18,7 @@ use ratatui::layout::{Rect, Size};
 
 use super::logs::table;
 use super::slide::SlideLayout;
-use super::{cluster, notes, state, why};
+use super::{banner, cluster, notes, state, task, why};
 use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
 use crate::state::slide::ShownSlide;
@@ -24,44 +27,46 @@ use crate::state::view::{Overlay, Pane, PaneInput, Tab, View};
 /// The smallest usable screen.
 pub const SMALLEST: Size = Size::new(40, 12);
 
-/// The smallest screen with an inspector.
-const INSPECTOR_FROM: Size = Size::new(100, 28);
-/// Height from which the cluster and the story are placed above the logs.
-const STACKED_FROM: u16 = 20;
-/// Width from which two panes fit next to each other.
-const BESIDE_FROM: u16 = 72;
-/// Height from which the notes are visible.
-const NOTES_FROM: u16 = 15;
-/// Height from which a violation and the notes have their full height at the same time.
-const BOTH_FROM: u16 = 22;
-/// Height that the logs leave to the cluster and the story if they can.
-const TOP_ROWS: u16 = 7;
-/// Height that larger logs leave to the rest of the screen, if they are not the subject.
-const BESIDE_LARGE_LOGS: u16 = 31;
-/// The same if they are the subject: for gaps between their rows, and for higher cells.
-const BESIDE_TYPED_LOGS: u16 = 13;
-const BESIDE_LARGE_TYPED_LOGS: u16 = 16;
-/// The largest pitch of logs that are not the subject.
-const USUAL_PITCH: u16 = 3;
-/// Height from which the row of the headline is kept free below a note, and the same above typed logs.
-const STILL_FROM: u16 = 34;
-const TYPED_STILL_FROM: u16 = 28;
-/// Height of islands with two rows of large cards.
-const PRESENTED_ROWS: u16 = 11;
-/// Height of islands with two rows of small cards.
+const MIN_SCREEN_FOR_INSPECTOR: Size = Size::new(100, 28);
+/// Minimum screen height for the cluster and the story above the logs.
+const MIN_HEIGHT_FOR_STACKING: u16 = 20;
+const MIN_WIDTH_FOR_TWO_PANES: u16 = 72;
+const MIN_HEIGHT_FOR_NOTES: u16 = 15;
+/// Minimum screen height for both a banner and the notes at their full height.
+const MIN_HEIGHT_FOR_BANNER_AND_NOTES: u16 = 22;
+/// Minimum screen height for keeping the headline's row free below a note.
+const MIN_HEIGHT_FOR_RESERVED_HEADLINE: u16 = 34;
+/// Replaces `MIN_HEIGHT_FOR_RESERVED_HEADLINE` if the logs are the subject.
+const MIN_HEIGHT_FOR_RESERVED_HEADLINE_ABOVE_LOGS: u16 = 28;
+/// Minimum screen height for a taller inspector below the logs.
+const MIN_HEIGHT_FOR_TALL_INSPECTOR: u16 = 40;
+
+/// Rows that the logs leave to the cluster and the story if they can.
+const ROWS_ABOVE_LOGS: u16 = 7;
+/// Rows that logs with a pitch above 1 leave to the rest of the screen, if they aren't the subject.
+const ROWS_BESIDE_LARGE_LOGS: u16 = 31;
+/// Rows that logs leave to the rest of the screen if they are the subject, with a pitch of 2.
+const ROWS_BESIDE_SPACED_SUBJECT_LOGS: u16 = 13;
+/// Rows that logs leave to the rest of the screen if they are the subject, with a larger pitch.
+const ROWS_BESIDE_LARGE_SUBJECT_LOGS: u16 = 16;
+/// The largest pitch of logs that aren't the subject.
+const USUAL_MAX_PITCH: u16 = 3;
+
+/// Height of partition groups with two rows of large cards.
+const LARGE_CARDS_ROWS: u16 = 11;
+/// Height of partition groups with two rows of small cards.
 const SMALL_CARDS_ROWS: u16 = 8;
-/// Minimum height of the story.
-const STORY_ROWS: u16 = 3;
+const MIN_STORY_ROWS: u16 = 3;
 /// Width of a story with the short form of each line.
-const SHORT_STORY: u16 = 38;
-/// Maximum width of the story.
-const STORY_COLUMNS: u16 = 80;
-/// Maximum height of a server's pane.
-const SERVER_ROWS: u16 = 16;
-/// Its height above a user's state, if both fill the screen.
-const ZOOMED_SERVER_ROWS: u16 = 11;
-/// Minimum height of a user's state: its frame and two values.
-const STATE_ROWS: u16 = 4;
+const SHORT_STORY_WIDTH: u16 = 38;
+const MAX_STORY_WIDTH: u16 = 80;
+/// Height of the inspector's server pane below the story.
+const MIN_SERVER_PANE_ROWS: u16 = 6;
+const MAX_SERVER_PANE_ROWS: u16 = 16;
+/// Height of the server pane above the state of a custom state machine, if both fill the screen.
+const ZOOMED_SERVER_PANE_ROWS: u16 = 11;
+/// Minimum height of a custom state machine's pane: its frame and two values.
+const MIN_STATE_ROWS: u16 = 4;
 
 /// The areas of the screen. Panes without an area are not drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +89,7 @@ pub struct Layout {
     pub(crate) why: Option<why::ExplanationPosition>,
     /// The logs.
     pub logs: Option<Rect>,
-    /// The state of a user's state machine.
+    /// The state of a custom state machine.
     pub(crate) state: Option<Rect>,
     /// The inspector.
     pub inspector: Option<Rect>,
@@ -98,23 +103,20 @@ pub struct Layout {
     pub(crate) is_bare: bool,
 }
 
-/// Returns the plan of a frame's slide, if it has one.
-pub(crate) fn plan_of(frame: &FrameInput<'_>, area: Rect) -> Option<SlideLayout> {
+/// Returns the layout of the frame's slide, or `None` if it has no slide.
+pub(crate) fn plan_of(frame: &FrameInput<'_>, screen: Rect) -> Option<SlideLayout> {
     let slide = frame.slide?;
-    Some(SlideLayout::of(
-        slide,
-        backdrop_of(slide, frame.pane_input.view),
-        area,
-    ))
+    let visibility = backdrop_of(slide, frame.pane_input.view);
+    Some(SlideLayout::of(slide, visibility, screen))
 }
 
-/// Returns how much a slide needs the cluster now. Any slide shows it while the user works with it.
+/// Returns whether a slide shows the cluster. Every slide shows it while the user works with it.
 pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> ClusterVisibility {
-    let is_about_cluster = !matches!(
+    let overlay_needs_cluster = !matches!(
         view.overlay,
         None | Some(Overlay::Palette(_) | Overlay::Help(_) | Overlay::Open(_) | Overlay::Save(_))
     );
-    if slide.is_touched || is_about_cluster {
+    if slide.is_touched || overlay_needs_cluster {
         ClusterVisibility::Shown
     } else {
         slide.visibility
@@ -124,113 +126,150 @@ pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> ClusterVisibility 
 impl Layout {
     /// Returns the layout for a picture without a slide, or `None` if the screen is too small.
     pub fn of(area: Rect, input: &PaneInput<'_>) -> Option<Self> {
-        Self::without_slide(area, &FrameInput::plain(*input))
+        Self::new_without_slide(area, &FrameInput::plain(*input))
     }
 
-    fn without_slide(area: Rect, frame: &FrameInput<'_>) -> Option<Self> {
-        let input = &frame.pane_input;
-        let (empty, below_header) = Self::empty(area, input)?;
-        let (mut layout, mut rest) = (empty, below_header);
-        let is_explaining = input.view.mode() == Mode::Why;
+    /// Returns the layout for a frame, or `None` if the screen is too small.
+    pub(crate) fn of_frame(screen: Rect, frame: &FrameInput<'_>) -> Option<Self> {
+        Self::from_slide_layout(screen, frame, plan_of(frame, screen).as_ref())
+    }
 
-        let notes = &input.view.notes;
-        let has_notes = !notes.hidden && !notes.steps.is_empty() && area.height >= NOTES_FROM;
-        let has_banner = input.view.violation.is_some();
-        // On a low screen, the banner and the notes have one row each.
-        let is_crowded = has_banner && has_notes && area.height < BOTH_FROM;
-        let banner_rows = if is_crowded {
-            1
-        } else {
-            super::banner::rows(input, area.width)
-        };
-        layout.banner = has_banner.then(|| take_top(&mut rest, banner_rows));
-        let rows = if is_crowded { 1 } else { notes::rows(input, area) };
-        layout.notes = has_notes.then(|| take_top(&mut rest, rows));
-        let is_stepping = input.is_stepping() && !is_explaining;
-        let has_caption = (!has_notes || is_stepping) && !has_banner && area.height >= STACKED_FROM;
-        layout.caption = has_caption.then(|| take_top(&mut rest, 1));
-        // Otherwise the picture would move by a row at the first step.
-        let still_from = if input.is_about_logs() {
-            TYPED_STILL_FROM
-        } else {
-            STILL_FROM
-        };
-        if !has_caption && !has_banner && !layout.is_large && area.height >= still_from {
-            take_top(&mut rest, 1);
+    /// Like [`of_frame`](Self::of_frame), for a caller that has already laid out the slide.
+    pub(super) fn from_slide_layout(
+        screen: Rect,
+        frame: &FrameInput<'_>,
+        slide_layout: Option<&SlideLayout>,
+    ) -> Option<Self> {
+        match (frame.slide, slide_layout) {
+            (Some(slide), Some(slide_layout)) => Self::new_with_slide(screen, frame, slide, slide_layout),
+            _ => Self::new_without_slide(screen, frame),
         }
+    }
 
-        if is_explaining {
-            return Some(empty.explaining(frame, area, below_header, rest.y - below_header.y));
+    fn new_without_slide(screen: Rect, frame: &FrameInput<'_>) -> Option<Self> {
+        let input = &frame.pane_input;
+        let (empty_layout, body) = Self::new_without_panes(screen, input)?;
+
+        let mut layout = empty_layout;
+        let mut rest = body;
+        layout.place_top_strips(input, screen, &mut rest);
+
+        // An explanation hides the strips. It keeps their height, so that the picture stays still.
+        if input.view.mode() == Mode::Why {
+            let strip_rows = rest.y - body.y;
+            return Some(empty_layout.with_explanation(frame, screen, body, strip_rows));
         }
 
         if input.story.machine_vtable().is_custom_machine() {
-            layout.place_state(input, frame.sides(), area, &mut rest);
+            layout.place_state_pane(input, frame.sides(), screen, &mut rest);
         }
         if !rest.is_empty() {
-            layout.place_panes(input, area, rest);
+            layout.place_panes(input, screen, rest);
         }
         Some(layout)
     }
 
-    /// Returns the layout for a frame, or `None` if the screen is too small.
-    pub(crate) fn of_frame(area: Rect, frame: &FrameInput<'_>) -> Option<Self> {
-        Self::planned(area, frame, plan_of(frame, area).as_ref())
+    /// Places the banner, the notes and the headline, and takes their rows from the top of `rest`.
+    fn place_top_strips(&mut self, input: &PaneInput<'_>, screen: Rect, rest: &mut Rect) {
+        let notes = &input.view.notes;
+        let has_notes = !notes.hidden && !notes.steps.is_empty() && screen.height >= MIN_HEIGHT_FOR_NOTES;
+        let has_banner = input.view.violation.is_some();
+
+        // On a low screen, the banner and the notes have one row each.
+        let is_crowded = has_banner && has_notes && screen.height < MIN_HEIGHT_FOR_BANNER_AND_NOTES;
+        if has_banner {
+            let rows = if is_crowded {
+                1
+            } else {
+                banner::measure_height(input, screen.width)
+            };
+            self.banner = Some(take_top(rest, rows));
+        }
+        if has_notes {
+            let rows = if is_crowded {
+                1
+            } else {
+                notes::measure_height(input, screen)
+            };
+            self.notes = Some(take_top(rest, rows));
+        }
+
+        // A banner replaces the headline. So does a note, unless the user steps through events.
+        if has_banner {
+            return;
+        }
+        let is_stepping = input.is_stepping() && input.view.mode() != Mode::Why;
+        if (!has_notes || is_stepping) && screen.height >= MIN_HEIGHT_FOR_STACKING {
+            self.caption = Some(take_top(rest, 1));
+            return;
+        }
+
+        // Keep the headline's row free, or the picture would move by a row at the first step.
+        let min_height = if input.is_about_logs() {
+            MIN_HEIGHT_FOR_RESERVED_HEADLINE_ABOVE_LOGS
+        } else {
+            MIN_HEIGHT_FOR_RESERVED_HEADLINE
+        };
+        if !self.is_large && screen.height >= min_height {
+            take_top(rest, 1);
+        }
     }
 
-    /// Like [`of_frame`](Self::of_frame), if the plan of its slide is known.
-    pub(super) fn planned(
-        area: Rect,
+    /// Places the panes in the area that a slide leaves to the cluster.
+    fn new_with_slide(
+        screen: Rect,
         frame: &FrameInput<'_>,
-        slide_layout: Option<&SlideLayout>,
+        slide: &ShownSlide,
+        slide_layout: &SlideLayout,
     ) -> Option<Self> {
         let input = &frame.pane_input;
-        let Some((slide, slide_layout)) = frame.slide.zip(slide_layout) else {
-            return Self::without_slide(area, frame);
-        };
-
-        let (mut layout, _) = Self::empty(area, input)?;
-        layout.is_bare = slide_layout.is_alone() || slide.is_bare(input.view);
+        let (mut layout, _) = Self::new_without_panes(screen, input)?;
+        layout.is_bare = slide_layout.is_text_only() || slide.is_bare(input.view);
         layout.header = slide_layout.header;
         let Some(mut rest) = slide_layout.cluster else {
             return Some(layout);
         };
 
-        // On a low screen, the cards need the row of the timeline more than they need to stay still.
-        rest.height += u16::from(layout.is_bare && !slide_layout.is_roomy);
+        // On a low screen, the cards take the timeline's row, even though they move when it returns.
+        if layout.is_bare && !slide_layout.is_roomy {
+            rest.height += 1;
+        }
         if input.view.mode() == Mode::Why {
-            return Some(layout.explaining(frame, area, rest, 1));
+            return Some(layout.with_explanation(frame, screen, rest, 1));
         }
 
         if input.view.violation.is_some() {
-            let rows = if area.height < BOTH_FROM {
+            let rows = if screen.height < MIN_HEIGHT_FOR_BANNER_AND_NOTES {
                 1
             } else {
-                super::banner::rows(input, rest.width)
+                banner::measure_height(input, rest.width)
             };
             layout.banner = Some(take_top(&mut rest, rows));
-        } else if input.is_stepping() && area.height >= STACKED_FROM {
+        } else if input.is_stepping() && screen.height >= MIN_HEIGHT_FOR_STACKING {
             layout.caption = Some(take_top(&mut rest, 1));
         }
 
-        let lacks_story = slide_layout.is_beside || slide.hides_story(input);
-        // Beside a text, the client needs rows of its own.
-        if layout.is_large && !slide_layout.is_beside && slide.is_about_logs(input) {
-            layout.place_logs_as_subject(input, area, rest);
-        } else if lacks_story && !layout.is_large && input.view.zoom.is_none() {
-            layout.place_without_story(input, area, rest);
+        // Beside a text, the logs aren't enlarged, because the client needs separate rows there.
+        let is_beside_text = slide_layout.is_text_beside_cluster;
+        let hides_story = is_beside_text || slide.hides_story(input);
+        if layout.is_large && !is_beside_text && slide.is_about_logs(input) {
+            layout.place_logs_as_subject(input, screen, rest);
+        } else if hides_story && !layout.is_large && input.view.zoom.is_none() {
+            layout.place_cluster_and_logs(input, screen, rest);
         } else {
-            layout.place_panes(input, area, rest);
+            layout.place_panes(input, screen, rest);
         }
         Some(layout)
     }
 
-    /// Returns a layout without panes, and the room for them.
-    fn empty(area: Rect, input: &PaneInput<'_>) -> Option<(Self, Rect)> {
-        if area.width < SMALLEST.width || area.height < SMALLEST.height {
+    /// Returns a layout with only the header, the timeline and the key bar, and the area that is
+    /// left for panes. Returns `None` if the screen is too small.
+    fn new_without_panes(screen: Rect, input: &PaneInput<'_>) -> Option<(Self, Rect)> {
+        if screen.width < SMALLEST.width || screen.height < SMALLEST.height {
             return None;
         }
 
-        let mut rest = area;
+        let mut rest = screen;
         let layout = Self {
             header: take_top(&mut rest, 1),
             keys: take_bottom(&mut rest, 1),
@@ -251,188 +290,254 @@ impl Layout {
         Some((layout, rest))
     }
 
-    /// The state lies below the logs, from which it follows. Its height depends only on the screen, so that
-    /// the picture stays still. The two states of a mistake are the subject, so they come first and take
-    /// more.
-    fn place_state(
+    /// Places the pane with a custom state machine's state, and takes its rows from `rest`.
+    ///
+    /// The pane is normally below the logs, from which the state follows. Its height depends only
+    /// on the screen, so that the picture stays still. After a mistake of the state machine, the
+    /// two `compared_states` are the subject, so the pane goes on top and gets more rows.
+    fn place_state_pane(
         &mut self,
         input: &PaneInput<'_>,
-        sides: Option<&[StateComparisonSide; 2]>,
+        compared_states: Option<&[StateComparisonSide; 2]>,
         screen: Rect,
         rest: &mut Rect,
     ) {
-        let beside_logs = rest.height.saturating_sub(rows_of_logs(input, screen, *rest));
-        let shows_server = input.view.tab == Tab::Node;
-        let rows = match (input.view.zoom, sides) {
-            (Some(Pane::Inspector), Some(_)) if shows_server => rest.height,
-            (Some(Pane::Inspector), None) if shows_server => {
-                rest.height - ZOOMED_SERVER_ROWS.min(rest.height / 2)
+        let rows_beside_logs = rest
+            .height
+            .saturating_sub(choose_logs_height(input, screen, *rest));
+        let is_server_tab = input.view.tab == Tab::Node;
+        let rows = match (input.view.zoom, compared_states) {
+            // A zoomed server pane gives way to compared states, and shares the screen otherwise.
+            (Some(Pane::Inspector), Some(_)) if is_server_tab => rest.height,
+            (Some(Pane::Inspector), None) if is_server_tab => {
+                rest.height - ZOOMED_SERVER_PANE_ROWS.min(rest.height / 2)
             }
-            (None, Some(sides)) => {
-                state::rows_of_sides(sides, rest.width).min(beside_logs.max(rest.height / 2))
+            (None, Some(states)) => {
+                let max_rows = rows_beside_logs.max(rest.height / 2);
+                state::rows_of_sides(states, rest.width).min(max_rows)
             }
-            (None, None) if shows_server => {
-                let top = if self.is_large { PRESENTED_ROWS } else { TOP_ROWS };
-                (screen.height / 4 - 1).min(beside_logs.saturating_sub(top))
+            (None, None) if is_server_tab => {
+                let cluster_rows = if self.is_large {
+                    LARGE_CARDS_ROWS
+                } else {
+                    ROWS_ABOVE_LOGS
+                };
+                let max_rows = rows_beside_logs.saturating_sub(cluster_rows);
+                (screen.height / 4 - 1).min(max_rows)
             }
-            _ => 0,
+            _ => return,
         };
-
-        if rows >= STATE_ROWS {
-            let take = if sides.is_some() { take_top } else { take_bottom };
-            self.state = Some(take(rest, rows));
+        if rows < MIN_STATE_ROWS {
+            return;
         }
+
+        self.state = Some(if compared_states.is_some() {
+            take_top(rest, rows)
+        } else {
+            take_bottom(rest, rows)
+        });
     }
 
+    /// Gives `rest` to the zoomed pane, or else divides it to suit the screen.
     fn place_panes(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+        let is_low_and_wide =
+            screen.height < MIN_HEIGHT_FOR_STACKING && screen.width >= MIN_WIDTH_FOR_TWO_PANES;
         match input.view.zoom {
             Some(Pane::Cluster) if cluster::fits(input, rest) => self.cluster = Some(rest),
             Some(Pane::Story) => self.story = Some(rest),
             Some(Pane::Logs | Pane::Cluster) => self.logs = Some(rest),
             Some(Pane::Inspector) => self.inspector = Some(rest),
-            None if self.is_large => self.place_presented(input, screen, rest),
-            None if screen.height < STACKED_FROM && screen.width >= BESIDE_FROM => {
-                let columns = (screen.width * 2 / 5).min(STORY_COLUMNS);
-                self.story = needs_story(input).then(|| take_left(&mut rest, columns));
+            None if self.is_large => self.place_presentation_panes(input, screen, rest),
+            None if is_low_and_wide => {
+                if needs_story_pane(input) {
+                    let story_width = (screen.width * 2 / 5).min(MAX_STORY_WIDTH);
+                    self.story = Some(take_left(&mut rest, story_width));
+                }
                 self.logs = Some(rest);
             }
-            None => self.place_stacked(input, screen, rest),
+            None => self.place_stacked_panes(input, screen, rest),
         }
     }
 
-    /// The layout beside the text of a slide: the cluster above the logs.
-    fn place_without_story(&mut self, input: &PaneInput<'_>, screen: Rect, rest: Rect) {
-        let mut above = rest;
-        let logs = take_bottom(&mut above, rows_of_logs(input, screen, rest));
-        self.cluster = Some(above).filter(|above| cluster::fits(input, *above));
-        self.logs = Some(if self.cluster.is_some() { logs } else { rest });
+    /// Places the cluster above the logs, without a story. If the cluster doesn't fit, the logs get
+    /// all of `area`.
+    fn place_cluster_and_logs(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
+        let mut cluster_area = area;
+        let logs_area = take_bottom(&mut cluster_area, choose_logs_height(input, screen, area));
+        if cluster::fits(input, cluster_area) {
+            self.cluster = Some(cluster_area);
+            self.logs = Some(logs_area);
+        } else {
+            self.cluster = None;
+            self.logs = Some(area);
+        }
     }
 
-    /// The layout for a projector: the cluster above the logs, which have room between their rows if possible.
-    fn place_presented(&mut self, input: &PaneInput<'_>, screen: Rect, rest: Rect) {
-        let has_gaps = table::rows_at(input, 2) + PRESENTED_ROWS <= rest.height;
-        let pitch = pitch(input, screen).max(1 + u16::from(has_gaps));
-        // The notes of a presentation can be high, and the cards must still fit.
-        let leaves_cards = |pitch: &u16| table::rows_at(input, *pitch) + PRESENTED_ROWS <= rest.height;
-        let logs = table::rows_at(input, (2..=pitch).rfind(leaves_cards).unwrap_or(1));
-        self.place_cards_above_logs(input, logs, rest);
+    /// Places the panes for a projector: large cards above the logs, whose rows are spread out if
+    /// possible.
+    fn place_presentation_panes(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
+        // The notes of a presentation can be tall, and the cards must still fit.
+        let max_pitch = choose_log_pitch(input, screen).max(2);
+        let log_rows = fit_log_rows_below_cards(input, max_pitch, LARGE_CARDS_ROWS, area);
+        self.place_cards_above_logs(input, log_rows, area);
     }
 
-    /// The layout for a slide about the logs. They get all rows that small cards can spare.
-    fn place_logs_as_subject(&mut self, input: &PaneInput<'_>, screen: Rect, rest: Rect) {
-        let largest_pitch = pitch(input, screen).max(USUAL_PITCH);
-        let leaves_cards = |pitch: &u16| table::rows_at(input, *pitch) + SMALL_CARDS_ROWS <= rest.height;
-        let pitch = (2..=largest_pitch).rfind(leaves_cards).unwrap_or(1);
-        self.place_cards_above_logs(input, table::rows_at(input, pitch), rest);
+    /// Places the panes for a slide about the logs. They get all rows that small cards can spare.
+    fn place_logs_as_subject(&mut self, input: &PaneInput<'_>, screen: Rect, area: Rect) {
+        let max_pitch = choose_log_pitch(input, screen).max(USUAL_MAX_PITCH);
+        let log_rows = fit_log_rows_below_cards(input, max_pitch, SMALL_CARDS_ROWS, area);
+        self.place_cards_above_logs(input, log_rows, area);
     }
 
-    /// Gives the logs this number of rows, and the others to the cards if those fit.
-    fn place_cards_above_logs(&mut self, input: &PaneInput<'_>, logs: u16, mut rest: Rect) {
-        let above = Rect {
-            height: rest.height.saturating_sub(logs),
+    /// Gives the logs `log_rows` rows, and the cards the others. If the cards don't fit, the logs
+    /// get all rows.
+    fn place_cards_above_logs(&mut self, input: &PaneInput<'_>, log_rows: u16, mut rest: Rect) {
+        let cards_area = Rect {
+            height: rest.height.saturating_sub(log_rows),
             ..rest
         };
-        if !input.view.shows_fields && cluster::fits(input, above) {
-            self.cluster = Some(take_top(&mut rest, above.height));
+        if !input.view.shows_fields && cluster::fits(input, cards_area) {
+            self.cluster = Some(take_top(&mut rest, cards_area.height));
         }
         self.logs = Some(rest);
     }
 
-    /// The usual layout: the cluster and the story above the logs.
-    fn place_stacked(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
-        let logs = rows_of_logs(input, screen, rest);
-        let has_inspector = screen.width >= INSPECTOR_FROM.width && screen.height >= INSPECTOR_FROM.height;
-        // The tabs with tables need the whole width.
-        let rows = if screen.height < 40 { 6 } else { 8 };
-        if has_inspector && input.view.tab != Tab::Node && rest.height >= rows + logs + TOP_ROWS {
-            self.inspector = Some(take_bottom(&mut rest, rows));
+    /// Places the panes in the usual way: the cluster and the story side by side, above the logs.
+    fn place_stacked_panes(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+        let log_rows = choose_logs_height(input, screen, rest);
+        let has_inspector = screen.width >= MIN_SCREEN_FOR_INSPECTOR.width
+            && screen.height >= MIN_SCREEN_FOR_INSPECTOR.height;
+        let is_server_tab = input.view.tab == Tab::Node;
+
+        // The inspector's other tabs have tables that need the whole width, so they go at the bottom.
+        let inspector_rows = if screen.height < MIN_HEIGHT_FOR_TALL_INSPECTOR {
+            6
+        } else {
+            8
+        };
+        if has_inspector && !is_server_tab && rest.height >= inspector_rows + log_rows + ROWS_ABOVE_LOGS {
+            self.inspector = Some(take_bottom(&mut rest, inspector_rows));
         }
-        if rest.height < logs + STORY_ROWS {
+
+        if rest.height < log_rows + MIN_STORY_ROWS {
             self.logs = Some(rest);
             return;
         }
-        self.logs = Some(take_bottom(&mut rest, logs));
+        let logs_area = take_bottom(&mut rest, log_rows);
+        self.logs = Some(logs_area);
 
-        let has_server = has_inspector && input.view.tab == Tab::Node && input.inspected().is_some();
-        if !needs_story(input) && !has_server {
-            if cluster::fits(input, rest) {
-                self.cluster = Some(rest);
-            } else {
-                self.logs = self.logs.map(|logs| logs.union(rest));
-            }
+        // The remaining rows go to the cluster and its neighbours, or else back to the logs.
+        let has_server_pane = has_inspector && is_server_tab && input.inspected().is_some();
+        if needs_story_pane(input) || has_server_pane {
+            self.place_cluster_on_left(input, &mut rest);
+            self.place_story_column(input, has_server_pane, rest);
+        } else if cluster::fits(input, rest) {
+            self.cluster = Some(rest);
+        } else {
+            self.logs = Some(logs_area.union(rest));
+        }
+    }
+
+    /// Takes the cluster's columns from the left of `rest`, if both it and a story fit.
+    fn place_cluster_on_left(&mut self, input: &PaneInput<'_>, rest: &mut Rect) {
+        // The cluster gets 55 % of the width, unless the story would be too narrow or too wide.
+        let width = (rest.width * 11 / 20)
+            .min(rest.width.saturating_sub(SHORT_STORY_WIDTH))
+            .max(rest.width.saturating_sub(MAX_STORY_WIDTH));
+        if rest.width >= MIN_WIDTH_FOR_TWO_PANES && cluster::fits(input, Rect { width, ..*rest }) {
+            self.cluster = Some(take_left(rest, width));
+        }
+    }
+
+    /// Places the task, the story and the server pane below each other. If there is no story, the
+    /// server pane gets the whole column.
+    fn place_story_column(&mut self, input: &PaneInput<'_>, has_server_pane: bool, mut column: Rect) {
+        if !needs_story_pane(input) {
+            self.inspector = Some(column);
             return;
         }
 
-        let columns = (rest.width * 11 / 20)
-            .min(rest.width.saturating_sub(SHORT_STORY))
-            .max(rest.width.saturating_sub(STORY_COLUMNS));
-        if rest.width >= BESIDE_FROM
-            && cluster::fits(
-                input,
-                Rect {
-                    width: columns,
-                    ..rest
-                },
-            )
+        if let Some(assignment) = &input.view.assignment
+            && let Some(task_rows) = task::measure_pane_height(assignment, column)
         {
-            self.cluster = Some(take_left(&mut rest, columns));
-        }
-        if !needs_story(input) {
-            self.inspector = Some(rest);
-            return;
+            self.task = Some(take_top(&mut column, task_rows));
         }
 
-        if let Some(assignment) = &input.view.assignment {
-            self.task = super::task::pane_rows(assignment, rest).map(|rows| take_top(&mut rest, rows));
+        let server_rows = (column.height / 2).min(MAX_SERVER_PANE_ROWS);
+        if has_server_pane && server_rows >= MIN_SERVER_PANE_ROWS {
+            self.inspector = Some(take_bottom(&mut column, server_rows));
         }
-        let rows = (rest.height / 2).min(SERVER_ROWS);
-        if has_server && rows >= 6 {
-            self.inspector = Some(take_bottom(&mut rest, rows));
-        }
-        self.story = Some(rest);
+        self.story = Some(column);
     }
 }
 
-/// False if the story would be an empty frame. Its column also has the welcome, a task and a filter.
-fn needs_story(input: &PaneInput<'_>) -> bool {
+/// Returns false if the story would be an empty frame. Its column also shows the welcome, a task
+/// and a filter.
+fn needs_story_pane(input: &PaneInput<'_>) -> bool {
     let view = input.view;
     !input.is_untouched() || view.welcomes || view.assignment.is_some() || input.story.filter().is_some()
 }
 
-/// Returns the number of rows from one log to the next. A partition does not change it.
-fn pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
-    let beside = |pitch: u16| match pitch {
-        2 if input.is_about_logs() => BESIDE_TYPED_LOGS,
-        _ if input.is_about_logs() => BESIDE_LARGE_TYPED_LOGS,
-        _ => BESIDE_LARGE_LOGS,
-    };
-    let fits = |pitch: &u16| table::rows_of_one_group(input, *pitch) + 2 + beside(*pitch) <= screen.height;
-
-    let most = if input.is_about_logs() {
+/// Returns the largest pitch of the logs that leaves enough of the screen to the other panes.
+/// A partition does not change it.
+fn choose_log_pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
+    let is_subject = input.is_about_logs();
+    let max_pitch = if is_subject {
         table::PITCH_MAX
     } else {
-        USUAL_PITCH
+        USUAL_MAX_PITCH
     };
-    (2..=most).rfind(fits).unwrap_or(1)
+
+    for pitch in (2..=max_pitch).rev() {
+        let rows_for_other_panes = if !is_subject {
+            ROWS_BESIDE_LARGE_LOGS
+        } else if pitch == 2 {
+            ROWS_BESIDE_SPACED_SUBJECT_LOGS
+        } else {
+            ROWS_BESIDE_LARGE_SUBJECT_LOGS
+        };
+        let framed_log_rows = table::rows_of_one_group(input, pitch) + 2;
+        if framed_log_rows + rows_for_other_panes <= screen.height {
+            return pitch;
+        }
+    }
+    1
+}
+
+/// Returns the height of frameless logs with the largest pitch that leaves `card_rows` of `area` to
+/// the cards. The pitch is 1 if none does.
+fn fit_log_rows_below_cards(input: &PaneInput<'_>, max_pitch: u16, card_rows: u16, area: Rect) -> u16 {
+    let pitch = (2..=max_pitch)
+        .rfind(|pitch| table::rows_at(input, *pitch) + card_rows <= area.height)
+        .unwrap_or(1);
+    table::rows_at(input, pitch)
 }
 
 /// Returns the height of the logs below the cluster, with their frame.
-fn rows_of_logs(input: &PaneInput<'_>, screen: Rect, rest: Rect) -> u16 {
-    let most = (rest.width.saturating_sub(2) / table::BLOCK_MIN).max(1);
-    let spread = (2..=pitch(input, screen)).rev();
-    let spread = spread.map(|pitch| table::rows_at(input, pitch));
-    let tight = (1..=most).map(|blocks| table::rows(input, blocks));
-    let rows = spread
-        .chain(tight)
-        .find(|rows| rows + 2 + TOP_ROWS <= rest.height)
-        .unwrap_or_else(|| table::rows(input, most));
+fn choose_logs_height(input: &PaneInput<'_>, screen: Rect, area: Rect) -> u16 {
+    // Take the most generous table that leaves room above it: first with spread-out rows, then
+    // with more and more blocks of servers side by side.
+    let max_blocks = (area.width.saturating_sub(2) / table::BLOCK_MIN).max(1);
+    let spread_heights = (2..=choose_log_pitch(input, screen))
+        .rev()
+        .map(|pitch| table::rows_at(input, pitch));
+    let compact_heights = (1..=max_blocks).map(|blocks| table::rows(input, blocks));
+    let table_rows = spread_heights
+        .chain(compact_heights)
+        .find(|rows| rows + 2 + ROWS_ABOVE_LOGS <= area.height)
+        .unwrap_or_else(|| table::rows(input, max_blocks));
+    let framed_rows = table_rows + 2;
+    if !input.is_about_logs() {
+        return framed_rows;
+    }
 
-    // Half of the rows between the header and the timeline.
-    let half = (screen.height - 3).div_ceil(2);
-    let least = if input.is_about_logs() { half } else { 0 };
-    (rows + 2).max(least.min(rest.height.saturating_sub(TOP_ROWS)))
+    // As the subject, the logs get at least half of the rows between the header and the timeline.
+    let half_screen = (screen.height - 3).div_ceil(2);
+    let min_rows = half_screen.min(area.height.saturating_sub(ROWS_ABOVE_LOGS));
+    framed_rows.max(min_rows)
 }
 
+/// Removes up to `rows` rows from the top of `rest`, and returns them.
 pub(super) fn take_top(rest: &mut Rect, rows: u16) -> Rect {
     let rows = rows.min(rest.height);
     let taken = Rect {
@@ -444,6 +549,7 @@ pub(super) fn take_top(rest: &mut Rect, rows: u16) -> Rect {
     taken
 }
 
+/// Removes up to `rows` rows from the bottom of `rest`, and returns them.
 pub(super) fn take_bottom(rest: &mut Rect, rows: u16) -> Rect {
     let rows = rows.min(rest.height);
     rest.height -= rows;
@@ -454,6 +560,7 @@ pub(super) fn take_bottom(rest: &mut Rect, rows: u16) -> Rect {
     }
 }
 
+/// Removes up to `columns` columns from the left of `rest`, and returns them.
 pub(super) fn take_left(rest: &mut Rect, columns: u16) -> Rect {
     let columns = columns.min(rest.width);
     let taken = Rect {

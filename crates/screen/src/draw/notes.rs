@@ -1,7 +1,7 @@
 //! The notes: the current step, and how to continue.
 
 use raft_play_files::__private::language::{condition_with_names, time_of};
-use raft_play_files::__private::slides::CHOICE_GAP as GAP;
+use raft_play_files::__private::slides::CHOICE_GAP;
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::story::text_of;
 use ratatui::buffer::Buffer;
@@ -16,197 +16,253 @@ pub(crate) const ROWS_MAX: u16 = 4;
 /// Size of the usual screen.
 pub(crate) const USUAL_COLUMNS: u16 = 80;
 pub(crate) const USUAL_ROWS: u16 = 24;
-/// Columns beside the text.
-const EDGES: u16 = 4;
+/// Columns beside the text, for the strip on the left and the margins.
+const MARGIN_WIDTH: u16 = 4;
+/// Columns to reserve for a short hint, such as `PgDn 2/5`.
+const SHORT_HINT_WIDTH: u16 = 10;
+/// Further columns for a hint that says what a step waits for.
+const WAIT_HINT_EXTRA_WIDTH: u16 = 12;
+/// Minimum height of a presented screen on which the notes may take a third row for their hint.
+const MIN_HEIGHT_FOR_THIRD_ROW: u16 = 30;
 
-/// Wraps a text. The choices of a question keep their own lines and their gaps.
-fn lines_of(text: &str, room: u16) -> Vec<String> {
-    let of_line = |line: &str| {
-        let choices = line.split(GAP).flat_map(|choice| wrap(choice, room));
-        match text.contains('\n') {
-            true if width(line) <= room => vec![line.to_owned()],
-            true if line.contains(GAP) => fill(&choices.collect::<Vec<_>>(), GAP, room),
-            _ => wrap(line, room),
+/// Wraps a note. A note with several lines is a question: its choices keep their lines and the gaps
+/// between them.
+fn wrap_note(text: &str, columns: u16) -> Vec<String> {
+    let is_multiline = text.contains('\n');
+
+    let mut lines = Vec::new();
+    for line in text.lines() {
+        if is_multiline && width(line) <= columns {
+            lines.push(line.to_owned());
+        } else if is_multiline && line.contains(CHOICE_GAP) {
+            // Break between choices where possible.
+            let choices: Vec<String> = line
+                .split(CHOICE_GAP)
+                .flat_map(|choice| wrap(choice, columns))
+                .collect();
+            lines.extend(fill(&choices, CHOICE_GAP, columns));
+        } else {
+            lines.extend(wrap(line, columns));
         }
-    };
-    text.lines().flat_map(of_line).collect()
+    }
+    lines
 }
 
 /// Returns the number of rows that a note needs on a screen of this width.
-pub(crate) fn rows_of(text: &str, columns: u16) -> u16 {
-    let (text, _) = without_backticks(text);
-    let rows = lines_of(&text, columns.saturating_sub(EDGES)).len();
-    u16::try_from(rows).unwrap_or(u16::MAX)
+pub(crate) fn rows_of(note: &str, screen_width: u16) -> u16 {
+    let (text, _) = strip_backticks(note);
+    let lines = wrap_note(&text, screen_width.saturating_sub(MARGIN_WIDTH));
+    u16::try_from(lines.len()).unwrap_or(u16::MAX)
 }
 
-/// Draws the current note.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the current note with its keys highlighted, and a navigation hint in the last row.
+pub fn draw_current_note(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let notes = &input.view.notes;
-    let Some(step) = notes
-        .steps
-        .get(notes.current.min(notes.steps.len().saturating_sub(1)))
-    else {
+    let Some(step) = notes.steps.get(current_step_index(notes)) else {
         return;
     };
-    let room = area.width.saturating_sub(EDGES);
-    let (text, mut is_key) = without_backticks(&theme.spelled(step.shown(notes.is_answered)));
-    let mut lines = lines_of(&text, room);
+
+    let text_width = area.width.saturating_sub(MARGIN_WIDTH);
+    let (text, mut key_flags) = strip_backticks(&theme.spelled(step.shown(notes.is_answered)));
+    let mut lines = wrap_note(&text, text_width);
     if lines.len() > usize::from(area.height) {
-        lines = wrap_rows(&text, room, area.height);
+        lines = wrap_rows(&text, text_width, area.height);
     }
-    let last = lines
-        .get(usize::from(area.height.max(1)) - 1)
-        .map_or(0, |line| width(line));
+
+    // Take the longest hint that fits after the text in the last row.
+    let last_row = area.height.saturating_sub(1);
+    let used_width = lines.get(usize::from(last_row)).map_or(0, |line| width(line));
     let names = input.story.names();
-    let hint = [
-        long_hint(notes, names, input.view.presents),
-        short_hint(notes, names),
-    ]
-    .into_iter()
-    .find(|hint| last + 2 + width(hint) <= room)
-    .unwrap_or_default();
+    let hints = [
+        format_long_hint(notes, names, input.view.presents),
+        format_short_hint(notes, names),
+    ];
+    let hint = hints
+        .into_iter()
+        .find(|hint| used_width + 2 + width(hint) <= text_width)
+        .unwrap_or_default();
+
     for row in 0..area.height {
         let mut pen = Pen::new(buffer, area, row);
         pen.skip(1).put(glyph::STRIP, theme.accent).skip(1);
         if let Some(line) = lines.get(usize::from(row)) {
-            for character in fit(line, room).chars() {
-                // Line breaks only replace spaces, so all other characters keep their order.
-                let is_key = if character == ' ' {
-                    false
-                } else {
-                    is_key.next().unwrap_or(false)
-                };
-                pen.put(character, if is_key { theme.accent } else { theme.strong });
-            }
+            write_with_highlighted_keys(&fit(line, text_width), &mut key_flags, theme, &mut pen);
         }
-        if row + 1 == area.height {
+        if row == last_row {
             pen.align_right(width(&hint) + 1).write(&hint, theme.faint);
         }
     }
 }
 
-/// Tells the event at which time stands, or else the situation.
+/// Writes a line of a note, and consumes one of `key_flags` for each character except spaces.
+///
+/// Wrapping only changes whitespace, so the flags from [`strip_backticks`] still match in order.
+fn write_with_highlighted_keys(
+    line: &str,
+    key_flags: &mut impl Iterator<Item = bool>,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
+    for character in line.chars() {
+        let is_key = if character == ' ' {
+            false
+        } else {
+            key_flags.next().unwrap_or(false)
+        };
+        pen.put(character, if is_key { theme.accent } else { theme.strong });
+    }
+}
+
+/// Draws a sentence about the event at which time has stopped, or else about the situation.
 pub(super) fn draw_headline(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let forms = input.headlines();
-    let forms: Vec<_> = forms
+    let wordings: Vec<String> = input
+        .headlines()
         .iter()
-        .map(|form| theme.spelled(&text_of(form)).into_owned())
+        .map(|sentence| theme.spelled(&text_of(sentence)).into_owned())
         .collect();
 
     let mut pen = Pen::new(buffer, area, 0);
-    let text = longest(&forms, pen.skip(3).left());
-    pen.prose(&text, theme.strong, theme);
+    pen.skip(3);
+    let headline = longest(&wordings, pen.left());
+    pen.prose(&headline, theme.strong, theme);
 }
 
 /// Returns the height of the notes. It is the same for all steps, so that the picture stays still.
-pub(super) fn rows(input: &PaneInput<'_>, screen: Rect) -> u16 {
-    /// Room beside the text, for the edge and a short hint.
-    const BESIDE: u16 = 4 + 10;
-    let texts = input
-        .view
-        .notes
-        .steps
-        .iter()
-        .flat_map(|step| [step.shown(false), step.shown(true)]);
-    let least = 1 + u16::from(texts.clone().any(|text| text.contains('\n')));
-    let needed = texts
-        .clone()
-        .map(|text| rows_of(text, screen.width))
-        .max()
-        .unwrap_or(0);
-    let widest = texts.flat_map(str::lines).map(width).max().unwrap_or(0);
-    let most = if input.view.presents && screen.height >= 30 {
-        3
-    } else {
-        2
+pub(super) fn measure_height(input: &PaneInput<'_>, screen: Rect) -> u16 {
+    let steps = &input.view.notes.steps;
+    // Each step has a text before its answer, and one after it.
+    let texts = || {
+        steps
+            .iter()
+            .flat_map(|step| [step.shown(false), step.shown(true)])
     };
-    let asks = input
-        .view
-        .notes
-        .steps
-        .iter()
-        .any(|step| step.asks() || step.until.is_some());
-    let with_hint = widest
-        .saturating_add(BESIDE + if asks { 12 } else { 0 })
-        .div_ceil(screen.width)
-        .clamp(least, most);
 
-    // A hint may be left out, but an author's text is cut only on a small screen.
+    // Estimate the rows for the widest line and a hint after it.
+    let widest_line = texts().flat_map(str::lines).map(width).max().unwrap_or(0);
+    let has_waiting_step = steps.iter().any(|step| step.asks() || step.until.is_some());
+    let hint_width = if has_waiting_step {
+        SHORT_HINT_WIDTH + WAIT_HINT_EXTRA_WIDTH
+    } else {
+        SHORT_HINT_WIDTH
+    };
+    let has_line_break = texts().any(|text| text.contains('\n'));
+    let is_tall_presentation = input.view.presents && screen.height >= MIN_HEIGHT_FOR_THIRD_ROW;
+    let min_rows = if has_line_break { 2 } else { 1 };
+    let max_rows = if is_tall_presentation { 3 } else { 2 };
+    let rows_with_hint = widest_line
+        .saturating_add(MARGIN_WIDTH + hint_width)
+        .div_ceil(screen.width)
+        .clamp(min_rows, max_rows);
+
+    // A hint may be left out, but an author's text is only truncated on a small screen.
     if screen.width < USUAL_COLUMNS || screen.height < USUAL_ROWS {
-        return with_hint;
+        return rows_with_hint;
     }
-    with_hint.max(needed.min(ROWS_MAX))
+    let rows_for_text = texts().map(|text| rows_of(text, screen.width)).max().unwrap_or(0);
+    rows_with_hint.max(rows_for_text.min(ROWS_MAX))
 }
 
-/// Removes the backticks that mark keys and commands. For each character except spaces, also
-/// returns whether it is part of a key or a command. A backtick without a partner is kept.
-fn without_backticks(text: &str) -> (String, std::vec::IntoIter<bool>) {
-    let mut parts: Vec<&str> = text.split('`').collect();
-    let unpaired = if parts.len().is_multiple_of(2) {
-        parts.pop()
+/// Removes the backticks that mark keys and commands, e.g. in ``Press `5` `g` now``. An unpaired
+/// backtick is kept.
+///
+/// Also returns a flag for each character except whitespace: true if it was between backticks.
+fn strip_backticks(note: &str) -> (String, std::vec::IntoIter<bool>) {
+    // An even number of segments means that the last backtick has no partner.
+    let mut segments: Vec<&str> = note.split('`').collect();
+    let after_unpaired = if segments.len().is_multiple_of(2) {
+        segments.pop()
     } else {
         None
     };
-    let mut shown = String::new();
-    let mut is_key = Vec::new();
-    let mut add = |part: &str, is_marked: bool| {
-        shown.push_str(part);
-        is_key.extend(
-            part.chars()
-                .filter(|character| !character.is_whitespace())
-                .map(|_| is_marked),
-        );
+
+    let mut text = String::new();
+    let mut key_flags = Vec::new();
+    let mut append = |segment: &str, is_key: bool| {
+        text.push_str(segment);
+        for character in segment.chars() {
+            if !character.is_whitespace() {
+                key_flags.push(is_key);
+            }
+        }
     };
-    for (number, part) in parts.into_iter().enumerate() {
-        add(part, number % 2 == 1);
+
+    for (index, segment) in segments.into_iter().enumerate() {
+        let is_between_backticks = index % 2 == 1;
+        append(segment, is_between_backticks);
     }
-    if let Some(rest) = unpaired {
-        add("`", false);
-        add(rest, false);
+    if let Some(segment) = after_unpaired {
+        append("`", false);
+        append(segment, false);
     }
-    (shown, is_key.into_iter())
+    (text, key_flags.into_iter())
 }
 
-fn long_hint(notes: &Notes, names: &ServerNames, presents: bool) -> String {
-    let count = notes.steps.len();
-    let place = notes.current.min(count.saturating_sub(1)) + 1;
-    let next = match awaited(notes, names) {
-        Some(awaited) => format!("{awaited} · "),
-        None if place < count => "PgDn next · ".to_owned(),
-        None => String::new(),
-    };
-    let back = if place > 1 { "PgUp back · " } else { "" };
-    let of = if count > 1 {
-        format!("   {place}/{count}")
+/// Returns the index of the step to show. Past the end, that is the last step.
+fn current_step_index(notes: &Notes) -> usize {
+    notes.current.min(notes.steps.len().saturating_sub(1))
+}
+
+/// Returns e.g. `PgDn next · PgUp back · Esc hide   2/5`.
+fn format_long_hint(notes: &Notes, names: &ServerNames, is_presenting: bool) -> String {
+    let step_count = notes.steps.len();
+    let step_number = current_step_index(notes) + 1;
+    let wait_hint = format_wait_hint(notes, names);
+
+    let mut hints = Vec::new();
+    if let Some(wait_hint) = &wait_hint {
+        hints.push(wait_hint.as_str());
+    } else if step_number < step_count {
+        hints.push("PgDn next");
+    }
+    if step_number > 1 {
+        hints.push("PgUp back");
+    }
+    // A clicker sends `Esc`, so that key does not hide the notes of a presented lecture.
+    if !is_presenting {
+        hints.push("Esc hide");
+    }
+
+    let keys = hints.join(" · ");
+    if step_count > 1 {
+        format!("{keys}   {step_number}/{step_count}")
     } else {
-        String::new()
-    };
-    // A clicker sends `Esc`, so it does not hide the notes of a presented lecture.
-    let keys = format!("{next}{back}{}", if presents { "" } else { "Esc hide" });
-    format!("{}{of}", keys.trim_end_matches(" · "))
-}
-
-/// Describes what the current step waits for. The condition of a question would be its answer.
-fn awaited(notes: &Notes, names: &ServerNames) -> Option<String> {
-    let step = notes.steps.get(notes.current).filter(|_| !notes.is_answered)?;
-    match &step.until {
-        _ if step.asks() => Some("PgDn answer".to_owned()),
-        Some(_) if step.is_question() => Some("waits for the answer".to_owned()),
-        Some(until) if time_of(until).is_some() => Some("PgDn plays this".to_owned()),
-        Some(until) => Some(format!("waits for: {}", condition_with_names(until, names))),
-        None => None,
+        keys
     }
 }
 
-fn short_hint(notes: &Notes, names: &ServerNames) -> String {
-    let count = notes.steps.len();
-    let place = notes.current.min(count.saturating_sub(1)) + 1;
-    if let Some(awaited) = awaited(notes, names) {
-        awaited
-    } else if place < count {
-        format!("PgDn {place}/{count}")
+/// Describes what the current step waits for, e.g. `PgDn answer`. Returns `None` if it doesn't wait.
+fn format_wait_hint(notes: &Notes, names: &ServerNames) -> Option<String> {
+    if notes.is_answered {
+        return None;
+    }
+    let step = notes.steps.get(notes.current)?;
+    if step.asks() {
+        return Some("PgDn answer".to_owned());
+    }
+
+    let condition = step.until.as_ref()?;
+    if step.is_question() {
+        // The condition would give the answer away.
+        Some("waits for the answer".to_owned())
+    } else if time_of(condition).is_some() {
+        Some("PgDn plays this".to_owned())
     } else {
-        format!("{place}/{count}")
+        Some(format!("waits for: {}", condition_with_names(condition, names)))
+    }
+}
+
+/// Returns what the step waits for, or else e.g. `PgDn 2/5`.
+fn format_short_hint(notes: &Notes, names: &ServerNames) -> String {
+    if let Some(wait_hint) = format_wait_hint(notes, names) {
+        return wait_hint;
+    }
+
+    let step_count = notes.steps.len();
+    let step_number = current_step_index(notes) + 1;
+    if step_number < step_count {
+        format!("PgDn {step_number}/{step_count}")
+    } else {
+        format!("{step_number}/{step_count}")
     }
 }
 
@@ -214,26 +270,32 @@ fn short_hint(notes: &Notes, names: &ServerNames) -> String {
 mod tests {
     use super::*;
 
+    /// Asserts the text that is drawn for `note`, and the characters that are highlighted as keys.
+    #[track_caller]
+    fn assert_text_and_keys(note: &str, expected_text: &str, expected_keys: &str) {
+        let (text, key_flags) = strip_backticks(note);
+        let keys: String = text
+            .chars()
+            .filter(|character| !character.is_whitespace())
+            .zip(key_flags)
+            .filter(|(_, is_key)| *is_key)
+            .map(|(character, _)| character)
+            .collect();
+
+        assert_eq!(text, expected_text);
+        assert_eq!(keys, expected_keys);
+    }
+
     #[test]
     fn backticks_mark_keys_and_are_not_drawn() {
-        let marked = |text: &str| {
-            let (shown, is_key) = without_backticks(text);
-            let solid = shown.chars().filter(|character| !character.is_whitespace());
-            let keys: String = solid
-                .zip(is_key)
-                .filter(|(_, is_key)| *is_key)
-                .map(|(key, _)| key)
-                .collect();
-            (shown, keys)
-        };
-        let is = |shown: &str, keys: &str| (shown.to_owned(), keys.to_owned());
-        assert_eq!(
-            marked("Press `5` `g`, `:read 1 x`."),
-            is("Press 5 g, :read 1 x.", "5g:read1x")
+        assert_text_and_keys(
+            "Press `5` `g`, `:read 1 x`.",
+            "Press 5 g, :read 1 x.",
+            "5g:read1x",
         );
-        assert_eq!(marked("no keys"), is("no keys", ""));
-        assert_eq!(marked("`n` and ` alone"), is("n and ` alone", "n"));
-        assert_eq!(marked("`"), is("`", ""));
-        assert_eq!(marked(""), is("", ""));
+        assert_text_and_keys("no keys", "no keys", "");
+        assert_text_and_keys("`n` and ` alone", "n and ` alone", "n");
+        assert_text_and_keys("`", "`", "");
+        assert_text_and_keys("", "", "");
     }
 }

@@ -5,95 +5,106 @@ use std::path::Path;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
+use super::layout::take_bottom;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, palette, pane, prompt};
 use crate::draw::theme::Theme;
 use crate::state::view::OpenDialog;
 
-/// Maximum number of visible saves.
-const ROWS: usize = 16;
+const MAX_VISIBLE_SAVES: usize = 16;
+const MAX_WIDTH: u16 = 92;
+/// The rows of the frame and of the search field.
+const FRAME_AND_INPUT_ROWS: u16 = 3;
+const PREVIEW_ROWS: u16 = 4;
+const MIN_HEIGHT_FOR_PREVIEW: u16 = 20;
 
-/// Height of the preview.
-const PREVIEW: u16 = 4;
-/// Height of the screen from which the preview is shown.
-const TALL: u16 = 20;
-
-fn area(dialog: &OpenDialog, screen: Rect) -> Rect {
-    let rows = dialog.rows.len().clamp(1, ROWS);
-    let rows = u16::try_from(rows).unwrap_or(1) + preview_rows(dialog, screen);
-    pane::centered(screen, 92, rows + 3, if screen.height < 24 { 1 } else { 2 })
+/// The areas of the dialog.
+struct OpenDialogLayout {
+    window: Rect,
+    list: Rect,
+    /// Has no rows if there is no preview.
+    preview: Rect,
 }
 
-fn preview_rows(dialog: &OpenDialog, screen: Rect) -> u16 {
-    if screen.height >= TALL && !dialog.preview.is_empty() {
-        PREVIEW
-    } else {
-        0
+impl OpenDialogLayout {
+    fn new(dialog: &OpenDialog, screen: Rect) -> Self {
+        let has_preview = screen.height >= MIN_HEIGHT_FOR_PREVIEW && !dialog.preview.is_empty();
+        let preview_rows = if has_preview { PREVIEW_ROWS } else { 0 };
+        let list_rows = u16::try_from(dialog.rows.len().clamp(1, MAX_VISIBLE_SAVES)).unwrap_or(1);
+
+        let height = list_rows + preview_rows + FRAME_AND_INPUT_ROWS;
+        let top_margin = if screen.height < 24 { 1 } else { 2 };
+        let window = pane::center_horizontally(screen, MAX_WIDTH, height, top_margin);
+
+        // The list keeps at least one row.
+        let mut list = pane::area_below_input(window);
+        let max_preview_rows = list.height.saturating_sub(1);
+        let preview = take_bottom(&mut list, preview_rows.min(max_preview_rows));
+        Self {
+            window,
+            list,
+            preview,
+        }
     }
 }
 
-/// Returns the areas of the list and of the preview.
-fn parts(dialog: &OpenDialog, screen: Rect) -> (Rect, Rect) {
-    let inner = pane::below_typed(area(dialog, screen));
-    let below = preview_rows(dialog, screen).min(inner.height.saturating_sub(1));
-    let list = Rect {
-        height: inner.height - below,
-        ..inner
-    };
-    let preview = Rect {
-        y: list.bottom(),
-        height: below,
-        ..inner
-    };
-    (list, preview)
-}
-
+/// Draws the dialog. Returns the position of the text cursor.
 pub fn draw(dialog: &OpenDialog, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
-    let area = area(dialog, screen);
-    let (list, preview) = parts(dialog, screen);
-    let shown = pane::window(dialog.rows.len(), dialog.chosen, list.height);
-    let name = pane::list_name("Open", &shown, dialog.rows.len());
-    let inner = pane::draw_window(&name, "↑ ↓ choose · Enter open · Esc", theme, area, buffer);
-    let cursor = prompt::input("Search: ", &dialog.filter, theme, inner, buffer);
+    let OpenDialogLayout {
+        window,
+        list,
+        preview,
+    } = OpenDialogLayout::new(dialog, screen);
+    let visible_saves = pane::window(dialog.rows.len(), dialog.chosen, list.height);
+
+    let title = pane::list_name("Open", &visible_saves, dialog.rows.len());
+    let inner = pane::draw_window(&title, "↑ ↓ choose · Enter open · Esc", theme, window, buffer);
+    let cursor = prompt::draw_input_line("Search: ", &dialog.filter, theme, inner, buffer);
     if dialog.rows.is_empty() {
         Pen::new(buffer, list, 0).write("Enter opens the file with this path", theme.faint);
     }
-    let names = dialog
+
+    let widest_name = dialog
         .rows
         .iter()
-        .map(|row| width(&short_name(&row.name)))
-        .max()
-        .unwrap_or(0);
-    let names = names.min(list.width / 3);
-    let (mut cut, mut path) = (None, None);
-    for (at, place) in (0..list.height).zip(shown) {
-        let row = &dialog.rows[place];
-        let mut pen = Pen::new(buffer, list, at);
-        let name = fit(&short_name(&row.name), names).into_owned();
-        pen.write(&name, theme.strong).skip(names + 2 - width(&name));
-        let (text, group) = match row.about() {
+        .map(|save| width(&shorten_path(&save.name)))
+        .max();
+    let name_width = widest_name.unwrap_or(0).min(list.width / 3);
+
+    // The preview repeats the selected save's description and name if the list shortens them.
+    let mut preview_texts: Vec<&str> = dialog.preview.iter().map(String::as_str).collect();
+    for (row, index) in (0..list.height).zip(visible_saves) {
+        let save = &dialog.rows[index];
+        let name = fit(&shorten_path(&save.name), name_width).into_owned();
+        let (description, category) = match save.about() {
             Some(about) => (about.shows, about.topic),
-            None => (row.title.as_str(), row.shown_origin()),
+            None => (save.title.as_str(), save.shown_origin()),
         };
-        let room = pen.left().saturating_sub(width(group) + 2);
-        pen.write(&fit(text, room), theme.base);
-        pen.align_right(width(group)).write(group, theme.faint);
-        if place == dialog.chosen {
-            palette::highlight(list, at, theme, buffer);
-            cut = (width(text) > room).then_some(text);
-            path = (name != row.name).then_some(row.name.as_str());
+
+        let mut pen = Pen::new(buffer, list, row);
+        pen.write(&name, theme.strong).skip(name_width + 2 - width(&name));
+        let description_width = pen.left().saturating_sub(width(category) + 2);
+        pen.write(&fit(description, description_width), theme.base);
+        pen.align_right(width(category)).write(category, theme.faint);
+
+        if index == dialog.chosen {
+            palette::highlight(list, row, theme, buffer);
+            if width(description) > description_width {
+                preview_texts.insert(0, description);
+            }
+            if name != save.name {
+                preview_texts.push(&save.name);
+            }
         }
     }
-    let texts = cut
-        .into_iter()
-        .chain(dialog.preview.iter().map(String::as_str))
-        .chain(path);
-    tell(texts, theme, preview, buffer);
+
+    draw_preview(&preview_texts, theme, preview, buffer);
     cursor
 }
 
-/// Returns the name of a save. Of a path, that is only the last folder and the file.
-fn short_name(name: &str) -> String {
+/// Shortens an absolute path to its last folder and its file stem, e.g. `/home/ada/saves/split.ron`
+/// to `saves/split`. Returns other names unchanged.
+fn shorten_path(name: &str) -> String {
     let path = Path::new(name);
     match (path.parent().and_then(Path::file_name), path.file_stem()) {
         (Some(folder), Some(file)) if path.is_absolute() => {
@@ -103,23 +114,26 @@ fn short_name(name: &str) -> String {
     }
 }
 
-/// Draws the preview of the selected save: its description if the list cuts it, the facts, the
-/// first note, and its name if the list shortens it.
-fn tell<'t>(texts: impl Iterator<Item = &'t str>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws a divider, and as many wrapped lines of `texts` as fit below it. The first line is bold.
+fn draw_preview(texts: &[&str], theme: &Theme, area: Rect, buffer: &mut Buffer) {
     if area.height == 0 {
         return;
     }
-    let line = "─".repeat(usize::from(area.width));
-    Pen::new(buffer, area, 0).write(&line, theme.faint);
-    let lines = texts.flat_map(|text| wrap(text, area.width));
-    for (row, text) in (1..area.height).zip(lines) {
+
+    let divider = "─".repeat(usize::from(area.width));
+    Pen::new(buffer, area, 0).write(&divider, theme.faint);
+
+    let lines = texts.iter().flat_map(|text| wrap(text, area.width));
+    for (row, line) in (1..area.height).zip(lines) {
         let style = if row == 1 { theme.strong } else { theme.base };
-        Pen::new(buffer, area, row).write(&fit(&text, area.width), style);
+        Pen::new(buffer, area, row).write(&fit(&line, area.width), style);
     }
 }
 
-pub fn row_at(dialog: &OpenDialog, screen: Rect, place: Position) -> Hit {
-    palette::row_in(parts(dialog, screen).0, dialog.rows.len(), dialog.chosen, place)
+/// Returns the row of the save at `position`.
+pub fn hit_test(dialog: &OpenDialog, screen: Rect, position: Position) -> Hit {
+    let list = OpenDialogLayout::new(dialog, screen).list;
+    palette::row_in(list, dialog.rows.len(), dialog.chosen, position)
 }
 
 #[cfg(test)]
@@ -128,7 +142,7 @@ mod tests {
     use crate::state::view::{OpenRow, ThemeName};
 
     #[test]
-    fn what_the_chosen_one_holds_stands_below_the_list_where_there_is_room() {
+    fn previews_selected_save_below_list_on_tall_screens() {
         let row = |name: &str| OpenRow {
             name: name.to_owned(),
             title: String::new(),
@@ -140,6 +154,7 @@ mod tests {
             preview: vec!["5 nodes · term 4".to_owned(), "Who wins? Predict.".to_owned()],
             ..OpenDialog::default()
         };
+
         for (width, height) in [(80, 24), (120, 15), (120, 34), (40, 12)] {
             let screen = Rect::new(0, 0, width, height);
             let mut buffer = Buffer::empty(screen);
@@ -147,28 +162,30 @@ mod tests {
             let rows: Vec<String> = (0..height)
                 .map(|y| (0..width).map(|x| buffer[(x, y)].symbol()).collect())
                 .collect();
-            let find = |text: &str| rows.iter().position(|row: &String| row.contains(text));
+
+            let find_row = |text: &str| rows.iter().position(|row: &String| row.contains(text));
             assert!(
-                find("save-20").is_some(),
+                find_row("save-20").is_some(),
                 "{width}x{height}: the chosen one is in view"
             );
             assert_eq!(
-                find("5 nodes · term 4").is_some(),
-                height >= TALL,
+                find_row("5 nodes · term 4").is_some(),
+                height >= MIN_HEIGHT_FOR_PREVIEW,
                 "{width}x{height}"
             );
+
             if let (Some(list), Some(facts), Some(note)) =
-                (find("save-20"), find("5 nodes"), find("Who wins?"))
+                (find_row("save-20"), find_row("5 nodes"), find_row("Who wins?"))
             {
                 assert!(list < facts && facts < note);
-                let place = Position::new(screen.width / 2, u16::try_from(facts).unwrap());
+                let position = Position::new(screen.width / 2, u16::try_from(facts).unwrap());
                 assert_eq!(
-                    row_at(&dialog, screen, place),
+                    hit_test(&dialog, screen, position),
                     Hit::Nothing,
                     "it is no row of the list"
                 );
-                let place = Position::new(screen.width / 2, u16::try_from(list).unwrap());
-                assert_eq!(row_at(&dialog, screen, place), Hit::Row(20));
+                let position = Position::new(screen.width / 2, u16::try_from(list).unwrap());
+                assert_eq!(hit_test(&dialog, screen, position), Hit::Row(20));
             }
         }
     }

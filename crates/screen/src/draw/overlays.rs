@@ -15,94 +15,115 @@ use crate::input::palette::{asks_for_commands, lists_rules};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Overlay, PaneInput};
 
-/// Draws the open overlay. Returns the position of the text cursor.
+/// Draws the open overlay. Returns the position of the text cursor, if the overlay has one.
 pub fn draw(
     frame: &FrameInput<'_>,
     theme: &Theme,
     layout: &Layout,
-    keys: &[KeyHint],
+    help_hints: &[KeyHint],
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let pane_input = &frame.pane_input;
-    let names = pane_input.story.names();
+    let input = &frame.pane_input;
+    let names = input.story.names();
     let screen = *buffer.area();
-    let bottom = Rect {
+    // A prompt replaces the timeline and the key bar.
+    let prompt_area = Rect {
         height: layout.timeline.height + layout.keys.height,
         ..layout.timeline
     };
-    match pane_input.view.overlay.as_ref()? {
-        Overlay::Help(page) => match frame.search {
-            Some(typed) if !asks_for_commands(typed.input.value()) => {
-                return search::draw("Help", typed, theme, screen, buffer);
-            }
-            typed => {
-                let help = HelpContent {
-                    rows: keys,
-                    lecture_keys: &keymap::of_lecture(frame),
-                    lists_commands: typed.is_some(),
-                };
-                help::draw(theme, help, *page, screen, buffer);
-            }
-        },
+
+    match input.view.overlay.as_ref()? {
+        // These overlays have a text cursor.
+        Overlay::Help(page) => return draw_help_or_search(frame, help_hints, *page, theme, buffer),
         Overlay::Palette(palette) if lists_rules(palette) => {
             return rules::draw(palette, theme, screen, buffer);
         }
         Overlay::Palette(palette) => {
-            return palette::draw(palette, pane_input.story.machine_vtable(), theme, screen, buffer);
+            return palette::draw(palette, input.story.machine_vtable(), theme, screen, buffer);
         }
         Overlay::Open(dialog) => {
             return match frame.search {
-                Some(typed) => search::draw("Open", typed, theme, screen, buffer),
+                Some(session) => search::draw("Open", session, theme, screen, buffer),
                 None => open::draw(dialog, theme, screen, buffer),
             };
         }
-        Overlay::Propose(input) => return prompt::propose(pane_input, input, theme, bottom, buffer),
-        Overlay::Filter(input) => return prompt::filter(input, names, theme, bottom, buffer),
+        Overlay::Propose(field) => return prompt::draw_propose(input, field, theme, prompt_area, buffer),
+        Overlay::Filter(field) => return prompt::draw_filter(field, names, theme, prompt_area, buffer),
         Overlay::Save(dialog) if frame.offers_name => {
-            return prompt::save_again(dialog, theme, bottom, buffer);
+            return prompt::draw_save_again(dialog, theme, prompt_area, buffer);
         }
-        Overlay::Save(dialog) => return prompt::save(dialog, theme, bottom, buffer),
-        Overlay::Partition(draft) => prompt::partition(draft, names, theme, bottom, buffer),
-        Overlay::Messages(hand) => messages::draw(pane_input, hand, theme, layout, buffer),
-        Overlay::Links(choice) => links::draw(pane_input, *choice, theme, screen, buffer),
-        Overlay::Sliders(slider) => {
-            sliders::draw(&pane_input.snapshot.settings, *slider, theme, layout, buffer);
+        Overlay::Save(dialog) => return prompt::draw_save(dialog, theme, prompt_area, buffer),
+
+        // These have none.
+        Overlay::Partition(draft) => prompt::draw_partition(draft, names, theme, prompt_area, buffer),
+        Overlay::Link { from, one_way } => {
+            prompt::draw_link(names.of(*from), *one_way, theme, prompt_area, buffer);
         }
-        Overlay::Task(progress) => task::draw(progress, theme, layout, buffer),
+        Overlay::Messages(list) => messages::draw(input, list, theme, layout, buffer),
+        Overlay::Links(selected) => links::draw(input, *selected, theme, screen, buffer),
+        Overlay::Sliders(selected) => {
+            sliders::draw(&input.snapshot.settings, *selected, theme, layout, buffer);
+        }
+        Overlay::Task(progress) => task::draw_window(progress, theme, layout, buffer),
         Overlay::Compare(comparison) => {
-            let compared = match frame.compared {
-                Some(compared) => compared,
+            let branches = match frame.compared {
+                Some(branches) => branches,
                 None => &comparison
                     .sides
                     .each_ref()
-                    .map(|side| ComparedBranch::of(side, pane_input.story)),
+                    .map(|side| ComparedBranch::of(side, input.story)),
             };
-            compare::draw(pane_input, comparison, compared, theme, screen, buffer);
+            compare::draw(input, comparison, branches, theme, screen, buffer);
         }
-        Overlay::Link { from, one_way } => prompt::link(names.of(*from), *one_way, theme, bottom, buffer),
-        // These are parts of the panes.
+
+        // The panes draw these.
         Overlay::Point(_) | Overlay::Why(_) | Overlay::Because(_) => {}
     }
     None
 }
 
-/// Returns the row in which a toast ends: above a prompt or a presented board, or else the row of the
-/// timeline.
-pub fn free_row(input: &PaneInput<'_>, layout: &Layout) -> Rect {
-    let is_board = layout.is_large && input.story.labels().is_some() && input.view.overlay.is_none();
-    let has_room = |logs: &Rect| {
-        layout
-            .cluster
-            .is_some_and(|cluster| cluster.height >= toast::ROWS && cluster.y < logs.y)
-    };
-    if let Some(logs) = layout.logs.filter(|logs| is_board && has_room(logs)) {
-        return Rect {
-            y: logs.y - 1,
-            ..layout.timeline
-        };
+/// Draws a page of the help, or the results if the user is searching. Returns the position of the
+/// search's text cursor.
+fn draw_help_or_search(
+    frame: &FrameInput<'_>,
+    help_hints: &[KeyHint],
+    page_index: usize,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) -> Option<Position> {
+    let screen = *buffer.area();
+    if let Some(session) = frame.search
+        && !asks_for_commands(session.input.value())
+    {
+        return search::draw("Help", session, theme, screen, buffer);
     }
 
-    let is_prompt = matches!(
+    // Any search that gets here asks for the list of all commands.
+    let content = HelpContent {
+        rows: help_hints,
+        lecture_keys: &keymap::of_lecture(frame),
+        lists_commands: frame.search.is_some(),
+    };
+    help::draw(theme, content, page_index, screen, buffer);
+    None
+}
+
+/// Returns the row in which a toast ends. That is the timeline's row, unless the toast would cover
+/// a prompt, or typed logs in a presentation.
+pub fn find_toast_row(input: &PaneInput<'_>, layout: &Layout) -> Rect {
+    let presents_typed_logs =
+        layout.is_large && input.story.labels().is_some() && input.view.overlay.is_none();
+    if presents_typed_logs && let (Some(cluster), Some(logs)) = (layout.cluster, layout.logs) {
+        let fits_above_logs = cluster.height >= toast::MAX_ROWS && cluster.y < logs.y;
+        if fits_above_logs {
+            return Rect {
+                y: logs.y - 1,
+                ..layout.timeline
+            };
+        }
+    }
+
+    let is_prompt_open = matches!(
         input.view.overlay,
         Some(
             Overlay::Propose(_)
@@ -112,24 +133,25 @@ pub fn free_row(input: &PaneInput<'_>, layout: &Layout) -> Rect {
                 | Overlay::Link { .. }
         )
     );
-    Rect {
-        y: layout.timeline.y - u16::from(is_prompt),
-        ..layout.timeline
+    let mut row = layout.timeline;
+    if is_prompt_open {
+        row.y -= 1;
     }
+    row
 }
 
-/// Returns what the overlay shows at a position. Returns `None` if the overlay lets the mouse
-/// through.
-pub fn hit(input: &PaneInput<'_>, layout: &Layout, area: Rect, place: Position) -> Option<Hit> {
+/// Returns the overlay's mouse target at `position`. Returns `None` if no overlay is open, or if it
+/// lets the mouse through to the panes.
+pub fn hit_test(input: &PaneInput<'_>, layout: &Layout, screen: Rect, position: Position) -> Option<Hit> {
     match input.view.overlay.as_ref()? {
-        Overlay::Palette(palette) if lists_rules(palette) => Some(rules::row_at(palette, area, place)),
-        Overlay::Palette(palette) => Some(palette::row_at(palette, area, place)),
-        Overlay::Open(dialog) => Some(open::row_at(dialog, area, place)),
-        Overlay::Messages(hand) if messages::covers(layout, area, place) => {
-            Some(messages::hit(input.snapshot, hand, layout, area, place))
+        Overlay::Palette(palette) if lists_rules(palette) => Some(rules::hit_test(palette, screen, position)),
+        Overlay::Palette(palette) => Some(palette::hit_test(palette, screen, position)),
+        Overlay::Open(dialog) => Some(open::hit_test(dialog, screen, position)),
+        Overlay::Messages(list) if messages::covers(layout, screen, position) => {
+            Some(messages::hit(input.snapshot, list, layout, screen, position))
         }
-        Overlay::Links(choice) => Some(links::hit(input, *choice, area, place)),
-        Overlay::Sliders(_) => sliders::hit(layout, place),
+        Overlay::Links(selected) => Some(links::hit(input, *selected, screen, position)),
+        Overlay::Sliders(_) => sliders::hit_test(layout, position),
         Overlay::Help(_)
         | Overlay::Why(_)
         | Overlay::Because(_)

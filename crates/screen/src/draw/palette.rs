@@ -4,89 +4,89 @@ use raft_simulator::__private::MachineVtable;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
+use super::layout::{take_bottom, take_top};
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane, prompt};
 use crate::draw::theme::Theme;
 use crate::input::palette::instructions;
 use crate::state::view::{Palette, PaletteRow};
 
-/// Maximum number of visible commands.
-const ROWS: usize = 14;
-/// Height of the text below the list, with the line above it.
-const IN_FULL: u16 = 3;
-/// Maximum width of the palette.
-pub(super) const WIDTH: u16 = 112;
-/// Minimum width of an explanation.
-const EXPLAINED: u16 = 24;
+const MAX_VISIBLE_COMMANDS: usize = 14;
+/// The rows of the frame and of the typed line.
+const FRAME_AND_INPUT_ROWS: u16 = 3;
+/// Height of the details below the list, with their divider.
+const DETAILS_ROWS: u16 = 3;
+/// Rows of the screen above the palette.
+const TOP_MARGIN: u16 = 2;
+pub(super) const MAX_WIDTH: u16 = 112;
+const MIN_EXPLANATION_WIDTH: u16 = 24;
 
-/// The areas of the palette.
+/// The areas of the palette. It has either an error or details, and the other area is empty.
 struct PaletteLayout {
-    area: Rect,
+    window: Rect,
     list: Rect,
     /// The error, above the list.
     error: Rect,
-    /// The syntax of the selected command, or its explanation if that is too long for its row.
-    in_full: Rect,
-    /// Width of the commands.
-    words: u16,
+    /// Below the list: the syntax of the selected command, and its explanation if that is too long
+    /// for its row.
+    details: Rect,
+    /// Width of the column of commands.
+    command_width: u16,
 }
 
 impl PaletteLayout {
-    fn of(palette: &Palette, screen: Rect) -> Self {
-        let count = palette.candidates.len().clamp(1, ROWS);
-        let rows = u16::try_from(count).unwrap_or(1) + 3;
-        let mut layout = Self {
-            area: pane::centered(screen, WIDTH, rows, 2),
-            list: Rect::ZERO,
-            error: Rect::ZERO,
-            in_full: Rect::ZERO,
-            words: 0,
+    fn new(palette: &Palette, screen: Rect) -> Self {
+        let list_rows = u16::try_from(palette.candidates.len().clamp(1, MAX_VISIBLE_COMMANDS)).unwrap_or(1);
+        let place_window = |extra_rows: u16| {
+            let height = (list_rows + FRAME_AND_INPUT_ROWS).saturating_add(extra_rows);
+            pane::center_horizontally(screen, MAX_WIDTH, height, TOP_MARGIN)
         };
-        let inner = pane::below_typed(layout.area);
-        let words = palette.candidates.iter().map(|row| width(&row.words)).max();
-        layout.words = words
-            .unwrap_or(0)
-            .min(inner.width.saturating_sub(EXPLAINED).max(inner.width / 2));
-        layout.list = inner;
-        if let Some(error) = &palette.error {
-            let lines = u16::try_from(wrap(error, inner.width).len()).unwrap_or(u16::MAX);
-            layout.area = pane::centered(screen, WIDTH, rows.saturating_add(lines), 2);
-            let inner = pane::below_typed(layout.area);
-            layout.error = Rect {
-                height: lines.min(inner.height),
-                ..inner
-            };
-            layout.list = Rect {
-                y: layout.error.bottom(),
-                height: inner.height - layout.error.height,
-                ..inner
-            };
-        }
-        if palette.error.is_none() {
-            layout.area = pane::centered(screen, WIDTH, rows + IN_FULL, 2);
-            let inner = pane::below_typed(layout.area);
-            let below = IN_FULL.min(inner.height.saturating_sub(1));
-            layout.list = Rect {
-                height: inner.height - below,
-                ..inner
-            };
-            layout.in_full = Rect {
-                y: layout.list.bottom(),
-                height: below,
-                ..inner
+        let inner_width = pane::area_below_input(place_window(0)).width;
+
+        // The commands leave room for the explanations, but may always take half of the width.
+        let widest_command = palette.candidates.iter().map(|row| width(&row.words)).max();
+        let max_command_width = inner_width
+            .saturating_sub(MIN_EXPLANATION_WIDTH)
+            .max(inner_width / 2);
+        let command_width = widest_command.unwrap_or(0).min(max_command_width);
+
+        if let Some(message) = &palette.error {
+            let error_rows = u16::try_from(wrap(message, inner_width).len()).unwrap_or(u16::MAX);
+            let window = place_window(error_rows);
+            let mut list = pane::area_below_input(window);
+            let error = take_top(&mut list, error_rows);
+            return Self {
+                window,
+                list,
+                error,
+                details: Rect::ZERO,
+                command_width,
             };
         }
-        layout
+
+        // The list keeps at least one row.
+        let window = place_window(DETAILS_ROWS);
+        let mut list = pane::area_below_input(window);
+        let details_rows = DETAILS_ROWS.min(list.height.saturating_sub(1));
+        let details = take_bottom(&mut list, details_rows);
+        Self {
+            window,
+            list,
+            error: Rect::ZERO,
+            details,
+            command_width,
+        }
     }
 
-    /// Returns the width that is left for the explanation of a row.
-    fn room(&self, row: &PaletteRow) -> u16 {
-        let key = width(row.key.as_deref().unwrap_or_default());
-        let words = self.words.max(width(&row.words)) + 2;
-        self.list.width.saturating_sub(words + key + 1)
+    /// Returns the columns that are left for a row's explanation, between its command and its key.
+    fn explanation_width(&self, row: &PaletteRow) -> u16 {
+        let command_width = self.command_width.max(width(&row.words)) + 2;
+        let key_width = width(row.key.as_deref().unwrap_or_default()) + 1;
+        self.list.width.saturating_sub(command_width + key_width)
     }
 }
 
+/// Draws the palette. Returns the position of the text cursor.
 pub fn draw(
     palette: &Palette,
     vtable: &'static MachineVtable,
@@ -94,80 +94,110 @@ pub fn draw(
     screen: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let layout = PaletteLayout::of(palette, screen);
+    let layout = PaletteLayout::new(palette, screen);
     let list = layout.list;
     let highlighted = palette.highlighted();
-    let shown = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
-    let inner = pane::draw_window(
-        &pane::list_name("Commands", &shown, palette.candidates.len()),
-        "↓ select · ↑ history · Tab complete · Enter run · Esc",
-        theme,
-        layout.area,
-        buffer,
-    );
-    let cursor = prompt::input(": ", &palette.input, theme, inner, buffer);
+    let visible_commands = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
+
+    let title = pane::list_name("Commands", &visible_commands, palette.candidates.len());
+    let hint = "↓ select · ↑ history · Tab complete · Enter run · Esc";
+    let inner = pane::draw_window(&title, hint, theme, layout.window, buffer);
+    let cursor = prompt::draw_input_line(": ", &palette.input, theme, inner, buffer);
+
     if let Some(error) = &palette.error {
         for (row, line) in (0..layout.error.height).zip(wrap(error, layout.error.width)) {
             Pen::new(buffer, layout.error, row).write(&line, theme.bad);
         }
-    }
-    if palette.candidates.is_empty() && palette.error.is_none() {
+    } else if palette.candidates.is_empty() {
         Pen::new(buffer, list, 0).write("No matching command", theme.faint);
     }
-    for (at, place) in (0..list.height).zip(shown) {
-        let row = &palette.candidates[place];
-        let mut pen = Pen::new(buffer, list, at);
-        let key = theme.spelled(row.key.as_deref().unwrap_or_default());
-        pen.write(&row.words, theme.strong)
-            .skip((layout.words + 2).saturating_sub(width(&row.words)).max(1));
-        pen.write(&fit(&row.explanation, layout.room(row)), theme.base);
-        pen.align_right(width(&key)).write(&key, theme.accent);
-        if Some(place) == highlighted {
-            highlight(list, at, theme, buffer);
+
+    for (row, index) in (0..list.height).zip(visible_commands) {
+        draw_command(
+            &palette.candidates[index],
+            &layout,
+            theme,
+            &mut Pen::new(buffer, list, row),
+        );
+        if Some(index) == highlighted {
+            highlight(list, row, theme, buffer);
         }
     }
 
-    let chosen = highlighted.and_then(|row| palette.candidates.get(row));
-    let cut = chosen.filter(|row| width(&row.explanation) > layout.room(row));
-    let texts = [
-        cut.map(|row| row.explanation.clone()),
-        instructions(palette, vtable),
-    ];
-    let lines = texts.iter().flatten().flat_map(|text| wrap(text, list.width));
-    if !layout.in_full.is_empty() {
-        Pen::new(buffer, layout.in_full, 0).write(&"─".repeat(list.width.into()), theme.faint);
-    }
-    for (row, line) in (1..layout.in_full.height).zip(lines) {
-        Pen::new(buffer, layout.in_full, row).prose(&line, theme.accent, theme);
-    }
+    draw_details(palette, vtable, &layout, theme, buffer);
     cursor
 }
 
-/// Highlights a row of a list.
-pub fn highlight(list: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) {
-    let row = Rect {
-        y: list.y + row,
+/// Draws a row of the list: the command, its explanation, and its key on the right.
+fn draw_command(command: &PaletteRow, layout: &PaletteLayout, theme: &Theme, pen: &mut Pen<'_>) {
+    let padding = (layout.command_width + 2)
+        .saturating_sub(width(&command.words))
+        .max(1);
+    let explanation = fit(&command.explanation, layout.explanation_width(command));
+    let key = theme.spelled(command.key.as_deref().unwrap_or_default());
+
+    pen.write(&command.words, theme.strong).skip(padding);
+    pen.write(&explanation, theme.base);
+    pen.align_right(width(&key)).write(&key, theme.accent);
+}
+
+/// Draws the text below the list: the selected command's explanation if its row truncates it, and
+/// the command's syntax.
+fn draw_details(
+    palette: &Palette,
+    vtable: &'static MachineVtable,
+    layout: &PaletteLayout,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
+    let area = layout.details;
+    if area.is_empty() {
+        return;
+    }
+
+    let mut lines = Vec::new();
+    let selected = palette
+        .highlighted()
+        .and_then(|index| palette.candidates.get(index));
+    if let Some(command) = selected
+        && width(&command.explanation) > layout.explanation_width(command)
+    {
+        lines.extend(wrap(&command.explanation, area.width));
+    }
+    if let Some(syntax) = instructions(palette, vtable) {
+        lines.extend(wrap(&syntax, area.width));
+    }
+
+    Pen::new(buffer, area, 0).write(&"─".repeat(area.width.into()), theme.faint);
+    for (row, line) in (1..area.height).zip(lines) {
+        Pen::new(buffer, area, row).prose(&line, theme.accent, theme);
+    }
+}
+
+/// Highlights a row of a list, counted from the top of `list_area`.
+pub fn highlight(list_area: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) {
+    let row_area = Rect {
+        y: list_area.y + row,
         height: 1,
-        ..list
+        ..list_area
     };
-    buffer.set_style(row, theme.chosen);
+    buffer.set_style(row_area, theme.chosen);
 }
 
-pub fn row_at(palette: &Palette, screen: Rect, place: Position) -> Hit {
-    row_in(
-        PaletteLayout::of(palette, screen).list,
-        palette.candidates.len(),
-        palette.highlighted().unwrap_or(0),
-        place,
-    )
+/// Returns the row of the command at `position`.
+pub fn hit_test(palette: &Palette, screen: Rect, position: Position) -> Hit {
+    let list_area = PaletteLayout::new(palette, screen).list;
+    let selected = palette.highlighted().unwrap_or(0);
+    row_in(list_area, palette.candidates.len(), selected, position)
 }
 
-/// Returns the row of a list at this position.
-pub fn row_in(list: Rect, count: usize, chosen: usize, place: Position) -> Hit {
-    if !list.contains(place) {
+/// Returns the row at `position` in a list that has scrolled to its `selected` row.
+pub fn row_in(list_area: Rect, row_count: usize, selected: usize, position: Position) -> Hit {
+    if !list_area.contains(position) {
         return Hit::Nothing;
     }
-    pane::window(count, chosen, list.height)
-        .nth(usize::from(place.y - list.y))
-        .map_or(Hit::Nothing, Hit::Row)
+
+    let mut visible_rows = pane::window(row_count, selected, list_area.height);
+    let offset = usize::from(position.y - list_area.y);
+    visible_rows.nth(offset).map_or(Hit::Nothing, Hit::Row)
 }

@@ -1,5 +1,7 @@
 //! Frames of panes, and boxes for overlays.
 
+use std::ops::Range;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::{Modifier, Style};
@@ -9,46 +11,58 @@ use ratatui::widgets::{Block, BorderType, Clear, Padding, Widget};
 use super::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
 
-/// Width of the room on both sides of a box, up to which it is cleared.
-const SLIVERS: u16 = 24;
+/// If a box leaves up to this many columns of the screen uncovered, they are cleared too.
+const MAX_SLIVER_WIDTH: u16 = 24;
 
 /// Returns the area inside a pane's frame.
 pub fn inner(area: Rect) -> Rect {
     Block::bordered().inner(area)
 }
 
-/// The characters of a frame: its upper edge, its sides, and its lower edge.
+/// The characters of a frame: upper left, horizontal, upper right, vertical, lower left and lower
+/// right.
 type BorderCharacters = [char; 6];
 
 pub(super) const ROUND: BorderCharacters = ['╭', '─', '╮', '│', '╰', '╯'];
 pub(super) const HEAVY: BorderCharacters = ['┏', '━', '┓', '┃', '┗', '┛'];
 pub(super) const DASHED: BorderCharacters = ['╭', glyph::DASH, '╮', '╎', '╰', '╯'];
 
-/// Draws a frame.
+/// Draws a frame along the edges of `area`, and leaves the inside unchanged.
 pub(super) fn outline(border: BorderCharacters, style: Style, area: Rect, buffer: &mut Buffer) {
-    let [upper_left, line, upper_right, side, lower_left, lower_right] = border;
-    let line = line.to_string().repeat(usize::from(area.width.saturating_sub(2)));
+    let [
+        upper_left,
+        horizontal,
+        upper_right,
+        vertical,
+        lower_left,
+        lower_right,
+    ] = border;
+    let line = horizontal
+        .to_string()
+        .repeat(usize::from(area.width.saturating_sub(2)));
+
     for row in 0..area.height {
         let mut pen = Pen::new(buffer, area, row);
-        match row {
-            0 => pen
-                .put(upper_left, style)
+        if row == 0 {
+            pen.put(upper_left, style)
                 .write(&line, style)
-                .put(upper_right, style),
-            _ if row + 1 == area.height => pen
-                .put(lower_left, style)
+                .put(upper_right, style);
+        } else if row + 1 == area.height {
+            pen.put(lower_left, style)
                 .write(&line, style)
-                .put(lower_right, style),
-            _ => pen.put(side, style).align_right(1).put(side, style),
-        };
+                .put(lower_right, style);
+        } else {
+            pen.put(vertical, style).align_right(1).put(vertical, style);
+        }
     }
 }
 
-/// Draws the frame of a pane with its name, and with a hint if that fits. Returns the area inside.
-pub fn draw(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+/// Draws the frame of a pane with its title, and with a hint if that fits. Returns the area inside.
+pub fn draw(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
     outline(ROUND, theme.faint.add_modifier(Modifier::DIM), area, buffer);
+
     let mut pen = Pen::new(buffer, edge(area, area.y), 0);
-    pen.write(&format!(" {name} "), theme.strong);
+    pen.write(&format!(" {title} "), theme.strong);
     if !hint.is_empty() && width(hint) + 3 <= pen.left() {
         pen.align_right(width(hint) + 3)
             .write(&format!(" {hint} "), theme.faint);
@@ -56,62 +70,65 @@ pub fn draw(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buff
     inner(area)
 }
 
-/// Returns a row of a frame without its corners.
+/// Returns the screen row `y` of a frame, without its first and last column.
 pub(super) fn edge(area: Rect, y: u16) -> Rect {
     Rect::new(area.x + 1, y, area.width.saturating_sub(2), area.height.min(1))
 }
 
-/// Writes a text on the lower edge of a pane's frame.
+/// Writes a right-aligned text on the lower edge of a pane's frame.
 pub fn foot(text: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let text = format!(" {} ", theme.spelled(text));
-    Pen::new(buffer, edge(area, area.bottom().saturating_sub(1)), 0)
+    let lower_edge = edge(area, area.bottom().saturating_sub(1));
+    Pen::new(buffer, lower_edge, 0)
         .align_right(width(&text) + 1)
         .write(&text, theme.faint);
 }
 
-/// Draws an empty box with a name and a hint. Returns the area inside.
-pub fn draw_box(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
-    // A sliver of the panes behind it would look like a second frame.
-    let is_nearly_whole = area.width + SLIVERS >= buffer.area.width;
-    let cleared = if is_nearly_whole {
-        whole_rows(area, buffer)
+/// Draws an empty box with a title on top and a hint at the bottom. Returns the area inside.
+pub fn draw_box(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+    // A sliver of the panes behind the box would look like a second frame.
+    let is_nearly_full_width = area.width + MAX_SLIVER_WIDTH >= buffer.area.width;
+    let covered_area = if is_nearly_full_width {
+        widen_to_screen(area, buffer)
     } else {
         area
     };
-    blank(theme, cleared, buffer);
+    clear_area(theme, covered_area, buffer);
 
     let padded = |text: &str, style: Style| Line::styled(format!(" {text} "), style);
     let block = Block::bordered()
         .border_type(BorderType::Rounded)
         .border_style(theme.accent)
-        .title(padded(name, theme.strong))
+        .title(padded(title, theme.strong))
         .title_bottom(padded(&theme.spelled(hint), theme.faint).right_aligned());
     block.render(area, buffer);
     box_inner(area)
 }
 
-/// Like [`draw_box`], for a window that has the user's whole attention. The rows that it covers are cleared,
-/// because the ends of their texts would be noise. The other panes fade.
-pub(super) fn draw_window(name: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
-    let screen = *buffer.area();
+/// Like [`draw_box`], for a modal window. Fades the panes, and clears the whole rows that the window
+/// covers, because the ends of their texts would distract.
+pub(super) fn draw_window(title: &str, hint: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Rect {
+    fade_panes(theme, buffer);
+    clear_area(theme, widen_to_screen(area, buffer), buffer);
+    draw_box(title, hint, theme, area, buffer)
+}
 
-    // The header and the key bar still apply.
+/// Fades the whole screen except the header and the key bar, which still apply.
+fn fade_panes(theme: &Theme, buffer: &mut Buffer) {
     let faded = Style::reset().patch(theme.base).patch(theme.faint);
-    for place in screen.inner(Margin::new(0, 1)).positions() {
-        let cell = &mut buffer[place];
-        // The edges of a high cell are a part of its fill.
+    let panes_area = buffer.area().inner(Margin::new(0, 1));
+    for position in panes_area.positions() {
+        let cell = &mut buffer[position];
+        // Half blocks only extend the background of a tall log cell, so they vanish with it.
         if cell.symbol().starts_with([glyph::LOWER_HALF, glyph::UPPER_HALF]) {
             cell.set_char(' ');
         }
         cell.set_style(faded);
     }
-
-    blank(theme, whole_rows(area, buffer), buffer);
-    draw_box(name, hint, theme, area, buffer)
 }
 
-/// Widens an area to the edges of the screen.
-pub(super) const fn whole_rows(area: Rect, buffer: &Buffer) -> Rect {
+/// Widens an area to the left and right edges of the screen.
+pub(super) const fn widen_to_screen(area: Rect, buffer: &Buffer) -> Rect {
     Rect {
         x: buffer.area.x,
         width: buffer.area.width,
@@ -119,55 +136,60 @@ pub(super) const fn whole_rows(area: Rect, buffer: &Buffer) -> Rect {
     }
 }
 
-/// Clears an area.
-pub fn blank(theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Clears an area, and gives it the background of the screen.
+pub fn clear_area(theme: &Theme, area: Rect, buffer: &mut Buffer) {
     #[cfg(test)]
-    super::tests::claim(buffer, area);
+    super::tests::record_overdrawn_cells(buffer, area);
     Clear.render(area, buffer);
     buffer.set_style(area.intersection(*buffer.area()), theme.base);
 }
 
-/// Returns the area inside a box.
+/// Returns the area inside a box's frame and padding.
 pub fn box_inner(area: Rect) -> Rect {
     Block::bordered().padding(Padding::horizontal(1)).inner(area)
 }
 
-/// Returns an area of up to this size, horizontally centred, `below` rows below the top of the
-/// screen.
-pub fn centered(screen: Rect, width: u16, height: u16, below: u16) -> Rect {
+/// Returns a horizontally centred area of up to this size. It starts `top_margin` rows below the top
+/// of the screen, or higher if it wouldn't fit.
+pub fn center_horizontally(screen: Rect, width: u16, height: u16, top_margin: u16) -> Rect {
     let width = width.min(screen.width);
     let height = height.min(screen.height);
     Rect {
         x: screen.x + (screen.width - width) / 2,
-        y: screen.y + below.min(screen.height - height),
+        y: screen.y + top_margin.min(screen.height - height),
         width,
         height,
     }
 }
 
-/// Returns the name of a list. Appends the visible range if not everything is visible: `Open · 1–16
-/// of 20`.
-pub fn list_name(name: &str, shown: &std::ops::Range<usize>, count: usize) -> String {
-    if shown.len() >= count {
-        return name.to_owned();
+/// Returns the title of a list. If some rows are hidden, appends the visible range, e.g.
+/// `Open · 1–16 of 20`.
+pub fn list_name(title: &str, visible_rows: &Range<usize>, row_count: usize) -> String {
+    if visible_rows.len() >= row_count {
+        return title.to_owned();
     }
-    format!("{name} · {}–{} of {count}", shown.start + 1, shown.end)
+    format!(
+        "{title} · {}–{} of {row_count}",
+        visible_rows.start + 1,
+        visible_rows.end
+    )
 }
 
-/// Returns the visible rows of a list with `count` rows. The selected row is always among them.
-pub fn window(count: usize, chosen: usize, height: u16) -> std::ops::Range<usize> {
+/// Returns the visible rows of a list, which scrolls just far enough to show the `selected` row.
+pub fn window(row_count: usize, selected: usize, height: u16) -> Range<usize> {
     let height = usize::from(height);
-    let first = (chosen + 1).saturating_sub(height).min(count);
-    first..count.min(first + height)
+    let start = (selected + 1).saturating_sub(height).min(row_count);
+    let end = (start + height).min(row_count);
+    start..end
 }
 
-/// Returns the part of a box below its input line.
-pub fn below_typed(area: Rect) -> Rect {
-    let inner = box_inner(area);
-    let typed = inner.height.min(1);
+/// Returns the inside of a box, without the input line in its first row.
+pub fn area_below_input(box_area: Rect) -> Rect {
+    let inner = box_inner(box_area);
+    let input_rows = inner.height.min(1);
     Rect {
-        y: inner.y + typed,
-        height: inner.height - typed,
+        y: inner.y + input_rows,
+        height: inner.height - input_rows,
         ..inner
     }
 }

@@ -18,75 +18,90 @@ use crate::draw::theme::Theme;
 use crate::state::servers::Servers;
 use crate::state::view::{PaneInput, PartitionDraft, SaveDialog};
 
+const SAVE_LABEL: &str = " Save as: ";
+/// The number of examples to request from a custom state machine. Duplicates are dropped.
+const CUSTOM_EXAMPLE_COUNT: u64 = 8;
+
 /// Clears the area and fills it with the background of prompts.
-fn strip(theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_background(theme: &Theme, area: Rect, buffer: &mut Buffer) {
     Clear.render(area, buffer);
     buffer.set_style(area, theme.bar);
 }
 
-/// Draws a label and the typed text. If the text is too long, shows the part around the text
-/// cursor. Returns the position of the text cursor.
-pub fn input(label: &str, input: &Input, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
-    if area.is_empty() {
-        return None;
-    }
-    let mut pen = Pen::new(buffer, area, 0);
-    pen.write(label, theme.accent);
-    let room = pen.left();
-    if room < 2 {
-        return None;
-    }
-    let scroll = input.visual_scroll(usize::from(room - 1));
-    let mut skipped = 0;
-    let shown: String = input
-        .value()
-        .chars()
-        .skip_while(|character| {
-            let is_before = skipped < scroll;
-            skipped += usize::from(width(character.encode_utf8(&mut [0; 4])));
-            is_before
-        })
-        .collect();
-    pen.write(&shown, theme.strong);
-    let cursor = u16::try_from(input.visual_cursor().saturating_sub(scroll)).unwrap_or(u16::MAX);
-    let x = area.x + width(label) + cursor.min(room - 1);
-    Some(Position::new(x, area.y))
-}
-
-/// Draws the prompt for a value to propose.
-pub fn propose(
-    pane_input: &PaneInput<'_>,
-    typed: &Input,
+/// Draws a label and the typed text, which scrolls to keep the text cursor visible. Returns the
+/// position of the cursor, or `None` if there is no room for text.
+pub fn draw_input_line(
+    label: &str,
+    field: &Input,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    strip(theme, area, buffer);
-    let to = pane_input
-        .view
-        .proposal_goal(pane_input.snapshot)
-        .map(|id| pane_input.story.names().of(id));
-    let label = to.map_or_else(|| " Propose: ".to_owned(), |to| format!(" Propose at {to}: "));
-    let vtable = pane_input.story.machine_vtable();
-    let own = vtable.is_custom_machine().then(|| own_examples(vtable));
-    let examples = match pane_input.view.servers {
-        Servers::Simulated => "x=7 · set x 7 · get x · delete x · cas x 7 8 · append x 1",
-        Servers::Live | Servers::Recorded => "x=7 · get x · delete x",
-    };
-    hint(
-        own.as_deref().unwrap_or(examples),
-        "Enter · Esc",
-        theme,
-        area,
-        buffer,
-    );
-    input(&label, typed, theme, area, buffer)
+    if area.is_empty() {
+        return None;
+    }
+
+    let mut pen = Pen::new(buffer, area, 0);
+    pen.write(label, theme.accent);
+    if pen.left() < 2 {
+        return None;
+    }
+
+    // The last column stays free for the cursor.
+    let max_cursor_column = pen.left() - 1;
+    let scroll = field.visual_scroll(usize::from(max_cursor_column));
+    pen.write(skip_columns(field.value(), scroll), theme.strong);
+
+    let cursor_column = u16::try_from(field.visual_cursor().saturating_sub(scroll)).unwrap_or(u16::MAX);
+    let x = area.x + width(label) + cursor_column.min(max_cursor_column);
+    Some(Position::new(x, area.y))
 }
 
-/// Lists the first examples of a user's state machine.
-fn own_examples(vtable: &MachineVtable) -> String {
+/// Returns `text` without the characters that start in its first `columns` columns.
+fn skip_columns(text: &str, columns: usize) -> &str {
+    let mut skipped_columns = 0;
+    for (offset, character) in text.char_indices() {
+        if skipped_columns >= columns {
+            return &text[offset..];
+        }
+        skipped_columns += usize::from(width(character.encode_utf8(&mut [0; 4])));
+    }
+    ""
+}
+
+/// Draws the prompt for a value to propose. Returns the position of the text cursor.
+pub fn draw_propose(
+    input: &PaneInput<'_>,
+    field: &Input,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Option<Position> {
+    draw_background(theme, area, buffer);
+
+    let vtable = input.story.machine_vtable();
+    let examples = if vtable.is_custom_machine() {
+        &format_custom_examples(vtable)
+    } else {
+        match input.view.servers {
+            Servers::Simulated => "x=7 · set x 7 · get x · delete x · cas x 7 8 · append x 1",
+            Servers::Live | Servers::Recorded => "x=7 · get x · delete x",
+        }
+    };
+    draw_hint_row(examples, "Enter · Esc", theme, area, buffer);
+
+    let label = match input.view.proposal_goal(input.snapshot) {
+        Some(receiver) => format!(" Propose at {}: ", input.story.names().of(receiver)),
+        None => " Propose: ".to_owned(),
+    };
+    draw_input_line(&label, field, theme, area, buffer)
+}
+
+/// Joins the first example commands of a custom state machine with ` · `, without duplicates.
+fn format_custom_examples(vtable: &MachineVtable) -> String {
     let mut examples: Vec<String> = Vec::new();
-    for example in (1..=8).map(vtable.example).map(|line| plain(&line)) {
+    for number in 1..=CUSTOM_EXAMPLE_COUNT {
+        let example = plain(&(vtable.example)(number));
         if !examples.contains(&example) {
             examples.push(example);
         }
@@ -94,129 +109,132 @@ fn own_examples(vtable: &MachineVtable) -> String {
     examples.join(" · ")
 }
 
-/// Draws the prompt for a story filter.
-pub fn filter(
-    typed: &Input,
+/// Draws the prompt for a story filter. Returns the position of the text cursor.
+pub fn draw_filter(
+    field: &Input,
     names: &ServerNames,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    strip(theme, area, buffer);
-    let server = names.all().take(3).last().map_or("S3", |(_, name)| name);
-    hint(
-        &format!("{server} · election leader commit cut crash · any text; all words must fit"),
-        "Enter · Esc all",
-        theme,
-        area,
-        buffer,
-    );
-    input(" Show only: ", typed, theme, area, buffer)
+    draw_background(theme, area, buffer);
+
+    // The example is the third server's name, or the last name if there are fewer.
+    let example_server = names.all().take(3).last().map_or("S3", |(_, name)| name);
+    let examples =
+        format!("{example_server} · election leader commit cut crash · any text; all words must fit");
+    draw_hint_row(&examples, "Enter · Esc all", theme, area, buffer);
+
+    draw_input_line(" Show only: ", field, theme, area, buffer)
 }
 
-const SAVE_AS: &str = " Save as: ";
+/// Draws the prompt for the name of a save. Returns the position of the text cursor.
+pub fn draw_save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
+    draw_background(theme, area, buffer);
 
-/// Draws the prompt for the name of a save.
-pub fn save(dialog: &SaveDialog, theme: &Theme, area: Rect, buffer: &mut Buffer) -> Option<Position> {
-    strip(theme, area, buffer);
-    match &dialog.overwrite {
-        Some(file) => {
-            let row = Rect { height: 1, ..area };
-            let row = Rect {
-                y: area.bottom().saturating_sub(1),
-                ..row
-            };
-            let text = format!(" {file} exists. Enter overwrites it · Esc keeps it ");
-            Pen::new(buffer, row, 0).write(&text, theme.alarm);
-        }
-        None => hint("a name, or a path", "Enter · Esc", theme, area, buffer),
+    if let Some(existing_file) = &dialog.overwrite {
+        let last_row = Rect {
+            y: area.bottom().saturating_sub(1),
+            height: 1,
+            ..area
+        };
+        let warning = format!(" {existing_file} exists. Enter overwrites it · Esc keeps it ");
+        Pen::new(buffer, last_row, 0).write(&warning, theme.alarm);
+    } else {
+        draw_hint_row("a name, or a path", "Enter · Esc", theme, area, buffer);
     }
-    input(SAVE_AS, &dialog.name, theme, area, buffer)
+
+    draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)
 }
 
-/// Like [`save`], while it offers the earlier name. That looks selected, because typing replaces it.
-pub(super) fn save_again(
+/// Like [`draw_save`], while the prompt offers the previous name.
+pub(super) fn draw_save_again(
     dialog: &SaveDialog,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    strip(theme, area, buffer);
-    hint(
-        "save again under this name, or type another",
-        "Enter · Esc",
-        theme,
-        area,
-        buffer,
-    );
-    let cursor = input(SAVE_AS, &dialog.name, theme, area, buffer)?;
+    draw_background(theme, area, buffer);
+    let hint = "save again under this name, or type another";
+    draw_hint_row(hint, "Enter · Esc", theme, area, buffer);
+    let cursor = draw_input_line(SAVE_LABEL, &dialog.name, theme, area, buffer)?;
 
-    let left = area.x + width(SAVE_AS);
-    buffer.set_style(
-        Rect::new(left, cursor.y, cursor.x.saturating_sub(left), 1),
-        theme.chosen,
-    );
+    // The name looks selected, because typing replaces it.
+    let name_x = area.x + width(SAVE_LABEL);
+    let name_area = Rect::new(name_x, cursor.y, cursor.x.saturating_sub(name_x), 1);
+    buffer.set_style(name_area, theme.chosen);
     Some(cursor)
 }
 
-/// Draws the dialog for a partition.
-pub fn partition(
+/// Draws the prompt for a partition, and highlights the group into which digits move servers.
+pub fn draw_partition(
     draft: &PartitionDraft,
     names: &ServerNames,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    strip(theme, area, buffer);
+    draw_background(theme, area, buffer);
+
     let mut pen = Pen::new(buffer, area, 0);
     pen.write(" Partition ", theme.accent);
-    for (place, group) in groups_in_words(draft, names, pen.left()).iter().enumerate() {
-        if place > 0 {
-            pen.write(&format!(" {} ", '|'), theme.wall);
+    for (index, group) in format_partition_groups(draft, names, pen.left())
+        .iter()
+        .enumerate()
+    {
+        if index > 0 {
+            pen.write(" | ", theme.wall);
         }
-        let style = if place == draft.target {
+        let style = if index == draft.target {
             theme.chosen
         } else {
             theme.strong
         };
         pen.write(group, style);
     }
-    let nodes: usize = draft.groups.iter().map(BTreeSet::len).sum();
-    let how = if nodes > 9 {
+
+    let server_count: usize = draft.groups.iter().map(BTreeSet::len).sum();
+    let hint = if server_count > 9 {
         "type a server's whole number to move it · | new group"
     } else {
         "digits move a server into the marked group · | new group"
     };
-    hint(how, "Enter · Esc", theme, area, buffer);
+    draw_hint_row(hint, "Enter · Esc", theme, area, buffer);
 }
 
-/// Lists the servers of each group. Digits move them, so a name gives way to its number if room is short.
-fn groups_in_words(draft: &PartitionDraft, names: &ServerNames, room: u16) -> Vec<String> {
-    let listed = |server: &dyn Fn(NodeId) -> String, gap: &str| -> Vec<String> {
-        let of_group = |group: &BTreeSet<NodeId>| {
-            let servers: Vec<String> = group.iter().map(|id| server(*id)).collect();
-            format!("{{{}}}", servers.join(gap))
-        };
-        draft.groups.iter().map(of_group).collect()
+/// Lists the servers of each group in braces, e.g. `{1 Alice, 2 Bob}`.
+///
+/// Digits move the servers, so their numbers are always shown. If custom names don't fit into
+/// `max_width`, only the numbers remain: `{1 2}`.
+fn format_partition_groups(draft: &PartitionDraft, names: &ServerNames, max_width: u16) -> Vec<String> {
+    let format_groups = |format_server: &dyn Fn(NodeId) -> String, separator: &str| {
+        let mut groups = Vec::new();
+        for group in &draft.groups {
+            let servers: Vec<String> = group.iter().map(|id| format_server(*id)).collect();
+            groups.push(format!("{{{}}}", servers.join(separator)));
+        }
+        groups
     };
 
-    let brief = label::cut(names, label::ORDINARY_NAME);
-    let groups = if label::hide_numbers(names) {
-        listed(&|id| format!("{} {}", id.number(), brief.of(id)), ", ")
+    let short_names = label::cut(names, label::ORDINARY_NAME);
+    let named_groups = if label::hide_numbers(names) {
+        format_groups(&|id| format!("{} {}", id.number(), short_names.of(id)), ", ")
     } else {
-        let of_group = |group| format!("{{{}}}", list_of(&brief, group));
-        draft.groups.iter().map(of_group).collect()
+        let format_group = |group| format!("{{{}}}", list_of(&short_names, group));
+        draft.groups.iter().map(format_group).collect()
     };
-    if names.is_empty() || width(&groups.join(" | ")) <= room {
-        return groups;
+    if names.is_empty() || width(&named_groups.join(" | ")) <= max_width {
+        return named_groups;
     }
-    listed(&|id| id.number().to_string(), " ")
+
+    format_groups(&|id| id.number().to_string(), " ")
 }
 
-/// Draws the prompt for the other end of a link.
-pub fn link(from: ServerName<'_>, one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    strip(theme, area, buffer);
-    let (what, explanation) = if one_way {
+/// Draws the prompt for the other end of a link to cut or restore.
+pub fn draw_link(from: ServerName<'_>, is_one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    draw_background(theme, area, buffer);
+
+    let (label, hint) = if is_one_way {
         (
             format!(" Cut or restore {from} → "),
             "Digit: the receiver. The opposite direction keeps working",
@@ -228,15 +246,16 @@ pub fn link(from: ServerName<'_>, one_way: bool, theme: &Theme, area: Rect, buff
         )
     };
     Pen::new(buffer, area, 0)
-        .write(&what, theme.accent)
+        .write(&label, theme.accent)
         .write("?", theme.chosen);
-    hint(explanation, "Esc", theme, area, buffer);
+    draw_hint_row(hint, "Esc", theme, area, buffer);
 }
 
-/// Draws the second row of a prompt: examples, and the keys that close it.
-fn hint(text: &str, keys: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+/// Draws the second row of a prompt: a hint on the left, and the keys that close it on the right.
+fn draw_hint_row(hint: &str, closing_keys: &str, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let hint_width = area.width.saturating_sub(width(closing_keys) + 4);
     let mut pen = Pen::new(buffer, area, area.height.saturating_sub(1));
-    let room = area.width.saturating_sub(width(keys) + 4);
-    pen.skip(1).write(&fit(text, room), theme.bar);
-    pen.align_right(width(keys) + 1).write(keys, theme.accent);
+    pen.skip(1).write(&fit(hint, hint_width), theme.bar);
+    pen.align_right(width(closing_keys) + 1)
+        .write(closing_keys, theme.accent);
 }

@@ -1,4 +1,4 @@
-//! The palette while it lists the rules that can be broken. Each rule has its whole text below its command.
+//! The palette while it lists the rules that can be broken, each with its full text.
 
 use std::ops::Range;
 
@@ -10,82 +10,95 @@ use super::{Hit, palette, pane, prompt};
 use crate::draw::theme::Theme;
 use crate::state::view::Palette;
 
-/// The distance of a rule's text from the left edge.
+/// The indent of a rule's text.
 const INDENT: u16 = 2;
 /// The rows of the frame and of the typed line.
-const AROUND: u16 = 3;
+const FRAME_AND_INPUT_ROWS: u16 = 3;
 
 /// A row of the list.
 enum RuleListLine {
-    /// A part of the reason why the typed line did not run.
+    /// A line of the reason why the typed command did not run.
     Error(String),
-    /// The command of a rule, by index.
+    /// The command of the rule with this index.
     Command(usize),
-    /// A part of the text of a rule.
+    /// A line of the text of the rule with this index.
     Text(usize, String),
 }
 
 struct RuleListLayout {
-    area: Rect,
-    /// The visible rules.
-    shown: Range<usize>,
+    window: Rect,
+    visible_rules: Range<usize>,
     lines: Vec<RuleListLine>,
 }
 
 impl RuleListLayout {
-    fn of(palette: &Palette, screen: Rect) -> Self {
+    fn new(palette: &Palette, screen: Rect) -> Self {
         // The header and the key bar stay visible.
-        let most = pane::centered(screen, palette::WIDTH, screen.height.saturating_sub(2), 1);
-        let list = pane::below_typed(most);
-        let errors = palette.error.iter().flat_map(|error| wrap(error, list.width));
-        let mut lines: Vec<RuleListLine> = errors.map(RuleListLine::Error).collect();
+        let max_height = screen.height.saturating_sub(2);
+        let mut window = pane::center_horizontally(screen, palette::MAX_WIDTH, max_height, 1);
+        let list = pane::area_below_input(window);
 
-        let room = usize::from(list.height).saturating_sub(lines.len());
-        let texts: Vec<Vec<String>> = palette
+        let mut lines = Vec::new();
+        if let Some(error) = &palette.error {
+            lines.extend(wrap(error, list.width).into_iter().map(RuleListLine::Error));
+        }
+
+        let wrapped_texts: Vec<Vec<String>> = palette
             .candidates
             .iter()
             .map(|rule| wrap(&rule.explanation, list.width.saturating_sub(INDENT)))
             .collect();
-        let fits =
-            |rules: Range<usize>| texts[rules].iter().map(|text| 1 + text.len()).sum::<usize>() <= room;
-
-        // The list scrolls only as far as the selected rule needs, and shows no rule in part.
-        let chosen = palette.highlighted().unwrap_or(0).min(texts.len() - 1);
-        let first = (0..chosen)
-            .find(|first| fits(*first..chosen + 1))
-            .unwrap_or(chosen);
-        let end = (chosen + 1..texts.len()).find(|end| !fits(first..end + 1));
-        let shown = first..end.unwrap_or(texts.len());
-
-        for rule in shown.clone() {
+        let selected = palette.highlighted().unwrap_or(0).min(wrapped_texts.len() - 1);
+        let free_rows = usize::from(list.height).saturating_sub(lines.len());
+        let visible_rules = choose_visible_rules(&wrapped_texts, selected, free_rows);
+        for rule in visible_rules.clone() {
             lines.push(RuleListLine::Command(rule));
-            lines.extend(
-                texts[rule]
-                    .iter()
-                    .map(|text| RuleListLine::Text(rule, text.clone())),
-            );
+            for text in &wrapped_texts[rule] {
+                lines.push(RuleListLine::Text(rule, text.clone()));
+            }
         }
-        // A list that scrolls keeps its height.
-        let height = match u16::try_from(lines.len()) {
-            Ok(rows) if shown.len() == texts.len() => most.height.min(rows.saturating_add(AROUND)),
-            _ => most.height,
-        };
+
+        // The window shrinks to its content, but a list that scrolls keeps its full height.
+        let shows_all_rules = visible_rules.len() == wrapped_texts.len();
+        if shows_all_rules && let Ok(rows) = u16::try_from(lines.len()) {
+            window.height = window.height.min(rows.saturating_add(FRAME_AND_INPUT_ROWS));
+        }
         Self {
-            area: Rect { height, ..most },
-            shown,
+            window,
+            visible_rules,
             lines,
         }
     }
 }
 
+/// Returns the rules that fit completely into `max_rows`, scrolled just far enough to show the
+/// `selected` one. That rule is included even if it doesn't fit.
+fn choose_visible_rules(wrapped_texts: &[Vec<String>], selected: usize, max_rows: usize) -> Range<usize> {
+    // Each rule has a row for its command, and the rows of its text.
+    let fits = |rules: Range<usize>| {
+        let rows: usize = wrapped_texts[rules].iter().map(|lines| 1 + lines.len()).sum();
+        rows <= max_rows
+    };
+
+    let mut start = 0;
+    let mut end = selected + 1;
+    while start < selected && !fits(start..end) {
+        start += 1;
+    }
+    while end < wrapped_texts.len() && fits(start..end + 1) {
+        end += 1;
+    }
+    start..end
+}
+
 /// Draws a palette that has at least one rule. Returns the position of the text cursor.
 pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
-    let layout = RuleListLayout::of(palette, screen);
-    let name = pane::list_name("Rules", &layout.shown, palette.candidates.len());
-    let keys = "↓ select · Enter break the rule · ? see an example · Esc";
-    let inner = pane::draw_window(&name, keys, theme, layout.area, buffer);
+    let layout = RuleListLayout::new(palette, screen);
+    let title = pane::list_name("Rules", &layout.visible_rules, palette.candidates.len());
+    let hint = "↓ select · Enter break the rule · ? see an example · Esc";
+    let inner = pane::draw_window(&title, hint, theme, layout.window, buffer);
 
-    let list = pane::below_typed(layout.area);
+    let list = pane::area_below_input(layout.window);
     for (row, line) in (0..list.height).zip(&layout.lines) {
         let mut pen = Pen::new(buffer, list, row);
         match line {
@@ -93,21 +106,25 @@ pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut 
             RuleListLine::Command(rule) => pen.write(&palette.candidates[*rule].words, theme.strong),
             RuleListLine::Text(_, text) => pen.skip(INDENT).write(text, theme.base),
         };
-        if matches!(line, RuleListLine::Command(rule) if palette.highlighted() == Some(*rule)) {
+        if let RuleListLine::Command(rule) = line
+            && palette.highlighted() == Some(*rule)
+        {
             palette::highlight(list, row, theme, buffer);
         }
     }
-    prompt::input(": ", &palette.input, theme, inner, buffer)
+
+    prompt::draw_input_line(": ", &palette.input, theme, inner, buffer)
 }
 
-/// Returns the rule at a position on the screen.
-pub(super) fn row_at(palette: &Palette, screen: Rect, place: Position) -> Hit {
-    let layout = RuleListLayout::of(palette, screen);
-    let list = pane::below_typed(layout.area);
-    if !list.contains(place) {
+/// Returns the rule at `position`, as a row of the palette.
+pub(super) fn hit_test(palette: &Palette, screen: Rect, position: Position) -> Hit {
+    let layout = RuleListLayout::new(palette, screen);
+    let list = pane::area_below_input(layout.window);
+    if !list.contains(position) {
         return Hit::Nothing;
     }
-    match layout.lines.get(usize::from(place.y - list.y)) {
+
+    match layout.lines.get(usize::from(position.y - list.y)) {
         Some(RuleListLine::Command(rule) | RuleListLine::Text(rule, _)) => Hit::Row(*rule),
         Some(RuleListLine::Error(_)) | None => Hit::Nothing,
     }

@@ -8,20 +8,20 @@ use ratatui::layout::{Position, Rect};
 use super::text::{Pen, fit, width, wrap};
 use super::{palette, pane, prompt};
 use crate::draw::theme::Theme;
-use crate::state::search::{SearchResultAction, SearchSession};
+use crate::state::search::{SearchResult, SearchResultAction, SearchSession};
 
-/// That of the list of saves, so that the field stays in place when the user types there.
-const WIDTH: u16 = 92;
+/// The same as for the list of saves, so that the field stays still when the user types there.
+const MAX_WIDTH: u16 = 92;
 /// The rows of the frame and of the question.
-const EDGES: u16 = 3;
+const FRAME_AND_INPUT_ROWS: u16 = 3;
 /// The indent of the sentences below a title.
 const INDENT: u16 = 2;
 
-const INVITATION: &str = "Type a word or two, such as: split vote";
+const EMPTY_QUERY_ADVICE: &str = "Type a word or two, such as: split vote";
 pub(crate) const NOTHING_FOUND: &str =
     "Nothing matches. Try other words, or list all commands with `help commands`.";
-
-const OTHER_WAYS: &str = "Try other words, or list all commands with `help commands`.";
+/// Follows the notice of a search without results.
+const ADVICE_AFTER_NOTICE: &str = "Try other words, or list all commands with `help commands`.";
 
 /// The lines of a result below its title.
 struct SearchResultLines {
@@ -30,135 +30,184 @@ struct SearchResultLines {
 }
 
 impl SearchResultLines {
-    /// Returns the rows of the result, with the empty one above it.
+    /// Wraps a result. Only the selected one shows its details.
+    fn new(result: &SearchResult, is_selected: bool, text_width: u16) -> Self {
+        let details = if is_selected {
+            result
+                .details
+                .iter()
+                .flat_map(|detail| wrap(detail, text_width))
+                .collect()
+        } else {
+            Vec::new()
+        };
+        Self {
+            text: wrap(&result.text, text_width),
+            details,
+        }
+    }
+
+    /// Returns the height of the result, with its title and the blank row above that.
     fn height(&self) -> u16 {
         u16::try_from(2 + self.text.len() + self.details.len()).unwrap_or(u16::MAX)
     }
 }
 
+/// A visible result, and its area on the screen.
+struct PlacedResult<'a> {
+    /// Its index in `SearchSession::results`.
+    index: usize,
+    lines: &'a SearchResultLines,
+    area: Rect,
+}
+
 /// The layout of the window.
 struct SearchLayout {
-    area: Rect,
-    /// The visible results, by index.
-    shown: Range<usize>,
-    /// The lines of each of them.
-    lines: Vec<SearchResultLines>,
+    window: Rect,
+    visible_results: Range<usize>,
+    /// The lines of each visible result.
+    result_lines: Vec<SearchResultLines>,
 }
 
 impl SearchLayout {
-    /// Divides the results into screenfuls, and takes the one with the selected result.
-    fn of(search: &SearchSession, screen: Rect) -> Self {
-        let above = if screen.height < 24 { 1 } else { 2 };
-        let room = pane::below_typed(pane::centered(
-            screen,
-            WIDTH,
-            screen.height.saturating_sub(above),
-            above,
-        ));
-        let wrapped = |text: &String| wrap(text, room.width.saturating_sub(INDENT));
+    /// Splits the results into pages, and lays out the page with the selected result.
+    fn new(search: &SearchSession, screen: Rect) -> Self {
+        let top_margin = if screen.height < 24 { 1 } else { 2 };
+        let max_height = screen.height.saturating_sub(top_margin);
+        let largest_window = pane::center_horizontally(screen, MAX_WIDTH, max_height, top_margin);
+        let largest_list = pane::area_below_input(largest_window);
+        let text_width = largest_list.width.saturating_sub(INDENT);
 
-        let mut first = 0;
-        let mut height: u16 = 0;
-        let mut lines = Vec::new();
+        let mut page_start = 0;
+        let mut page_height: u16 = 0;
+        let mut result_lines = Vec::new();
         for (index, result) in search.results.iter().enumerate() {
-            let details = if index == search.chosen {
-                &result.details[..]
-            } else {
-                &[]
-            };
-            let own = SearchResultLines {
-                text: wrapped(&result.text),
-                details: details.iter().flat_map(wrapped).collect(),
-            };
+            let lines = SearchResultLines::new(result, index == search.chosen, text_width);
 
-            if height.saturating_add(own.height()) > room.height {
+            // When a page is full, stop if it has the selected result. Otherwise start the next.
+            let is_page_full = page_height.saturating_add(lines.height()) > largest_list.height;
+            if is_page_full {
                 if index > search.chosen {
                     break;
                 }
-                first = index;
-                height = 0;
-                lines.clear();
+                page_start = index;
+                page_height = 0;
+                result_lines.clear();
             }
-            height += own.height();
-            lines.push(own);
+            page_height += lines.height();
+            result_lines.push(lines);
         }
 
+        let height = page_height.max(2).min(largest_list.height) + FRAME_AND_INPUT_ROWS;
         Self {
-            area: pane::centered(screen, WIDTH, height.max(2).min(room.height) + EDGES, above),
-            shown: first..first + lines.len(),
-            lines,
+            window: pane::center_horizontally(screen, MAX_WIDTH, height, top_margin),
+            visible_results: page_start..page_start + result_lines.len(),
+            result_lines,
         }
     }
 
-    /// Returns the index, the lines and the area of each visible result.
-    fn results(&self) -> impl Iterator<Item = (usize, &SearchResultLines, Rect)> {
-        let list = pane::below_typed(self.area);
-        let mut top = list.y;
-        self.shown.clone().zip(&self.lines).map(move |(index, lines)| {
-            let area = Rect::new(list.x, top + 1, list.width, lines.height() - 1);
-            top = area.bottom();
-            (index, lines, area.intersection(list))
-        })
+    /// Places the visible results below each other, each after a blank row.
+    fn place_results(&self) -> Vec<PlacedResult<'_>> {
+        let list = pane::area_below_input(self.window);
+
+        let mut placed_results = Vec::new();
+        let mut y = list.y;
+        for (index, lines) in self.visible_results.clone().zip(&self.result_lines) {
+            let area = Rect::new(list.x, y + 1, list.width, lines.height() - 1);
+            y = area.bottom();
+            placed_results.push(PlacedResult {
+                index,
+                lines,
+                area: area.intersection(list),
+            });
+        }
+        placed_results
     }
 }
 
+/// Draws the search window. Returns the position of the text cursor.
 pub(super) fn draw(
-    name: &str,
+    title: &str,
     search: &SearchSession,
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let layout = SearchLayout::of(search, screen);
-    let chosen = search.results.get(search.chosen);
-    let keys = match chosen.and_then(|result| result.link.as_ref()) {
-        Some(SearchResultAction::Opens(_)) => "↑ ↓ choose · Enter open · Esc",
-        Some(SearchResultAction::Types(_)) => "↑ ↓ choose · Enter type it · Esc",
-        None if chosen.is_some() => "↑ ↓ choose · Esc",
-        None => "Esc",
-    };
-    let name = pane::list_name(name, &layout.shown, search.results.len());
-    let inner = pane::draw_window(&name, keys, theme, layout.area, buffer);
+    let layout = SearchLayout::new(search, screen);
+    let title = pane::list_name(title, &layout.visible_results, search.results.len());
+    let inner = pane::draw_window(&title, choose_key_hint(search), theme, layout.window, buffer);
 
     if search.results.is_empty() {
-        let has_begun = search.input.value().trim().chars().count() > 1;
-        let advice = if has_begun { NOTHING_FOUND } else { INVITATION };
-        let advice = search
-            .notice
-            .as_deref()
-            .map_or(advice.to_owned(), |notice| format!("{notice} {OTHER_WAYS}"));
+        let advice = format_no_results_advice(search);
         for (row, line) in (1..inner.height).zip(wrap(&advice, inner.width)) {
             Pen::new(buffer, inner, row).prose(&line, theme.faint, theme);
         }
     } else if let Some(notice) = &search.notice {
-        // The row above the first result is empty.
+        // The notice uses the blank row above the first result.
         Pen::new(buffer, inner, 1).prose(&fit(notice, inner.width), theme.warn, theme);
     }
 
-    for (index, lines, area) in layout.results().filter(|(.., area)| !area.is_empty()) {
-        let result = &search.results[index];
-        let source = theme.spelled(&result.source);
-        let room = area.width.saturating_sub(width(&source) + 2);
-        Pen::new(buffer, area, 0)
-            .write(&fit(&theme.spelled(&result.title), room), theme.strong)
-            .align_right(width(&source))
-            .write(&source, theme.faint);
+    for PlacedResult { index, lines, area } in layout.place_results() {
+        if area.is_empty() {
+            continue;
+        }
+        draw_result(&search.results[index], lines, theme, area, buffer);
         if index == search.chosen {
             palette::highlight(area, 0, theme, buffer);
         }
-
-        let text = lines.text.iter().map(|line| (line, theme.base));
-        let details = lines.details.iter().map(|line| (line, theme.faint));
-        for (row, (line, style)) in (1..area.height).zip(text.chain(details)) {
-            Pen::new(buffer, area, row).skip(INDENT).write(line, style);
-        }
     }
-    prompt::input("Search: ", &search.input, theme, inner, buffer)
+
+    prompt::draw_input_line("Search: ", &search.input, theme, inner, buffer)
 }
 
-/// Returns the result at a position, by index.
-pub(crate) fn result_at(search: &SearchSession, screen: Rect, place: Position) -> Option<usize> {
-    let layout = SearchLayout::of(search, screen);
-    let (index, ..) = layout.results().find(|(.., area)| area.contains(place))?;
-    Some(index)
+/// Returns the keys for the lower edge of the window. They depend on the selected result.
+fn choose_key_hint(search: &SearchSession) -> &'static str {
+    let Some(selected) = search.results.get(search.chosen) else {
+        return "Esc";
+    };
+    match selected.link {
+        Some(SearchResultAction::Opens(_)) => "↑ ↓ choose · Enter open · Esc",
+        Some(SearchResultAction::Types(_)) => "↑ ↓ choose · Enter type it · Esc",
+        None => "↑ ↓ choose · Esc",
+    }
+}
+
+/// Returns the text that replaces an empty list of results.
+fn format_no_results_advice(search: &SearchSession) -> String {
+    let has_query = search.input.value().trim().chars().count() > 1;
+    match &search.notice {
+        Some(notice) => format!("{notice} {ADVICE_AFTER_NOTICE}"),
+        None if has_query => NOTHING_FOUND.to_owned(),
+        None => EMPTY_QUERY_ADVICE.to_owned(),
+    }
+}
+
+/// Draws a result's title and source in the first row, and its indented lines below.
+fn draw_result(
+    result: &SearchResult,
+    lines: &SearchResultLines,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    let source = theme.spelled(&result.source);
+    let title_width = area.width.saturating_sub(width(&source) + 2);
+    Pen::new(buffer, area, 0)
+        .write(&fit(&theme.spelled(&result.title), title_width), theme.strong)
+        .align_right(width(&source))
+        .write(&source, theme.faint);
+
+    let text = lines.text.iter().map(|line| (line, theme.base));
+    let details = lines.details.iter().map(|line| (line, theme.faint));
+    for (row, (line, style)) in (1..area.height).zip(text.chain(details)) {
+        Pen::new(buffer, area, row).skip(INDENT).write(line, style);
+    }
+}
+
+/// Returns the index of the result at `position`.
+pub(crate) fn result_at(search: &SearchSession, screen: Rect, position: Position) -> Option<usize> {
+    let layout = SearchLayout::new(search, screen);
+    let results = layout.place_results();
+    let result = results.iter().find(|result| result.area.contains(position))?;
+    Some(result.index)
 }

@@ -1,7 +1,7 @@
 //! A slide: one title and one text, above the cluster, beside it or alone.
 //!
-//! The status line, the timeline and the key bar appear only when the user touches the cluster. Their rows
-//! are kept free, so that nothing moves then.
+//! The header, the timeline and the key bar only appear when the user touches the cluster. Their
+//! rows are kept free, so that nothing moves then.
 
 mod lines;
 mod plan;
@@ -19,11 +19,11 @@ use super::theme::{Theme, glyph};
 use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
-/// Draws the title and the text.
+/// Draws the title, the slide number beside it, and the visible part of the text.
 pub(super) fn draw(slide: &ShownSlide, layout: &SlideLayout, theme: &Theme, buffer: &mut Buffer) {
-    let centred = |columns: u16, area: Rect| {
+    let indent_for = |line_width: u16, area: Rect| {
         if layout.is_centred {
-            area.width.saturating_sub(columns) / 2
+            area.width.saturating_sub(line_width) / 2
         } else {
             0
         }
@@ -31,96 +31,132 @@ pub(super) fn draw(slide: &ShownSlide, layout: &SlideLayout, theme: &Theme, buff
 
     for (row, line) in (0..).zip(&layout.title) {
         Pen::new(buffer, layout.title_area, row)
-            .skip(centred(width(line), layout.title_area))
+            .skip(indent_for(width(line), layout.title_area))
             .write(line, theme.accent);
     }
-    if !layout.title.is_empty() && !layout.is_centred && !slide.is_picture {
-        let number = number_of(slide, layout);
+    if layout.has_number_beside_title() && !slide.is_picture {
+        let number = format_slide_number(slide, layout);
         Pen::new(buffer, layout.title_area, 0)
             .align_right(width(&number))
             .write(&number, theme.faint);
     }
 
-    for (place, row) in (0..).zip(layout.screenful(slide.screenful)) {
-        let mut pen = Pen::new(buffer, layout.text_area, place);
-        write(row, pen.skip(centred(row.width(), layout.text_area)), theme);
+    for (row, text_row) in (0..).zip(layout.screenful_rows(slide.screenful)) {
+        let mut pen = Pen::new(buffer, layout.text_area, row);
+        pen.skip(indent_for(text_row.width(), layout.text_area));
+        draw_text_row(text_row, &mut pen, theme);
     }
 }
 
-/// Draws the line below the title, and the last row. They take the place of the instruments.
-pub(super) fn draw_edges(
+/// Underlines the title, in the row of the hidden header. The line is heavy below the title itself.
+pub(super) fn draw_title_underline(layout: &SlideLayout, theme: &Theme, buffer: &mut Buffer) {
+    let Some(title_width) = layout.title.iter().map(|line| width(line)).max() else {
+        return;
+    };
+    let heavy_line = glyph::LINE.to_string().repeat(title_width.into());
+
+    let area = layout.underline_area();
+    let mut pen = Pen::new(buffer, area, 0);
+    if layout.is_centred {
+        pen.skip(area.width.saturating_sub(title_width) / 2);
+        pen.write(&heavy_line, theme.accent);
+    } else {
+        pen.write(&heavy_line, theme.accent);
+        pen.write(&"─".repeat(pen.left().into()), theme.faint);
+    }
+}
+
+/// Draws the footer, in the row of the hidden key bar. It has the lecture's title and the cluster's
+/// settings on the left, and the legend of the logs and the hints on the right.
+pub(super) fn draw_footer(
     frame: &FrameInput<'_>,
     slide: &ShownSlide,
     layout: &SlideLayout,
-    legend: Option<&str>,
+    log_legend: Option<&str>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    if let Some(columns) = layout.title.iter().map(|line| width(line)).max() {
-        let rule = layout.rule();
-        let mut pen = Pen::new(buffer, rule, 0);
-        if layout.is_centred {
-            pen.skip(rule.width.saturating_sub(columns) / 2);
-        }
-        pen.write(&glyph::LINE.to_string().repeat(columns.into()), theme.accent);
-        if !layout.is_centred {
-            pen.write(&"─".repeat(pen.left().into()), theme.faint);
-        }
+    let mut right_items = collect_footer_hints(slide, layout, frame.pane_input.view.presents);
+    if let Some(legend) = log_legend
+        && !legend.is_empty()
+    {
+        right_items.insert(0, theme.spelled(legend).into_owned());
     }
-
-    let mut right = Vec::new();
-    if slide.choices > 0 {
-        right.push(format!("{} answer", letters_of(slide)));
-    }
-    if slide.screenful < layout.screenfuls() - 1 {
-        right.push("▾ PgDn shows more".to_owned());
-    } else if slide.number.0 == 1 || !frame.pane_input.view.presents {
-        right.push("PgDn next · ? keys".to_owned());
-    }
-    if slide.is_picture {
-        right.clear();
-    } else if layout.title.is_empty() || layout.is_centred {
-        right.push(number_of(slide, layout));
-    }
-
-    if let Some(legend) = legend.filter(|legend| !legend.is_empty()) {
-        right.insert(0, theme.spelled(legend).into_owned());
-    }
-    let right = right.join("   ");
+    let right_text = right_items.join("   ");
     Pen::new(buffer, layout.footer, 0)
-        .align_right(width(&right))
-        .write(&right, theme.faint);
+        .align_right(width(&right_text))
+        .write(&right_text, theme.faint);
 
-    let left = Rect {
-        width: layout.footer.width.saturating_sub(width(&right) + 2),
+    let left_area = Rect {
+        width: layout.footer.width.saturating_sub(width(&right_text) + 2),
         ..layout.footer
     };
-    let lecture = Some(slide.lecture.as_str()).filter(|lecture| slide.title.as_deref() != Some(lecture));
-    header::draw_on_slide(frame, lecture, layout.cluster.is_some(), theme, left, buffer);
+    let repeats_slide_title = slide.title.as_ref() == Some(&slide.lecture);
+    let lecture_title = if repeats_slide_title {
+        None
+    } else {
+        Some(slide.lecture.as_str())
+    };
+    header::draw_in_slide_footer(
+        frame,
+        lecture_title,
+        layout.cluster.is_some(),
+        theme,
+        left_area,
+        buffer,
+    );
 }
 
-/// Returns the keys that answer the question of a slide.
+/// Returns the key hints for the footer, and the slide number unless it is beside the title.
+fn collect_footer_hints(slide: &ShownSlide, layout: &SlideLayout, is_presenting: bool) -> Vec<String> {
+    // A picture for other slides names no keys.
+    if slide.is_picture {
+        return Vec::new();
+    }
+
+    let mut hints = Vec::new();
+    if slide.choices > 0 {
+        hints.push(format!("{} answer", letters_of(slide)));
+    }
+
+    let (slide_number, _) = slide.number;
+    let has_more_text = slide.screenful < layout.screenfuls() - 1;
+    if has_more_text {
+        hints.push("▾ PgDn shows more".to_owned());
+    } else if slide_number == 1 || !is_presenting {
+        hints.push("PgDn next · ? keys".to_owned());
+    }
+
+    if !layout.has_number_beside_title() {
+        hints.push(format_slide_number(slide, layout));
+    }
+    hints
+}
+
+/// Returns the keys that answer the question of a slide, e.g. `a-c` for three choices.
 pub(crate) fn letters_of(slide: &ShownSlide) -> String {
-    let last = ('a'..='z').take(slide.choices).last().unwrap_or('a');
-    format!("a-{last}")
+    let last_letter = ('a'..='z').take(slide.choices).last().unwrap_or('a');
+    format!("a-{last_letter}")
 }
 
-fn number_of(slide: &ShownSlide, layout: &SlideLayout) -> String {
+/// Returns e.g. `3 / 12`, or `3 (1 of 2) / 12` if the slide's text needs several screenfuls.
+fn format_slide_number(slide: &ShownSlide, layout: &SlideLayout) -> String {
     let ShownSlide {
         label, last_label, ..
     } = slide;
-    match layout.screenfuls() {
-        ..=1 => format!("{label} / {last_label}"),
-        count => format!(
-            "{label} ({} of {count}) / {last_label}",
-            slide.screenful.min(count - 1) + 1
-        ),
+    let screenful_count = layout.screenfuls();
+    if screenful_count <= 1 {
+        return format!("{label} / {last_label}");
     }
+
+    let screenful_number = slide.screenful.min(screenful_count - 1) + 1;
+    format!("{label} ({screenful_number} of {screenful_count}) / {last_label}")
 }
 
-fn write(row: &SlideTextRow, pen: &mut Pen<'_>, theme: &Theme) {
-    for (text, slide_span_style) in &row.pieces {
-        let style = match slide_span_style.role {
+/// Draws a row of the slide's text in the colours of the theme.
+fn draw_text_row(row: &SlideTextRow, pen: &mut Pen<'_>, theme: &Theme) {
+    for (text, span_style) in &row.spans {
+        let style = match span_style.role {
             ColourRole::Strong => theme.strong,
             ColourRole::Accent => theme.accent,
             ColourRole::Faint => theme.faint,
@@ -132,11 +168,11 @@ fn write(row: &SlideTextRow, pen: &mut Pen<'_>, theme: &Theme) {
         };
 
         // A note writes keys such as `↓` as code.
-        let text = if slide_span_style.role == ColourRole::Code {
+        let text = if span_style.role == ColourRole::Code {
             theme.spelled(text)
         } else {
             text.into()
         };
-        pen.write(&text, style.add_modifier(slide_span_style.modifier));
+        pen.write(&text, style.add_modifier(span_style.modifier));
     }
 }

@@ -5,24 +5,24 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use super::text::Pen;
+use super::text::{Pen, wrap};
 use super::{Hit, pane};
 use crate::draw::layout::Layout;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::sliders::{Slider, instability};
 
 /// Width of the names before the tracks.
-const NAMES: u16 = 19;
+const NAME_WIDTH: u16 = 19;
 /// Width of the values after the tracks.
-const VALUES: u16 = 14;
+const VALUE_WIDTH: u16 = 14;
 /// Maximum distance between two stops, in columns.
-const STOP_WIDEST: u16 = 5;
+const MAX_STOP_SPACING: u16 = 5;
 /// Rows of the box: its frame, the sliders and the assessment.
-const ROWS: u16 = 2 + 5 + 2;
+const BOX_ROWS: u16 = 2 + 5 + 2;
 
-/// Returns the area of the box.
-fn area(layout: &Layout) -> Rect {
-    let height = ROWS.min(layout.timeline.y);
+/// Returns the area of the box, directly above the timeline.
+fn box_area(layout: &Layout) -> Rect {
+    let height = BOX_ROWS.min(layout.timeline.y);
     Rect {
         y: layout.timeline.y - height,
         height,
@@ -30,73 +30,84 @@ fn area(layout: &Layout) -> Rect {
     }
 }
 
-/// Returns the distance between two stops, in columns.
-fn pitch(inner: Rect, slider: Slider) -> u16 {
-    let gaps = u16::try_from(slider.stops().len() - 1).unwrap_or(u16::MAX);
-    (inner.width.saturating_sub(NAMES + VALUES) / gaps).clamp(1, STOP_WIDEST)
+/// Returns the distance between two stops of a slider, in columns.
+fn stop_spacing(inner: Rect, slider: Slider) -> u16 {
+    let track_width = inner.width.saturating_sub(NAME_WIDTH + VALUE_WIDTH);
+    let gap_count = u16::try_from(slider.stops().len() - 1).unwrap_or(u16::MAX);
+    (track_width / gap_count).clamp(1, MAX_STOP_SPACING)
 }
 
-pub fn draw(settings: &Settings, chosen: Slider, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
-    let area = area(layout);
-    let inner = pane::draw_box(
-        "Network and timers of all servers",
-        "Esc closes",
-        theme,
-        area,
-        buffer,
-    );
+/// Draws the sliders, and below them whether a leader can last with these settings.
+pub fn draw(settings: &Settings, selected: Slider, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
+    let title = "Network and timers of all servers";
+    let inner = pane::draw_box(title, "Esc closes", theme, box_area(layout), buffer);
+
     for (row, slider) in (0..).zip(Slider::ALL) {
-        let style = if slider == chosen {
+        let name = format!("{:<1$}", slider.name(), usize::from(NAME_WIDTH - 1));
+        let name_style = if slider == selected {
             theme.strong.add_modifier(Modifier::REVERSED)
         } else {
             theme.base
         };
+
         let mut pen = Pen::new(buffer, inner, row);
-        pen.write(&format!("{:<1$}", slider.name(), usize::from(NAMES - 1)), style);
-        pen.skip(1);
-        let (pitch, at) = (pitch(inner, slider), slider.stop(settings));
-        for stop in 0..slider.stops().len() {
-            let track = if stop == 0 { 0 } else { pitch - 1 };
-            let (line, style) = if stop <= at {
-                ("━", theme.accent)
-            } else {
-                ("─", theme.faint)
-            };
-            pen.write(&line.repeat(usize::from(track)), style);
-            if stop == at {
-                pen.put(glyph::FOLLOWER, theme.strong);
-            } else {
-                pen.write(line, style);
-            }
-        }
+        pen.write(&name, name_style).skip(1);
+        draw_track(slider, settings, stop_spacing(inner, slider), theme, &mut pen);
         pen.skip(2).write(&slider.text(settings), theme.strong);
     }
-    let row = inner.height.saturating_sub(2);
-    let (text, style) = match instability(settings) {
+
+    let (assessment, style) = match instability(settings) {
         Some(warning) => (warning, theme.warn),
         None => ("A leader can last with these settings.".to_owned(), theme.faint),
     };
-    for (row, line) in (row..inner.height).zip(super::text::wrap(&text, inner.width)) {
+    let assessment_rows = inner.height.saturating_sub(2)..inner.height;
+    for (row, line) in assessment_rows.zip(wrap(&assessment, inner.width)) {
         Pen::new(buffer, inner, row).write(&line, style);
     }
 }
 
-/// Returns the slider and the stop at a position. Returns `None` outside the box.
-pub fn hit(layout: &Layout, place: Position) -> Option<Hit> {
-    let area = area(layout);
-    if !area.contains(place) {
+/// Draws a track such as `━━━━●────`, with the knob at the slider's current stop.
+fn draw_track(slider: Slider, settings: &Settings, spacing: u16, theme: &Theme, pen: &mut Pen<'_>) {
+    let current_stop = slider.stop(settings);
+    for stop in 0..slider.stops().len() {
+        let (line, style) = if stop <= current_stop {
+            ("━", theme.accent)
+        } else {
+            ("─", theme.faint)
+        };
+
+        // Draw the track that leads to the stop, and then the stop itself.
+        if stop > 0 {
+            pen.write(&line.repeat(usize::from(spacing - 1)), style);
+        }
+        if stop == current_stop {
+            pen.put(glyph::FOLLOWER, theme.strong);
+        } else {
+            pen.write(line, style);
+        }
+    }
+}
+
+/// Returns the slider at `position`, with the value of the nearest stop. Returns `None` outside the
+/// box.
+pub fn hit_test(layout: &Layout, position: Position) -> Option<Hit> {
+    let area = box_area(layout);
+    if !area.contains(position) {
         return None;
     }
+
     let inner = pane::box_inner(area);
-    let row = place.y.checked_sub(inner.y).map(usize::from);
+    let row = position.y.checked_sub(inner.y).map(usize::from);
     let Some(&slider) = row.and_then(|row| Slider::ALL.get(row)) else {
         return Some(Hit::Nothing);
     };
-    let column = place.x.saturating_sub(inner.x);
-    let pitch = pitch(inner, slider);
-    let stop = column
-        .checked_sub(NAMES)
-        .map(|column| (column + pitch / 2) / pitch);
-    let stop = stop.and_then(|stop| slider.stops().get(usize::from(stop)));
-    Some(Hit::Slider(slider, stop.copied()))
+
+    let column = position.x.saturating_sub(inner.x);
+    let Some(track_column) = column.checked_sub(NAME_WIDTH) else {
+        return Some(Hit::Slider(slider, None));
+    };
+    let spacing = stop_spacing(inner, slider);
+    let nearest_stop = (track_column + spacing / 2) / spacing;
+    let value = slider.stops().get(usize::from(nearest_stop)).copied();
+    Some(Hit::Slider(slider, value))
 }

@@ -13,114 +13,144 @@ use crate::describe::{request, server};
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
-/// Height with a row for each part.
-pub(super) const ROWS: u16 = 2;
+/// The maximum number of status lines.
+pub(super) const MAX_ROWS: u16 = 2;
 
-/// Texts with their styles.
-type RequestStatusSpans = Vec<(String, Style)>;
+/// The styled spans of one line: a request, or the leader's progress.
+type StatusLine = Vec<(String, Style)>;
 
-/// Draws the latest request and the count of the leader, or else the latest two requests.
+/// Draws the latest request and the leader's progress, or else the latest two requests.
 pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let parts = parts(input, theme, area.width.saturating_sub(2));
-    let shown = &parts[parts.len().saturating_sub(usize::from(area.height))..];
-    for (row, part) in (0..).zip(shown) {
-        write(part, Pen::new(buffer, area, row).skip(1));
+    let lines = build_status_lines(input, theme, area.width.saturating_sub(2));
+    let first_visible = lines.len().saturating_sub(usize::from(area.height));
+    for (row, line) in (0..).zip(&lines[first_visible..]) {
+        write_spans(line, Pen::new(buffer, area, row).skip(1));
     }
 }
 
-/// Draws only the requests.
+/// Draws the requests, one per row, without the leader's progress.
 pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    for (row, bar) in (0..).zip(input.view.shown_requests()) {
-        let part = of_request(bar, input, theme, area.width.saturating_sub(1));
-        write(&part, Pen::new(buffer, area, row).skip(1));
+    for (row, request) in (0..).zip(input.view.shown_requests()) {
+        let line = build_request_line(request, input, theme, area.width.saturating_sub(1));
+        write_spans(&line, Pen::new(buffer, area, row).skip(1));
     }
 }
 
-/// Like [`draw`], on the lower edge of a pane.
+/// Like [`draw`], but puts the lines side by side on the lower edge of a pane.
 pub(super) fn draw_on_edge(input: &PaneInput<'_>, theme: &Theme, edge: Rect, buffer: &mut Buffer) {
-    let mut pen = Pen::new(buffer, edge, 0);
-    let mut parts = parts(input, theme, edge.width.saturating_sub(2));
-    let columns = |part: &RequestStatusSpans| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
-    if parts.len() > 1 && parts.iter().map(columns).sum::<u16>() > edge.width + 1 {
-        // The count gets shorter to make room for the request. If that is not enough, the later part stays.
-        let left = edge.width.saturating_sub(columns(&parts[0]) + 2);
-        let mut forms = progress(input).unwrap_or_default().into_iter();
-        if let Some(form) = forms.find(|form| width(form) <= left) {
-            parts[1] = vec![(form, theme.base)];
+    let mut lines = build_status_lines(input, theme, edge.width.saturating_sub(2));
+
+    // If both lines don't fit, shorten the leader's progress. Failing that, drop the first line.
+    let total_width: u16 = lines.iter().map(width_on_edge).sum();
+    if lines.len() > 1 && total_width > edge.width + 1 {
+        let free_width = edge.width.saturating_sub(width_on_edge(&lines[0]) + 2);
+        let progress_forms = progress(input).unwrap_or_default();
+        if let Some(short_form) = progress_forms.into_iter().find(|form| width(form) <= free_width) {
+            lines[1] = vec![(short_form, theme.base)];
         } else {
-            parts.remove(0);
+            lines.remove(0);
         }
     }
-    for part in &parts {
-        write(part, pen.put(' ', theme.base));
+
+    let mut pen = Pen::new(buffer, edge, 0);
+    for line in &lines {
+        pen.put(' ', theme.base);
+        write_spans(line, &mut pen);
         pen.put(' ', theme.base).skip(1);
     }
 }
 
-fn write(part: &RequestStatusSpans, pen: &mut Pen<'_>) {
-    for (text, style) in part {
+/// Returns the width of a line on a pane's edge, with a space on each side and a gap after it.
+fn width_on_edge(line: &StatusLine) -> u16 {
+    let text_width: u16 = line.iter().map(|(text, _)| width(text)).sum();
+    text_width + 3
+}
+
+fn write_spans(line: &StatusLine, pen: &mut Pen<'_>) {
+    for (text, style) in line {
         pen.write(text, *style);
     }
 }
 
-fn parts(input: &PaneInput<'_>, theme: &Theme, room: u16) -> Vec<RequestStatusSpans> {
-    let requests = input.view.shown_requests().iter();
-    let mut parts: Vec<RequestStatusSpans> =
-        requests.map(|bar| of_request(bar, input, theme, room)).collect();
-    parts.extend(progress(input).map(|forms| vec![(longest(&forms, room), theme.base)]));
-    parts.split_off(parts.len().saturating_sub(usize::from(ROWS)))
+/// Builds a line for each request and one for the leader's progress. Returns the last `MAX_ROWS`.
+fn build_status_lines(input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> Vec<StatusLine> {
+    let mut lines = Vec::new();
+    for request in input.view.shown_requests() {
+        lines.push(build_request_line(request, input, theme, max_width));
+    }
+    if let Some(forms) = progress(input) {
+        lines.push(vec![(longest(&forms, max_width), theme.base)]);
+    }
+
+    let first_kept = lines.len().saturating_sub(usize::from(MAX_ROWS));
+    lines.split_off(first_kept)
 }
 
 /// Describes the copies that the leader still waits for, or else its lease, in several lengths.
+/// Returns `None` if that would distract or mislead.
 pub(super) fn progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
-    let (view, cluster) = (input.view, input.snapshot);
+    let view = input.view;
+    let cluster = input.snapshot;
     let leader = cluster.node(view.proposal_goal(cluster)?)?;
-    let would_distract =
-        (view.presents && input.decision_annotations().is_some()) || !input.votes_for_rivals().is_empty();
-    let index = counted(leader, cluster).map(|counted| counted.index);
-    let is_unwritten = index.is_some_and(|index| index.number() <= input.unwritten());
 
-    // More copies would not help an entry that will be lost.
-    let position = index.and_then(|index| Some(LogPosition::new(index, leader.log.term_at(index)?)));
-    if position.and_then(|position| input.status_of_entry(position)) == Some(RequestStatus::Doomed) {
+    let presents_decision = view.presents && input.decision_annotations().is_some();
+    let would_distract = presents_decision || !input.votes_for_rivals().is_empty();
+    if would_distract || view.course.is_some() || view.notes.hide_answer() {
         return None;
     }
 
-    let is_shown = view.course.is_none() && !view.notes.hide_answer() && !would_distract && !is_unwritten;
-    server::progress(leader, cluster, input.story, view.notes.ask()).filter(|_| is_shown)
+    if let Some(counted_entry) = counted(leader, cluster) {
+        // Entries before the first column of typed logs are not on the screen.
+        let index = counted_entry.index;
+        if index.number() <= input.unwritten() {
+            return None;
+        }
+
+        // More copies would not help an entry that will be lost.
+        if let Some(term) = leader.log.term_at(index)
+            && input.status_of_entry(LogPosition::new(index, term)) == Some(RequestStatus::Doomed)
+        {
+            return None;
+        }
+    }
+
+    server::progress(leader, cluster, input.story, view.notes.ask())
 }
 
-/// Describes what the client was told, in up to `room` columns.
-pub(super) fn outcome(bar: &ClientBar, theme: &Theme, room: u16) -> (String, Style) {
+/// Returns what the client was told, truncated to `max_width`, and its style.
+pub(super) fn outcome(bar: &ClientBar, theme: &Theme, max_width: u16) -> (String, Style) {
     let style = match bar.end {
         BarEnd::Waiting => theme.warn,
         BarEnd::Answered { .. } => theme.good,
         BarEnd::Refused(_) | BarEnd::Unknown(_) => theme.bad,
     };
-    (fit(&request::outcome(bar), room).into_owned(), style)
+    (fit(&request::outcome(bar), max_width).into_owned(), style)
 }
 
-/// Describes a request: `client x=1 → S2: pending (will be lost)`.
-fn of_request(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, room: u16) -> RequestStatusSpans {
-    let receiver = request::receiver(bar).map(|id| input.story.names().of(id));
-    let to = receiver.map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
-    let (outcome, style) = outcome(bar, theme, room / 3);
-    let verdict = input.verdict_on_request(bar);
-    let verdict = verdict.map(|own| format!(" {}", own.brief())).unwrap_or_default();
+/// Returns e.g. `client x=1 → S2: pending (will be lost)`.
+fn build_request_line(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, max_width: u16) -> StatusLine {
+    let command = request::sent(bar);
+    let receiver = match request::receiver(bar) {
+        Some(id) => format!(" → {}: ", input.story.names().of(id)),
+        None => ": ".to_owned(),
+    };
+    let (outcome_text, outcome_style) = outcome(bar, theme, max_width / 3);
+    let remark = match input.verdict_on_request(bar) {
+        Some(verdict) => format!(" {}", verdict.brief()),
+        None => String::new(),
+    };
 
-    // The name gives way to a verdict before the request does.
-    let sent = request::sent(bar);
-    let left = room.saturating_sub(width(&to) + width(&outcome) + width(&verdict));
-    let is_tight = !verdict.is_empty() && width("client ") + width(&sent) > left;
-    let name = if is_tight { "" } else { "client " };
+    // To make room for a remark, drop the word `client` before truncating the command.
+    let free_width = max_width.saturating_sub(width(&receiver) + width(&outcome_text) + width(&remark));
+    let is_tight = !remark.is_empty() && width("client ") + width(&command) > free_width;
+    let sender = if is_tight { "" } else { "client " };
+    let command = fit(&command, free_width.saturating_sub(width(sender))).into_owned();
+
     vec![
-        (name.to_owned(), theme.faint),
-        (
-            fit(&sent, left.saturating_sub(width(name))).into_owned(),
-            theme.strong,
-        ),
-        (to, theme.base),
-        (outcome, style),
-        (verdict, theme.verdict()),
+        (sender.to_owned(), theme.faint),
+        (command, theme.strong),
+        (receiver, theme.base),
+        (outcome_text, outcome_style),
+        (remark, theme.verdict()),
     ]
 }

@@ -13,110 +13,132 @@ use crate::state::assignment::Assignment;
 use crate::state::overlay::{ProgressRow, TaskProgress};
 use crate::state::view::ThemeName;
 
-/// Maximum width. Longer lines are hard to read.
-const WIDTH: u16 = 92;
+/// Longer lines are hard to read.
+const MAX_WIDTH: u16 = 92;
 /// Rows that the story keeps below the pane.
-const STORY_ROWS: u16 = 4;
-/// Width of the sign before a row.
-const SIGN: u16 = 2;
+const MIN_STORY_ROWS: u16 = 4;
+/// Width of the `✓` or `✗` before a goal, with its space.
+const MARK_WIDTH: u16 = 2;
 
-pub fn draw(progress: &TaskProgress, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
+/// A wrapped line of a goal or a question.
+struct TaskLine {
+    /// `✓` or `✗` in the first line of a goal, and a space in the others.
+    mark: char,
+    mark_style: Style,
+    text: String,
+    text_style: Style,
+}
+
+/// Draws the window with all goals and questions.
+pub fn draw_window(progress: &TaskProgress, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
     let screen = *buffer.area();
-    let columns = WIDTH.min(screen.width.saturating_sub(2));
-    let lines = lines(&progress.rows, columns, theme);
-    let rows = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2);
-    // The message in the last rows says what to do next.
-    let height = rows.min(layout.timeline.y.saturating_sub(1));
-    let below = screen.height.saturating_sub(height) / 2;
-    let area: Rect = pane::centered(
-        screen,
-        columns,
-        height,
-        below.min(layout.timeline.y - height.min(layout.timeline.y)),
-    );
+    let width = MAX_WIDTH.min(screen.width.saturating_sub(2));
+    let lines = wrap_progress_rows(&progress.rows, width, theme);
+
+    // Centre the window, but keep it above the timeline: the toast there says what to do next.
+    let rows_above_timeline = layout.timeline.y;
+    let needed_height = u16::try_from(lines.len()).unwrap_or(u16::MAX).saturating_add(2);
+    let height = needed_height.min(rows_above_timeline.saturating_sub(1));
+    let centred_margin = screen.height.saturating_sub(height) / 2;
+    let top_margin = centred_margin.min(rows_above_timeline.saturating_sub(height));
+    let area = pane::center_horizontally(screen, width, height, top_margin);
+
     let inner = pane::draw_window(&progress.title, "Esc closes", theme, area, buffer);
     draw_lines(&lines, theme, inner, buffer);
 }
 
-/// A line with its sign.
-type TaskProgressLine = ((String, Style), (char, Style));
+/// Wraps goals and questions, each followed by its detail, for a box of this width.
+fn wrap_progress_rows(rows: &[ProgressRow], box_width: u16, theme: &Theme) -> Vec<TaskLine> {
+    let text_width = box_width.saturating_sub(4 + MARK_WIDTH);
+    let unmarked_line = |text, text_style| TaskLine {
+        mark: ' ',
+        mark_style: theme.base,
+        text,
+        text_style,
+    };
 
-/// Wraps the rows for a box of this width.
-fn lines(rows: &[ProgressRow], columns: u16, theme: &Theme) -> Vec<TaskProgressLine> {
-    let room = columns.saturating_sub(4 + SIGN);
     let mut lines = Vec::new();
     for row in rows {
-        let sign = if row.is_done {
-            (glyph::CHECK, theme.good)
-        } else {
-            (glyph::DOWN, theme.warn)
-        };
-        let text = wrap(&row.text, room).into_iter().map(|line| (line, theme.base));
-        let detail = wrap(&row.detail, room)
-            .into_iter()
-            .map(|line| (line, theme.faint));
-        let detail = detail.filter(|(line, _)| !line.is_empty());
-        let signs = std::iter::once(sign).chain(std::iter::repeat((' ', theme.base)));
-        lines.extend(text.chain(detail).zip(signs));
+        for (index, text) in wrap(&row.text, text_width).into_iter().enumerate() {
+            let mut line = unmarked_line(text, theme.base);
+            if index == 0 {
+                line.mark = if row.is_done { glyph::CHECK } else { glyph::DOWN };
+                line.mark_style = if row.is_done { theme.good } else { theme.warn };
+            }
+            lines.push(line);
+        }
+
+        for detail in wrap(&row.detail, text_width) {
+            if !detail.is_empty() {
+                lines.push(unmarked_line(detail, theme.faint));
+            }
+        }
     }
     lines
 }
 
-fn draw_lines(lines: &[TaskProgressLine], theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    for (row, ((text, style), (sign, sign_style))) in (0..inner.height).zip(lines) {
-        Pen::new(buffer, inner, row)
-            .put(*sign, *sign_style)
+fn draw_lines(lines: &[TaskLine], theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    for (row, line) in (0..area.height).zip(lines) {
+        Pen::new(buffer, area, row)
+            .put(line.mark, line.mark_style)
             .skip(1)
-            .prose(text, *style, theme);
+            .prose(&line.text, line.text_style, theme);
     }
 }
 
-/// Returns the height of the pane above the story. `None` if the story has no rows to spare.
-pub(super) fn pane_rows(assignment: &Assignment, story: Rect) -> Option<u16> {
-    let room = story.height.saturating_sub(STORY_ROWS);
-    let lines = pane_lines(
-        assignment,
-        Rect {
-            height: room,
-            ..story
-        },
-        &Theme::named(ThemeName::Mono),
-    );
-    (room > 2).then(|| u16::try_from(lines.len() + 2).unwrap_or(u16::MAX).min(room))
+/// Returns the height of the pane above the story, or `None` if the story has no rows to spare.
+pub(super) fn measure_pane_height(assignment: &Assignment, story_area: Rect) -> Option<u16> {
+    // The frame alone takes two rows.
+    let max_height = story_area.height.saturating_sub(MIN_STORY_ROWS);
+    if max_height <= 2 {
+        return None;
+    }
+
+    // Only the number of lines matters, so any theme will do.
+    let largest_pane = Rect {
+        height: max_height,
+        ..story_area
+    };
+    let lines = fit_lines_to_pane(assignment, largest_pane, &Theme::named(ThemeName::Mono));
+    Some(u16::try_from(lines.len() + 2).unwrap_or(u16::MAX).min(max_height))
 }
 
-/// Returns as much as fits: all rows, the goals, or one line for each goal.
-fn pane_lines(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskProgressLine> {
-    let rows = assignment.progress().rows;
-    let goals = &rows[..rows.len() - assignment.questions.len()];
-    let fits = |lines: &Vec<TaskProgressLine>| lines.len() + 2 <= usize::from(area.height);
-    let wrapped = [&rows[..], goals].map(|rows| lines(rows, area.width, theme));
-    wrapped
-        .into_iter()
-        .find(fits)
-        .unwrap_or_else(|| lines(goals, u16::MAX, theme))
+/// Returns as much as fits: the goals and the questions, only the goals, or the goals unwrapped.
+fn fit_lines_to_pane(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskLine> {
+    // The questions come after the goals.
+    let all_rows = assignment.progress().rows;
+    let goals = &all_rows[..all_rows.len() - assignment.questions.len()];
+
+    for rows in [&all_rows[..], goals] {
+        let lines = wrap_progress_rows(rows, area.width, theme);
+        if lines.len() + 2 <= usize::from(area.height) {
+            return lines;
+        }
+    }
+    wrap_progress_rows(goals, u16::MAX, theme)
 }
 
 /// Draws the pane that is always visible during a task.
 pub(super) fn draw_pane(assignment: &Assignment, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let name = assignment.student.as_deref().unwrap_or("no name yet");
-    pane::draw(&format!("Task · {name}"), "", theme, area, buffer);
-    draw_lines(
-        &pane_lines(assignment, area, theme),
-        theme,
-        pane::box_inner(area),
-        buffer,
-    );
+    let student = assignment.student.as_deref().unwrap_or("no name yet");
+    pane::draw(&format!("Task · {student}"), "", theme, area, buffer);
+
+    let lines = fit_lines_to_pane(assignment, area, theme);
+    draw_lines(&lines, theme, pane::box_inner(area), buffer);
+
+    pane::foot(&format_hand_in_hint(assignment), theme, area, buffer);
+}
+
+/// Returns the key that grades the task, followed by e.g. `: 2 open questions, hand in`.
+fn format_hand_in_hint(assignment: &Assignment) -> String {
     let key = keymap::key_for("grade").unwrap_or_else(|| ":grade".to_owned());
-    let foot = match assignment
+    let unanswered = assignment
         .questions
         .iter()
-        .filter(|asked| asked.answer.is_empty())
-        .count()
-    {
+        .filter(|question| question.answer.is_empty());
+    match unanswered.count() {
         0 => format!("{key}: hand in"),
         1 => format!("{key}: 1 open question, hand in"),
-        open => format!("{key}: {open} open questions, hand in"),
-    };
-    pane::foot(&foot, theme, area, buffer);
+        count => format!("{key}: {count} open questions, hand in"),
+    }
 }

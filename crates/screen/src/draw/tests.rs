@@ -13,7 +13,7 @@ use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 
-pub(super) use self::read_back::claim;
+pub(super) use self::read_back::record_overdrawn_cells;
 use super::*;
 use crate::cluster::story::Story;
 use crate::export::picture;
@@ -23,31 +23,35 @@ use crate::state::view::{
 };
 use crate::testing::fixture::{self, id, index, micros};
 
-fn screen(cluster: &ClusterView, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
-    let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
-    let input = fixture::scene(cluster, story, view);
+/// Draws the screen with the fixture's key hints. `size` is the width and the height.
+fn render_screen(cluster: &ClusterView, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
+    let frame = FrameInput::plain(fixture::scene(cluster, story, view));
+    render_frame(&frame, &fixture::keys(), &fixture::bar(), size)
+}
+
+/// Draws a frame in a test terminal of this size, and returns its cells.
+fn render_frame(
+    frame: &FrameInput<'_>,
+    help_hints: &[KeyHint],
+    bar_hints: &[KeyHint],
+    (width, height): (u16, u16),
+) -> Buffer {
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
     terminal
-        .draw(|frame| {
-            draw_frame(
-                &FrameInput::plain(input),
-                &fixture::keys(),
-                &fixture::bar(),
-                frame,
-            );
-        })
+        .draw(|canvas| draw_frame(frame, help_hints, bar_hints, canvas))
         .unwrap();
     terminal.backend().buffer().clone()
 }
 
-/// The view of the minority leader scene with this overlay.
-fn with_overlay(overlay: Overlay) -> View {
+/// Returns the view of the minority leader scene, with this overlay open.
+fn view_with_overlay(overlay: Overlay) -> View {
     View {
         overlay: Some(overlay),
         ..fixture::view()
     }
 }
 
-fn palette() -> Palette {
+fn sample_palette() -> Palette {
     let row = |words: &str, explanation: &str, key: Option<&str>| PaletteRow {
         words: words.to_owned(),
         explanation: explanation.to_owned(),
@@ -66,7 +70,7 @@ fn palette() -> Palette {
     }
 }
 
-fn open_dialog() -> OpenDialog {
+fn sample_open_dialog() -> OpenDialog {
     let row = |name: &str, title: &str, origin: &str| OpenRow {
         name: name.to_owned(),
         title: title.to_owned(),
@@ -84,14 +88,14 @@ fn open_dialog() -> OpenDialog {
     }
 }
 
-fn draft() -> PartitionDraft {
+fn sample_partition_draft() -> PartitionDraft {
     PartitionDraft {
         groups: vec![fixture::ids([3]), fixture::ids([1, 2, 4, 5])],
         target: 0,
     }
 }
 
-fn progress() -> TaskProgress {
+fn sample_progress() -> TaskProgress {
     let row = |is_done, text: &str, detail: &str| ProgressRow {
         is_done,
         text: text.to_owned(),
@@ -113,14 +117,14 @@ fn progress() -> TaskProgress {
     }
 }
 
-fn overlays() -> Vec<(&'static str, Overlay)> {
+fn sample_overlays() -> Vec<(&'static str, Overlay)> {
     vec![
         ("help", Overlay::Help(0)),
         ("why", Overlay::Why(8)),
-        ("palette", Overlay::Palette(palette())),
+        ("palette", Overlay::Palette(sample_palette())),
         ("propose", Overlay::Propose("x=7".into())),
         ("filter", Overlay::Filter("S3 commit".into())),
-        ("partition", Overlay::Partition(draft())),
+        ("partition", Overlay::Partition(sample_partition_draft())),
         (
             "link",
             Overlay::Link {
@@ -128,8 +132,8 @@ fn overlays() -> Vec<(&'static str, Overlay)> {
                 one_way: true,
             },
         ),
-        ("open", Overlay::Open(open_dialog())),
-        ("task", Overlay::Task(Box::new(progress()))),
+        ("open", Overlay::Open(sample_open_dialog())),
+        ("task", Overlay::Task(Box::new(sample_progress()))),
         (
             "save",
             Overlay::Save(SaveDialog {
@@ -140,8 +144,8 @@ fn overlays() -> Vec<(&'static str, Overlay)> {
     ]
 }
 
-/// All cluster states that the screen must show well.
-fn worlds() -> Vec<(&'static str, ClusterView)> {
+/// Returns named examples of all cluster states that the screen must show well.
+fn sample_clusters() -> Vec<(&'static str, ClusterView)> {
     vec![
         ("minority", fixture::minority_leader()),
         ("fresh", fixture::fresh(5)),
@@ -158,34 +162,38 @@ fn worlds() -> Vec<(&'static str, ClusterView)> {
     ]
 }
 
-fn text(cluster: &ClusterView, view: &View, size: (u16, u16)) -> String {
-    picture::text(&screen(cluster, &fixture::story(), view, size))
+fn render_text(cluster: &ClusterView, view: &View, size: (u16, u16)) -> String {
+    picture::text(&render_screen(cluster, &fixture::story(), view, size))
 }
 
-/// Returns the position of a text on the screen.
-fn find(buffer: &Buffer, text: &str) -> Option<Position> {
+/// Returns the first position of a text on the screen.
+fn find_text(buffer: &Buffer, text: &str) -> Option<Position> {
     let area = *buffer.area();
-    area.positions().find(|place| {
-        let cells = (place.x..area.right()).map(|x| buffer[(x, place.y)].symbol());
-        let rest: String = cells.collect();
-        rest.starts_with(text)
+    area.positions().find(|position| {
+        let rest_of_row: String = (position.x..area.right())
+            .map(|x| buffer[(x, position.y)].symbol())
+            .collect();
+        rest_of_row.starts_with(text)
     })
 }
 
 #[test]
-fn the_main_screen_at_three_sizes() {
+fn main_screen_matches_snapshot_at_three_sizes() {
     for size in [(80, 24), (120, 30), (200, 50)] {
         let name = format!("minority_leader_{}x{}", size.0, size.1);
-        insta::assert_snapshot!(name, text(&fixture::minority_leader(), &fixture::view(), size));
+        insta::assert_snapshot!(
+            name,
+            render_text(&fixture::minority_leader(), &fixture::view(), size)
+        );
     }
 }
 
 #[test]
-fn every_world_at_the_size_of_a_fresh_terminal() {
-    for (name, cluster) in worlds() {
+fn every_sample_cluster_matches_snapshot_at_80x24() {
+    for (name, cluster) in sample_clusters() {
         insta::assert_snapshot!(
             format!("world_{name}"),
-            text(&cluster, &fixture::view(), (80, 24))
+            render_text(&cluster, &fixture::view(), (80, 24))
         );
     }
 }
@@ -194,22 +202,26 @@ fn every_world_at_the_size_of_a_fresh_terminal() {
 fn a_filtered_story_says_so() {
     let mut story = fixture::story();
     story.show_only(crate::cluster::filter::Filter::new("S3 leads"));
-    let buffer = screen(&fixture::minority_leader(), &story, &fixture::view(), (80, 24));
+    let buffer = render_screen(&fixture::minority_leader(), &story, &fixture::view(), (80, 24));
     insta::assert_snapshot!(picture::text(&buffer));
 }
 
 #[test]
 fn a_low_screen_shows_story_and_logs_side_by_side() {
-    insta::assert_snapshot!(text(&fixture::minority_leader(), &fixture::view(), (120, 15)));
+    insta::assert_snapshot!(render_text(
+        &fixture::minority_leader(),
+        &fixture::view(),
+        (120, 15)
+    ));
 }
 
 #[test]
-fn everything_that_lies_over_the_main_screen() {
-    for (name, overlay) in overlays() {
-        let view = with_overlay(overlay);
+fn every_overlay_matches_snapshot() {
+    for (name, overlay) in sample_overlays() {
+        let view = view_with_overlay(overlay);
         insta::assert_snapshot!(
             format!("over_{name}"),
-            text(&fixture::minority_leader(), &view, (80, 24))
+            render_text(&fixture::minority_leader(), &view, (80, 24))
         );
     }
 }
@@ -221,14 +233,14 @@ fn a_broken_promise_and_a_broken_rule_are_seen() {
         .settings
         .rules
         .without(raft_consensus::Rule::CommitOwnTermOnly);
-    insta::assert_snapshot!(text(&cluster, &fixture::violated(), (120, 30)));
+    insta::assert_snapshot!(render_text(&cluster, &fixture::violated(), (120, 30)));
 }
 
 /// Includes the styles: colours of terms, highlighted leaders and struck-out text.
 #[test]
 fn the_colours_of_the_main_screen() {
     let view = fixture::view();
-    let buffer = screen(&fixture::minority_leader(), &fixture::story(), &view, (80, 24));
+    let buffer = render_screen(&fixture::minority_leader(), &fixture::story(), &view, (80, 24));
     insta::assert_debug_snapshot!(buffer);
 }
 
@@ -238,11 +250,11 @@ fn ascii_draws_the_same_screen() {
         ascii: true,
         ..fixture::view()
     };
-    insta::assert_snapshot!(text(&fixture::minority_leader(), &view, (80, 24)));
+    insta::assert_snapshot!(render_text(&fixture::minority_leader(), &view, (80, 24)));
 }
 
 #[test]
-fn a_message_is_shown_above_the_keys() {
+fn toast_replaces_timeline_above_key_bar() {
     let view = View {
         toast: Some(Toast {
             for_buttons: None,
@@ -251,17 +263,17 @@ fn a_message_is_shown_above_the_keys() {
         }),
         ..fixture::view()
     };
-    let shown = text(&fixture::minority_leader(), &view, (80, 24));
-    let lines: Vec<&str> = shown.lines().collect();
+    let screen_text = render_text(&fixture::minority_leader(), &view, (80, 24));
+    let lines: Vec<&str> = screen_text.lines().collect();
     assert_eq!(
         lines[22].trim_end(),
         " saved to /home/ada/saves/split.ron",
-        "no half time line beside it: {shown}"
+        "no half time line beside it: {screen_text}"
     );
 }
 
 #[test]
-fn a_leader_that_hands_over_says_to_whom() {
+fn leadership_transfer_shows_its_target() {
     let mut cluster = fixture::stable(5);
     for node in &mut cluster.nodes {
         if let RoleView::Leader { transfer, .. } = &mut node.role {
@@ -269,11 +281,11 @@ fn a_leader_that_hands_over_says_to_whom() {
         }
     }
     for size in [(80, 24), (120, 30), (200, 50)] {
-        let shown = text(&cluster, &fixture::view(), size);
-        let says_so = ["transfers to S4", "transfer: S4", "★ to S4"]
+        let screen_text = render_text(&cluster, &fixture::view(), size);
+        let names_successor = ["transfers to S4", "transfer: S4", "★ to S4"]
             .iter()
-            .any(|words| shown.contains(words));
-        assert!(says_so, "{shown}");
+            .any(|words| screen_text.contains(words));
+        assert!(names_successor, "{screen_text}");
     }
 }
 
@@ -290,26 +302,27 @@ fn while_the_configuration_is_joint_both_majorities_are_counted() {
     let node = cluster.nodes.iter_mut().find(|node| node.id == leader).unwrap();
     node.log.push(Entry::configuration(node.term, joint));
     node.durable = node.log.last_index();
-    let has = |old, new| format!("{old} of 3 old and {new} of 3 new");
-    let (old, new) = (
-        usize::from(leader.number() <= 3),
-        usize::from(leader.number() >= 3),
-    );
-    let shown = text(&cluster, &fixture::view(), (200, 50));
-    assert!(shown.contains(&has(old, new)), "{shown}");
-    assert!(shown.contains("old + new"), "{shown}");
+
+    // Only the leader has the entry. It counts in each configuration that it belongs to.
+    let old_copies = usize::from(leader.number() <= 3);
+    let new_copies = usize::from(leader.number() >= 3);
+    let counts = format!("{old_copies} of 3 old and {new_copies} of 3 new");
+
+    let screen_text = render_text(&cluster, &fixture::view(), (200, 50));
+    assert!(screen_text.contains(&counts), "{screen_text}");
+    assert!(screen_text.contains("old + new"), "{screen_text}");
 }
 
 #[test]
-fn a_message_says_what_it_carries() {
-    let stand = Message::TimeoutNow(TimeoutNow {
+fn timeout_now_message_is_labelled_take_over() {
+    let timeout_now = Message::TimeoutNow(TimeoutNow {
         last: LogPosition::GENESIS,
     });
     let mut cluster = fixture::stable(5);
-    fixture::send(&mut cluster, 1, 4, 1, stand, 500);
+    fixture::send(&mut cluster, 1, 4, 1, timeout_now, 500);
     for size in [(80, 24), (120, 36), (200, 50)] {
-        let shown = text(&cluster, &View::default(), size);
-        assert!(shown.contains("take over"), "{shown}");
+        let screen_text = render_text(&cluster, &View::default(), size);
+        assert!(screen_text.contains("take over"), "{screen_text}");
     }
 }
 
@@ -322,35 +335,35 @@ fn a_cut_link_has_a_cross_and_an_arrow_if_it_is_cut_one_way() {
     ] {
         let mut cluster = fixture::fresh(5);
         cluster.cut = cut.into_iter().map(|(from, to)| (id(from), id(to))).collect();
-        let shown = text(&cluster, &View::default(), (120, 36));
-        let shown = shown.replace(|sign| ('\u{2800}'..='\u{28ff}').contains(&sign), "⠤");
-        assert!(shown.contains(sign), "{shown}");
+        let screen_text = render_text(&cluster, &View::default(), (120, 36));
+        let screen_text = screen_text.replace(|sign| ('\u{2800}'..='\u{28ff}').contains(&sign), "⠤");
+        assert!(screen_text.contains(sign), "{screen_text}");
     }
 }
 
 /// Users of small screens need the keys too.
 #[test]
-fn the_help_is_whole_on_every_screen_in_pages() {
+fn help_pages_list_every_key_at_every_size() {
     let keys = crate::input::keymap::help();
     let cluster = fixture::fresh(3);
     for size in [(60, 20), (72, 20), (80, 24), (120, 15), (120, 30), (200, 50)] {
         let area = Rect::new(0, 0, size.0, size.1);
         let pages = help_pages(&keys, area);
-        let shown: String = (0..pages)
+        let screen_text: String = (0..pages)
             .map(|page| {
-                let view = with_overlay(Overlay::Help(page));
-                let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
+                let view = view_with_overlay(Overlay::Help(page));
                 let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-                terminal
-                    .draw(|frame| draw_frame(&FrameInput::plain(input), &keys, &[], frame))
-                    .unwrap();
-                picture::text(terminal.backend().buffer())
+                picture::text(&render_frame(&FrameInput::plain(input), &keys, &[], size))
             })
             .collect();
+
         assert!(pages <= 3 || size.1 < 24, "{size:?}: {pages} pages");
         for hint in &keys {
-            let row = |line: &str| line.contains(&hint.keys) && line.contains(&hint.what);
-            assert!(shown.lines().any(row), "{size:?}: {hint:?}\n{shown}");
+            let shows_hint = |line: &str| line.contains(&hint.keys) && line.contains(&hint.what);
+            assert!(
+                screen_text.lines().any(shows_hint),
+                "{size:?}: {hint:?}\n{screen_text}"
+            );
         }
         for sign in [
             "pre-candidate",
@@ -358,53 +371,57 @@ fn the_help_is_whole_on_every_screen_in_pages() {
             "heartbeat",
             "differs from the leader's",
         ] {
-            assert!(shown.contains(sign), "{size:?}: {sign}\n{shown}");
+            assert!(screen_text.contains(sign), "{size:?}: {sign}\n{screen_text}");
         }
     }
 }
 
 #[test]
-fn the_mouse_finds_what_the_eye_sees() {
-    let (cluster, story, view) = (fixture::minority_leader(), fixture::story(), fixture::view());
+fn hit_test_returns_what_is_drawn_at_position() {
+    let cluster = fixture::minority_leader();
+    let story = fixture::story();
+    let view = fixture::view();
     let input = fixture::scene(&cluster, &story, &view);
     let area = Rect::new(0, 0, 120, 30);
-    let buffer = screen(&cluster, &story, &view, (120, 30));
-    let at = |text: &str| hit_in(&FrameInput::plain(input), area, find(&buffer, text).unwrap());
-    assert_eq!(at("S2 ─"), Hit::Node(id(2)));
-    assert_eq!(at("S4 ● follower"), Hit::Node(id(4)));
+    let buffer = render_screen(&cluster, &story, &view, (120, 30));
+
+    let hit_on = |text: &str| hit_in(&FrameInput::plain(input), area, find_text(&buffer, text).unwrap());
+    assert_eq!(hit_on("S2 ─"), Hit::Node(id(2)));
+    assert_eq!(hit_on("S4 ● follower"), Hit::Node(id(4)));
     assert_eq!(
-        at("3│x=3"),
+        hit_on("3│x=3"),
         Hit::Entry {
             node: id(1),
             index: index(5)
         }
     );
     assert_eq!(
-        at("4│x=4"),
+        hit_on("4│x=4"),
         Hit::Entry {
             node: id(3),
             index: index(6)
         }
     );
-    assert_eq!(at("12.357"), Hit::Line(8));
-    assert_eq!(at("╭ Cluster"), Hit::Pane(Pane::Cluster));
-    assert_eq!(at("PAUSED"), Hit::Nothing);
+    assert_eq!(hit_on("12.357"), Hit::Line(8));
+    assert_eq!(hit_on("╭ Cluster"), Hit::Pane(Pane::Cluster));
+    assert_eq!(hit_on("PAUSED"), Hit::Nothing);
 }
 
 #[test]
 fn the_mouse_finds_rows_of_lists() {
-    let (cluster, story) = (fixture::minority_leader(), fixture::story());
+    let cluster = fixture::minority_leader();
+    let story = fixture::story();
     let area = Rect::new(0, 0, 80, 24);
     let lists = [
-        (Overlay::Palette(palette()), "restart 3"),
-        (Overlay::Open(open_dialog()), "before-the-crash"),
+        (Overlay::Palette(sample_palette()), "restart 3"),
+        (Overlay::Open(sample_open_dialog()), "before-the-crash"),
     ];
-    for (overlay, third) in lists {
-        let view = with_overlay(overlay);
-        let buffer = screen(&cluster, &story, &view, (80, 24));
-        let place = find(&buffer, third).unwrap();
+    for (overlay, third_row) in lists {
+        let view = view_with_overlay(overlay);
+        let buffer = render_screen(&cluster, &story, &view, (80, 24));
+        let position = find_text(&buffer, third_row).unwrap();
         let input = fixture::scene(&cluster, &story, &view);
-        assert_eq!(hit_in(&FrameInput::plain(input), area, place), Hit::Row(2));
+        assert_eq!(hit_in(&FrameInput::plain(input), area, position), Hit::Row(2));
     }
 }
 
@@ -417,26 +434,33 @@ fn a_message_moves_from_its_sender_to_its_receiver() {
         notes: crate::state::view::Notes::default(),
         ..fixture::view()
     };
-    let mut seen = Vec::new();
+
+    let mut distances_from_sender = Vec::new();
     for permille in [0, 250, 500, 750, 1000] {
         let message = &mut cluster_view.messages[0];
         message.sent = micros(12_402_000 - permille * 10);
         message.due = micros(12_402_000 + (1000 - permille) * 10);
-        let buffer = screen(&cluster_view, &fixture::UNTOLD, &view, (200, 50));
+        let buffer = render_screen(&cluster_view, &fixture::UNTOLD, &view, (200, 50));
         let input = fixture::scene(&cluster_view, &fixture::UNTOLD, &view);
         let cluster = pane::inner(Layout::of(area, &input).unwrap().cluster.unwrap());
-        let is_sign = |place: &Position| {
-            "▸◂▾▴".contains(buffer[*place].symbol()) && buffer[*place].bg != buffer[(0, 2)].bg
+
+        // A message is an arrow on a coloured background.
+        let is_message = |position: &Position| {
+            "▸◂▾▴".contains(buffer[*position].symbol()) && buffer[*position].bg != buffer[(0, 2)].bg
         };
-        let place = cluster.positions().find(is_sign).unwrap();
-        let card = find(&buffer, "S3 ━").unwrap();
-        seen.push(place.x.abs_diff(card.x) + 2 * place.y.abs_diff(card.y));
+        let arrow = cluster.positions().find(is_message).unwrap();
+        let card = find_text(&buffer, "S3 ━").unwrap();
+        distances_from_sender.push(arrow.x.abs_diff(card.x) + 2 * arrow.y.abs_diff(card.y));
     }
-    assert!(seen.is_sorted() && seen[0] < seen[4], "{seen:?}");
+
+    assert!(
+        distances_from_sender.is_sorted() && distances_from_sender[0] < distances_from_sender[4],
+        "{distances_from_sender:?}"
+    );
 }
 
 #[test]
-fn with_reduced_motion_a_message_stands_where_it_is_until_it_is_there() {
+fn reduced_motion_keeps_message_still_in_flight() {
     let mut cluster = fixture::minority_leader();
     cluster.messages.truncate(1);
     let view = View {
@@ -448,26 +472,30 @@ fn with_reduced_motion_a_message_stands_where_it_is_until_it_is_there() {
         let message = &mut cluster.messages[0];
         message.sent = micros(12_402_000 - permille * 10);
         message.due = micros(12_402_000 + (1000 - permille) * 10);
-        screen(&cluster, &fixture::UNTOLD, &view, (120, 30))
+        render_screen(&cluster, &fixture::UNTOLD, &view, (120, 30))
     });
-    let ring = |screen: &Buffer| {
-        picture::text(screen)
+
+    let cluster_rows = |buffer: &Buffer| {
+        picture::text(buffer)
             .lines()
             .take(14)
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
-    assert_eq!(ring(&screens[0]), ring(&screens[1]));
-    assert_eq!(ring(&screens[0]), ring(&screens[2]));
-    let without = {
-        cluster.messages.clear();
-        screen(&cluster, &fixture::UNTOLD, &view, (120, 30))
-    };
-    assert_ne!(ring(&screens[0]), ring(&without), "it is seen");
+    assert_eq!(cluster_rows(&screens[0]), cluster_rows(&screens[1]));
+    assert_eq!(cluster_rows(&screens[0]), cluster_rows(&screens[2]));
+
+    cluster.messages.clear();
+    let without_message = render_screen(&cluster, &fixture::UNTOLD, &view, (120, 30));
+    assert_ne!(
+        cluster_rows(&screens[0]),
+        cluster_rows(&without_message),
+        "it is seen"
+    );
 }
 
 #[test]
-fn scrolled_logs_start_where_they_are_told() {
+fn scrolled_logs_start_at_requested_index() {
     let cluster = fixture::long_logs(100);
     for (first, expected) in [(Some(1), 1), (Some(42), 42), (Some(1000), 100), (Some(0), 1)] {
         let view = View {
@@ -475,24 +503,22 @@ fn scrolled_logs_start_where_they_are_told() {
             ..View::default()
         };
         let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-        let shown = visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30)).unwrap();
-        assert_eq!(*shown.start(), expected);
+        let indices = visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30)).unwrap();
+        assert_eq!(*indices.start(), expected);
     }
+
+    // Without scrolling, the logs end at the newest entry.
     let view = View::default();
     let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-    assert_eq!(
-        *visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30))
-            .unwrap()
-            .end(),
-        100
-    );
+    let indices = visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30)).unwrap();
+    assert_eq!(*indices.end(), 100);
 }
 
 /// Returns the relative luminance of a colour `#rrggbb`, as defined by the Web Content
 /// Accessibility Guidelines.
 fn luminance(colour: &str) -> f64 {
-    let channel = |at: usize| {
-        let value = f64::from(u8::from_str_radix(&colour[at..at + 2], 16).unwrap()) / 255.0;
+    let channel = |offset: usize| {
+        let value = f64::from(u8::from_str_radix(&colour[offset..offset + 2], 16).unwrap()) / 255.0;
         if value <= 0.04045 {
             value / 12.92
         } else {
@@ -505,33 +531,39 @@ fn luminance(colour: &str) -> f64 {
 /// Text must be readable from the last row of a lecture hall. Its contrast must reach the ratio
 /// that the guidelines require.
 #[test]
-fn every_character_stands_out_from_its_ground() {
-    let least = [
+fn every_character_has_enough_contrast() {
+    let min_ratios = [
         (ThemeName::Dark, 4.0),
         (ThemeName::Light, 4.0),
         (ThemeName::HighContrast, 5.0),
     ];
-    for (theme, least) in least {
-        let mut views: Vec<View> = overlays()
+    for (theme, min_ratio) in min_ratios {
+        let mut views: Vec<View> = sample_overlays()
             .into_iter()
-            .map(|(_, over)| with_overlay(over))
+            .map(|(_, overlay)| view_with_overlay(overlay))
             .collect();
         views.extend([fixture::view(), fixture::violated()]);
         for view in views {
-            for (name, cluster) in worlds() {
+            for (name, cluster) in sample_clusters() {
                 let view = View {
                     theme,
                     ..view.clone()
                 };
-                let buffer = screen(&cluster, &fixture::story(), &view, (120, 34));
-                for cell in buffer
+                let buffer = render_screen(&cluster, &fixture::story(), &view, (120, 34));
+
+                // Spaces and half blocks only show a background.
+                let text_cells = buffer
                     .content()
                     .iter()
-                    .filter(|cell| !" ▄▀".contains(cell.symbol()))
-                {
-                    let [ink, ground] = [cell.fg, cell.bg].map(|of| luminance(&picture::colour(of, "#none")));
-                    let ratio = (ink.max(ground) + 0.05) / (ink.min(ground) + 0.05);
-                    assert!(ratio >= least, "{theme:?}, {name}: {cell:?} has only {ratio:.1}");
+                    .filter(|cell| !" ▄▀".contains(cell.symbol()));
+                for cell in text_cells {
+                    let foreground = luminance(&picture::colour(cell.fg, "#none"));
+                    let background = luminance(&picture::colour(cell.bg, "#none"));
+                    let ratio = (foreground.max(background) + 0.05) / (foreground.min(background) + 0.05);
+                    assert!(
+                        ratio >= min_ratio,
+                        "{theme:?}, {name}: {cell:?} has only {ratio:.1}"
+                    );
                 }
             }
         }
@@ -539,8 +571,13 @@ fn every_character_stands_out_from_its_ground() {
 }
 
 fn any_view() -> impl Strategy<Value = View> {
-    let overlay =
-        (0..=overlays().len()).prop_map(|place| overlays().into_iter().nth(place).map(|pair| pair.1));
+    // The index past the end means no overlay.
+    let overlay = (0..=sample_overlays().len()).prop_map(|index| {
+        sample_overlays()
+            .into_iter()
+            .nth(index)
+            .map(|(_, overlay)| overlay)
+    });
     let zoom = prop::option::of(prop::sample::select(vec![Pane::Cluster, Pane::Story, Pane::Logs]));
     let theme = prop::sample::select(vec![
         ThemeName::Dark,
@@ -548,9 +585,10 @@ fn any_view() -> impl Strategy<Value = View> {
         ThemeName::HighContrast,
         ThemeName::Mono,
     ]);
-    let scroll = prop::option::of(0_u64..200);
-    let lines = prop::option::of(0_usize..20);
-    (overlay, zoom, theme, scroll, lines, any::<[bool; 3]>()).prop_map(
+    let log_scroll = prop::option::of(0_u64..200);
+    let story_scroll = prop::option::of(0_usize..20);
+
+    (overlay, zoom, theme, log_scroll, story_scroll, any::<[bool; 3]>()).prop_map(
         |(overlay, zoom, theme, log_scroll, story_scroll, [ascii, toast, violated])| View {
             overlay,
             zoom,
@@ -579,16 +617,16 @@ proptest! {
     fn every_screen_can_be_drawn(
         width in 1_u16..250,
         height in 1_u16..80,
-        world in 0..worlds().len(),
+        world in 0..sample_clusters().len(),
         has_story in any::<bool>(),
         view in any_view(),
-        place in (0_u16..250, 0_u16..80),
+        position in (0_u16..250, 0_u16..80),
     ) {
-        let snapshot = &worlds()[world].1;
+        let snapshot = &sample_clusters()[world].1;
         let story = if has_story { fixture::story() } else { Story::default() };
-        let buffer = screen(snapshot, &story, &view, (width, height));
+        let buffer = render_screen(snapshot, &story, &view, (width, height));
         let scene = fixture::scene(snapshot, &story, &view);
-        hit_in(&FrameInput::plain(scene), *buffer.area(), place.into());
+        hit_in(&FrameInput::plain(scene), *buffer.area(), position.into());
         for cell in buffer.content() {
             prop_assert!(!view.ascii || cell.symbol().is_ascii(), "{:?}", cell.symbol());
             let is_plain = [cell.fg, cell.bg].iter().all(|&colour| colour == ratatui::style::Color::Reset);
@@ -601,26 +639,23 @@ proptest! {
     fn every_small_screen_can_be_drawn(
         width in 1_u16..90,
         height in 1_u16..26,
-        world in 0..worlds().len(),
+        world in 0..sample_clusters().len(),
         view in any_view(),
     ) {
-        screen(&worlds()[world].1, &fixture::story(), &view, (width, height));
+        render_screen(&sample_clusters()[world].1, &fixture::story(), &view, (width, height));
     }
 }
 
 #[test]
-fn no_node_and_nothing_else_can_be_drawn() {
+fn draws_empty_cluster_and_empty_help_without_panic() {
     let cluster = fixture::fresh(0);
     for size in [(1, 1), (40, 12), (80, 24), (120, 34)] {
-        screen(&cluster, &fixture::UNTOLD, &View::default(), size);
+        render_screen(&cluster, &fixture::UNTOLD, &View::default(), size);
         let view = View {
             overlay: Some(Overlay::Help(0)),
             ..View::default()
         };
-        let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
         let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
-        terminal
-            .draw(|frame| draw_frame(&FrameInput::plain(input), &[], &[], frame))
-            .unwrap();
+        render_frame(&FrameInput::plain(input), &[], &[], size);
     }
 }

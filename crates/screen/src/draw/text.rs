@@ -26,31 +26,36 @@ pub fn fit(text: &str, columns: u16) -> Cow<'_, str> {
     if columns == 0 {
         return Cow::Borrowed("");
     }
-    let mut kept = text[..head(text, columns - 1)].to_owned();
-    kept.push(glyph::ELLIPSIS);
-    Cow::Owned(kept)
+
+    // The last column is for the ellipsis.
+    let end = fitting_prefix_len(text, columns - 1);
+    let mut truncated = text[..end].to_owned();
+    truncated.push(glyph::ELLIPSIS);
+    Cow::Owned(truncated)
 }
 
-/// Returns the number of bytes of `text` that fit into `columns` columns. The width of a text can
-/// differ from the sum of its characters' widths.
-fn head(text: &str, columns: u16) -> usize {
-    let mut end = 0;
-    for (at, character) in text.char_indices() {
-        let next = at + character.len_utf8();
-        if width(&text[..next]) > columns {
+/// Returns the length in bytes of the longest prefix of `text` that fits into `columns` columns.
+fn fitting_prefix_len(text: &str, columns: u16) -> usize {
+    let mut prefix_len = 0;
+    for (offset, character) in text.char_indices() {
+        // Measure the whole prefix, because its width can differ from the sum of its characters'.
+        let longer_len = offset + character.len_utf8();
+        if width(&text[..longer_len]) > columns {
             break;
         }
-        end = next;
+        prefix_len = longer_len;
     }
-    end
+    prefix_len
 }
 
-/// True for printable ASCII and the lines of boxes. Each takes one cell, and joins no neighbour of its kind.
+/// Returns true for printable ASCII and box-drawing characters. Each takes one cell, and never
+/// combines with another such character.
 const fn is_one_cell(character: char) -> bool {
     matches!(character, ' '..='~' | '─'..='╿')
 }
 
-/// Wraps a text into lines of up to `columns` columns. Breaks between words if possible.
+/// Wraps a text into lines of up to `columns` columns. Breaks between words if possible. An empty
+/// text becomes one empty line.
 pub fn wrap(text: &str, columns: u16) -> Vec<String> {
     let columns = columns.max(1);
     let words = text.split_whitespace();
@@ -61,40 +66,49 @@ pub fn wrap(text: &str, columns: u16) -> Vec<String> {
     fill(&pieces, " ", columns)
 }
 
-/// Cuts a text into pieces of up to `columns` columns, wherever that falls.
-pub(crate) fn pieces_of(mut text: &str, columns: u16) -> impl Iterator<Item = &str> {
+/// Splits a text into pieces of up to `columns` columns, even within a word.
+pub(crate) fn pieces_of(text: &str, columns: u16) -> impl Iterator<Item = &str> {
+    let mut remaining = text;
     std::iter::from_fn(move || {
-        // Take at least one character, so that the pieces end.
-        let first = text.chars().next()?.len_utf8();
+        // Each piece has at least one character, or a very wide one would never be consumed.
+        let first_character_len = remaining.chars().next()?.len_utf8();
 
         // No character has fewer bytes than columns, so a short text needs no measuring.
-        let is_short = text.len() <= usize::from(columns);
-        let end = if is_short {
-            text.len()
+        let is_short = remaining.len() <= usize::from(columns);
+        let piece_len = if is_short {
+            remaining.len()
         } else {
-            head(text, columns).max(first)
+            fitting_prefix_len(remaining, columns).max(first_character_len)
         };
-        let piece;
-        (piece, text) = text.split_at(end);
+
+        let (piece, after_piece) = remaining.split_at(piece_len);
+        remaining = after_piece;
         Some(piece)
     })
 }
 
 /// Joins items with `gap` into lines of up to `columns` columns. A wider item gets its own line.
 pub fn fill(items: &[impl AsRef<str>], gap: &str, columns: u16) -> Vec<String> {
-    let items: Vec<_> = items
+    let fragments: Vec<_> = items
         .iter()
         .map(|item| WrapFragment {
             text: item.as_ref(),
             gap,
         })
         .collect();
-    let lines = wrap_first_fit(&items, &[columns.into()]).into_iter();
-    let joined = |line: &[WrapFragment<'_>]| line.iter().map(|item| item.text).collect::<Vec<_>>().join(gap);
-    lines.filter(|line| !line.is_empty()).map(joined).collect()
+
+    let mut lines = Vec::new();
+    for line_fragments in wrap_first_fit(&fragments, &[columns.into()]) {
+        if !line_fragments.is_empty() {
+            let texts: Vec<&str> = line_fragments.iter().map(|fragment| fragment.text).collect();
+            lines.push(texts.join(gap));
+        }
+    }
+    lines
 }
 
-/// A part of a line. `textwrap` itself would add the widths of characters, which is wrong for emoji.
+/// An item to wrap. `textwrap`'s fragments add up the widths of characters, which is wrong for
+/// emoji.
 #[derive(Debug)]
 struct WrapFragment<'a> {
     text: &'a str,
@@ -119,19 +133,25 @@ impl Fragment for WrapFragment<'_> {
 /// too wide.
 pub fn wrap_rows(text: &str, columns: u16, rows: u16) -> Vec<String> {
     let mut lines = wrap(text, columns);
-    let rows = usize::from(rows.max(1));
-    if lines.len() > rows {
-        let rest = lines.split_off(rows - 1).join(" ");
-        lines.push(rest);
+    let max_lines = usize::from(rows.max(1));
+    if lines.len() > max_lines {
+        let overlong_line = lines.split_off(max_lines - 1).join(" ");
+        lines.push(overlong_line);
     }
     lines
 }
 
-/// Returns the first of several forms that fits, or else the last one, truncated.
+/// Returns the first of `forms` that fits, or else the last one, truncated. Callers list the forms
+/// from longest to shortest.
 pub(crate) fn longest(forms: &[impl AsRef<str>], columns: u16) -> String {
-    let mut forms = forms.iter().map(AsRef::as_ref);
-    let last = forms.clone().next_back().unwrap_or_default();
-    fit(forms.find(|form| width(form) <= columns).unwrap_or(last), columns).into_owned()
+    for form in forms {
+        if width(form.as_ref()) <= columns {
+            return form.as_ref().to_owned();
+        }
+    }
+
+    let shortest = forms.last().map_or("", AsRef::as_ref);
+    fit(shortest, columns).into_owned()
 }
 
 /// Returns the number of decimal digits.
@@ -139,11 +159,18 @@ pub(crate) fn digits(number: u64) -> u16 {
     u16::try_from(number.checked_ilog10().unwrap_or(0) + 1).unwrap_or(20)
 }
 
-/// Returns a bar that is filled to `permille` thousandths.
+/// Returns a bar that is filled to `permille` thousandths, e.g. `██░░` for 500 in four columns.
 pub fn gauge(permille: u64, columns: u16) -> String {
-    let full = (permille.min(1000) * u64::from(columns) + 500) / 1000;
+    // Round to the nearest cell.
+    let filled_cells = (permille.min(1000) * u64::from(columns) + 500) / 1000;
     (0..u64::from(columns))
-        .map(|cell| if cell < full { glyph::FULL } else { glyph::SPENT })
+        .map(|cell| {
+            if cell < filled_cells {
+                glyph::FULL
+            } else {
+                glyph::SPENT
+            }
+        })
         .collect()
 }
 
@@ -152,6 +179,7 @@ pub struct Pen<'b> {
     buffer: &'b mut Buffer,
     x: u16,
     y: u16,
+    /// The first column after the area. Invariant: `x <= end`.
     end: u16,
 }
 
@@ -170,23 +198,28 @@ impl<'b> Pen<'b> {
 
     /// Writes a text, truncated to the remaining width.
     pub fn write(&mut self, text: &str, style: Style) -> &mut Self {
-        let room = self.left();
-        if room > 0 {
-            let text = fit(text, room);
-            // A title must not inherit the dimness of its frame.
-            let style = Style::new().remove_modifier(Modifier::DIM).patch(style);
-            #[cfg(test)]
-            super::tests::claim(self.buffer, Rect::new(self.x, self.y, width(&text), 1));
+        let free_columns = self.left();
+        if free_columns == 0 {
+            return self;
+        }
 
-            // Finding the graphemes of these texts would take a tenth of a frame.
-            if text.chars().all(is_one_cell) {
-                for character in text.chars() {
-                    self.buffer[(self.x, self.y)].set_char(character).set_style(style);
-                    self.x += 1;
-                }
-            } else {
-                (self.x, _) = self.buffer.set_stringn(self.x, self.y, text, room.into(), style);
+        let text = fit(text, free_columns);
+        // A title must not inherit the dimness of its frame.
+        let style = Style::new().remove_modifier(Modifier::DIM).patch(style);
+        #[cfg(test)]
+        super::tests::record_overdrawn_cells(self.buffer, Rect::new(self.x, self.y, width(&text), 1));
+
+        // Fast path: splitting such simple texts into graphemes would take a tenth of a frame.
+        if text.chars().all(is_one_cell) {
+            for character in text.chars() {
+                self.buffer[(self.x, self.y)].set_char(character).set_style(style);
+                self.x += 1;
             }
+        } else {
+            let (next_x, _) = self
+                .buffer
+                .set_stringn(self.x, self.y, text, free_columns.into(), style);
+            self.x = next_x;
         }
         self
     }
@@ -198,7 +231,8 @@ impl<'b> Pen<'b> {
 
     /// Draws a line that is `permille` thousandths of `columns` long. It is empty only at 0.
     pub(crate) fn bar(&mut self, permille: u64, columns: u16, style: Style) -> &mut Self {
-        for _ in 0..(permille.min(1000) * u64::from(columns)).div_ceil(1000) {
+        let length = (permille.min(1000) * u64::from(columns)).div_ceil(1000);
+        for _ in 0..length {
             self.put(glyph::LINE, style);
         }
         self
@@ -206,18 +240,23 @@ impl<'b> Pen<'b> {
 
     /// Writes a text. Names of servers are bold, and terms have their colour.
     pub fn prose(&mut self, text: &str, style: Style, theme: &Theme) -> &mut Self {
-        let room = self.left();
-        let text = fit(text, room);
-        let mut previous = "";
-        for piece in text.split_inclusive(' ') {
-            let word = piece.trim_end();
-            let (marked, own) = match server_in(word, theme.names()) {
+        let text = fit(text, self.left());
+
+        let mut previous_word = "";
+        for word_with_space in text.split_inclusive(' ') {
+            let word = word_with_space.trim_end();
+
+            // Only the start of a word is highlighted: not the `'s` of `Bob's`, or the `)` of `3)`.
+            let (prefix, prefix_style) = match server_name_prefix(word, theme.names()) {
                 Some(name) => (name, style.add_modifier(Modifier::BOLD)),
-                // Exclude punctuation after a number: `term 3)`.
-                None => (bare(word), term_style(previous, word, style, theme)),
+                None => (
+                    up_to_last_digit(word),
+                    colour_if_term(previous_word, word, style, theme),
+                ),
             };
-            self.write(marked, own).write(&piece[marked.len()..], style);
-            previous = word;
+            let suffix = &word_with_space[prefix.len()..];
+            self.write(prefix, prefix_style).write(suffix, style);
+            previous_word = word;
         }
         self
     }
@@ -241,33 +280,42 @@ impl<'b> Pen<'b> {
     }
 }
 
-/// Returns a word up to its last digit. Empty if it has no digits.
-fn bare(word: &str) -> &str {
+/// Returns a word up to its last digit, e.g. `S3` for `S3).`. Empty if it has no digits.
+fn up_to_last_digit(word: &str) -> &str {
     word.trim_end_matches(|character: char| !character.is_ascii_digit())
 }
 
-/// Returns the beginning of a word that names a server: `Bob` in `Bob's`. A name within a word, as in
-/// `owner=Bob`, is a part of a user's text.
-fn server_in<'w>(word: &'w str, names: &ServerNames) -> Option<&'w str> {
+/// Returns the server name that a word starts with, e.g. `Bob` for `Bob's`, or `S3` for `S3,`.
+/// A name within a word, as in `owner=Bob`, is the user's text and doesn't count.
+fn server_name_prefix<'w>(word: &'w str, names: &ServerNames) -> Option<&'w str> {
     let stem = word.trim_end_matches(['.', ',', ':', ';', '?']);
     let stem = stem.strip_suffix("'s").unwrap_or(stem);
-    // A name such as `a` or `left` can't be told from the words around it.
-    let is_plain_word = stem.chars().all(|letter| letter.is_ascii_lowercase());
-    if !is_plain_word && names.all().any(|(_, name)| name == stem) {
+
+    // A custom name such as `a` or `left` can't be told from the words around it.
+    let is_ordinary_word = stem.chars().all(|character| character.is_ascii_lowercase());
+    if !is_ordinary_word && names.all().any(|(_, name)| name == stem) {
         return Some(stem);
     }
 
-    let usual = bare(word);
-    let id = NodeId::new(usual.strip_prefix('S')?.parse().ok()?);
-    names.custom_name(id).is_none().then_some(usual)
+    // A default name such as `S3` only counts if that server has no custom name.
+    let default_name = up_to_last_digit(word);
+    let number = default_name.strip_prefix('S')?.parse().ok()?;
+    if names.custom_name(NodeId::new(number)).is_some() {
+        return None;
+    }
+    Some(default_name)
 }
 
-fn term_style(previous: &str, word: &str, style: Style, theme: &Theme) -> Style {
-    let number = bare(word).trim_start_matches('(').parse().ok();
-    match number.filter(|_| matches!(previous.trim_start_matches('('), "term" | "t")) {
-        Some(term) => style.patch(theme.term(Term::new(term)).add_modifier(Modifier::BOLD)),
-        None => style,
+/// Returns `style` in the term's colour if `word` is the number in `term 3` or `(t 3)`. Otherwise
+/// returns `style` unchanged.
+fn colour_if_term(previous_word: &str, word: &str, style: Style, theme: &Theme) -> Style {
+    if !matches!(previous_word.trim_start_matches('('), "term" | "t") {
+        return style;
     }
+    let Ok(number) = up_to_last_digit(word).trim_start_matches('(').parse() else {
+        return style;
+    };
+    style.patch(theme.term(Term::new(number)).add_modifier(Modifier::BOLD))
 }
 
 #[cfg(test)]
@@ -275,7 +323,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_that_fits_is_left_alone() {
+    fn fit_truncates_only_text_that_is_too_wide() {
         assert_eq!(fit("S3 leads", 8), "S3 leads");
         assert_eq!(fit("S3 leads", 7), "S3 lea…");
         assert_eq!(fit("S3", 0), "");
@@ -301,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_no_row_of_its_own_stands_in_the_last() {
+    fn wrap_rows_puts_overflow_into_last_row() {
         assert_eq!(wrap_rows("who runs out first", 8, 2), ["who runs", "out first"]);
         assert_eq!(
             wrap_rows("who runs out first", 8, 9),
@@ -311,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gauge_is_empty_only_when_nothing_is_left() {
+    fn gauge_fills_in_proportion_and_caps_at_full() {
         assert_eq!(gauge(1000, 4), "████");
         assert_eq!(gauge(500, 4), "██░░");
         assert_eq!(gauge(0, 4), "░░░░");

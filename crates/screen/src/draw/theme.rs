@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, Term};
 use raft_simulator::__private::ServerNames;
-use raft_simulator::playground::ClusterView;
+use raft_simulator::playground::{ClusterView, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
@@ -53,7 +53,7 @@ pub struct Theme {
     palette: RaftTermPalette,
     /// Pale versions of the terms' colours, and the colour of text on top of them.
     pale: Option<(&'static [u8], u8)>,
-    /// The terms whose own colour is taken, each with the place of another colour.
+    /// The terms whose default colour is taken, each with the index of the colour that it uses.
     moved: Vec<(Term, usize)>,
     /// The names of the servers, which are bold in prose.
     names: ServerNames,
@@ -69,6 +69,7 @@ enum RaftTermPalette {
 }
 
 const BLACK: u8 = 16;
+const DARK_GREY: u8 = 235;
 
 const fn foreground(index: u8) -> Style {
     Style::new().fg(Color::Indexed(index))
@@ -88,34 +89,43 @@ impl Theme {
         }
     }
 
-    /// Gives the terms of the servers and of their logs different colours, as far as there are enough.
+    /// Gives the terms of the servers and of their logs different colours, while there are enough.
     pub(crate) fn for_terms_of(mut self, cluster: &ClusterView) -> Self {
         let RaftTermPalette::Colours(colours, _) = self.palette else {
             return self;
         };
-        let count = colours.len();
-        if cluster
+
+        // Default colours only repeat once there are more terms than colours.
+        let colour_count = colours.len();
+        let colours_repeat = cluster
             .nodes
             .iter()
-            .all(|node| node.term.number() <= count as u64)
-        {
+            .any(|node| node.term.number() > colour_count as u64);
+        if !colours_repeat {
             return self;
         }
 
-        // Earlier terms choose first, so that a new term changes no colour.
-        let terms = latest_terms(cluster, count);
-        let mut taken = BTreeSet::new();
-        for &term in terms.iter().skip(terms.len().saturating_sub(count)) {
-            let own = place_of(term, count);
-            let place = (own..count).chain(0..own).find(|place| !taken.contains(place));
-            taken.extend(place);
-            self.moved
-                .extend(place.filter(|place| *place != own).map(|place| (term, place)));
+        // Each of the latest terms takes the first free colour, starting at its default. Earlier
+        // terms choose first, so that a new term changes no colour.
+        let terms = collect_latest_terms(cluster, colour_count);
+        let surplus_terms = terms.len().saturating_sub(colour_count);
+        let mut used_indices = BTreeSet::new();
+        for &term in terms.iter().skip(surplus_terms) {
+            let default_index = default_colour_index(term, colour_count);
+            let mut candidates = (default_index..colour_count).chain(0..default_index);
+            let Some(index) = candidates.find(|index| !used_indices.contains(index)) else {
+                continue;
+            };
+
+            used_indices.insert(index);
+            if index != default_index {
+                self.moved.push((term, index));
+            }
         }
         self
     }
 
-    /// Lets prose recognise these names of servers.
+    /// Lets `Pen::prose` recognise these server names.
     pub(crate) fn for_names(self, names: &ServerNames) -> Self {
         Self {
             names: names.clone(),
@@ -127,9 +137,14 @@ impl Theme {
         &self.names
     }
 
-    fn colour_of(&self, colours: &[u8], term: Term) -> u8 {
-        let moved = self.moved.iter().find(|(own, _)| *own == term);
-        colours[moved.map_or_else(|| place_of(term, colours.len()), |(_, place)| *place)]
+    /// Returns a term's colour among `colours`: its default one, unless the term was reassigned.
+    fn pick_term_colour(&self, colours: &[u8], term: Term) -> u8 {
+        for &(reassigned_term, index) in &self.moved {
+            if reassigned_term == term {
+                return colours[index];
+            }
+        }
+        colours[default_colour_index(term, colours.len())]
     }
 
     /// Replaces the arrows in key names with `Lt`, `Rt`, `Up` and `Dn` if only ASCII can be drawn.
@@ -138,6 +153,7 @@ impl Theme {
         if !self.is_ascii || !text.contains(['←', '→', '↑', '↓']) {
             return Cow::Borrowed(text);
         }
+
         let mut spelled = String::new();
         for character in text.chars() {
             let word = match character {
@@ -150,6 +166,8 @@ impl Theme {
                     continue;
                 }
             };
+
+            // Separate the word from the one before it: `↑↓` becomes `Up Dn`.
             if spelled.ends_with(|last: char| last.is_alphanumeric()) {
                 spelled.push(' ');
             }
@@ -168,7 +186,8 @@ impl Theme {
         }
     }
 
-    /// Successive terms alternate between darker and lighter colours, which all eyes can tell apart.
+    /// Returns the dark theme. Successive terms alternate between darker and lighter colours, which
+    /// colour-blind people can also tell apart.
     fn dark() -> Self {
         Self {
             base: foreground(253).bg(Color::Indexed(233)),
@@ -270,7 +289,7 @@ impl Theme {
         match self.palette {
             // Term 0 has no colour, because no election has taken place.
             RaftTermPalette::Colours(..) if term == Term::default() => self.faint,
-            RaftTermPalette::Colours(colours, _) => foreground(self.colour_of(colours, term)),
+            RaftTermPalette::Colours(colours, _) => foreground(self.pick_term_colour(colours, term)),
             RaftTermPalette::Plain => Style::new(),
         }
     }
@@ -278,23 +297,25 @@ impl Theme {
     /// Returns the style for a block that belongs to a term: the term's colour as background.
     pub fn term_block(&self, term: Term) -> Style {
         match self.palette {
-            RaftTermPalette::Colours(colours, text) => {
-                foreground(text).bg(Color::Indexed(self.colour_of(colours, term)))
+            RaftTermPalette::Colours(colours, text_colour) => {
+                foreground(text_colour).bg(Color::Indexed(self.pick_term_colour(colours, term)))
             }
             RaftTermPalette::Plain => Style::new().add_modifier(Modifier::REVERSED),
         }
     }
 
-    /// Returns the style for a pale block that belongs to a term. Without colours, it looks like the
-    /// ground.
+    /// Returns the style for a pale block that belongs to a term. Without colours, it looks like
+    /// the background.
     pub fn term_pale(&self, term: Term) -> Style {
         match self.pale {
             // Term 0 has no colour, because no election has taken place.
-            Some((_, text)) if term == Term::default() => Style {
+            Some((_, text_colour)) if term == Term::default() => Style {
                 bg: self.bar.bg,
-                ..foreground(text)
+                ..foreground(text_colour)
             },
-            Some((colours, text)) => foreground(text).bg(Color::Indexed(self.colour_of(colours, term))),
+            Some((colours, text_colour)) => {
+                foreground(text_colour).bg(Color::Indexed(self.pick_term_colour(colours, term)))
+            }
             None => Style::new(),
         }
     }
@@ -312,8 +333,9 @@ impl Theme {
     /// committed.
     pub(crate) fn term_tinted(&self, term: Term) -> Style {
         match self.palette {
-            RaftTermPalette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
-            // Even the palest grey leaves some terms too little contrast.
+            // The dark themes are the ones with black text on their blocks.
+            RaftTermPalette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(DARK_GREY)),
+            // In the light theme, even the palest grey leaves some terms too little contrast.
             RaftTermPalette::Colours(_, white) => self.term(term).bg(Color::Indexed(white)),
             RaftTermPalette::Plain => Style::new(),
         }
@@ -322,9 +344,9 @@ impl Theme {
     /// Returns the style for committed entries of several terms.
     pub(crate) fn committed_terms(&self) -> Style {
         match self.palette {
-            RaftTermPalette::Colours(_, text) => Style {
+            RaftTermPalette::Colours(_, text_colour) => Style {
                 bg: self.faint.fg,
-                ..foreground(text)
+                ..foreground(text_colour)
             },
             RaftTermPalette::Plain => bold(Style::new()),
         }
@@ -336,39 +358,51 @@ impl Theme {
     }
 }
 
-/// Returns the place of a term's own colour. Term 1 has the first one.
-fn place_of(term: Term, colours: usize) -> usize {
-    let count = colours as u64;
+/// Returns the index of a term's default colour. Terms cycle through the colours, from term 1.
+fn default_colour_index(term: Term, colour_count: usize) -> usize {
+    // This is `(term - 1) % count`, without underflow for term 0.
+    let count = colour_count as u64;
     usize::try_from((term.number() % count + count - 1) % count).unwrap_or(0)
 }
 
-/// Returns the terms of all servers, and up to `most` of the last terms of each log.
-fn latest_terms(cluster: &ClusterView, most: usize) -> BTreeSet<Term> {
+/// Returns the current terms of all servers, and the last `max_per_log` terms in each log. Term 0
+/// is left out.
+fn collect_latest_terms(cluster: &ClusterView, max_per_log: usize) -> BTreeSet<Term> {
     let mut terms = BTreeSet::new();
     for node in &cluster.nodes {
         terms.insert(node.term);
 
-        let mut last = node.log.last_index().number();
-        let term_at = |index| node.log.term_at(LogIndex::new(index));
-        for _ in 0..most {
-            let Some(term) = term_at(last) else { break };
+        // Walk backwards through the log, one term at a time.
+        let mut index = node.log.last_index().number();
+        for _ in 0..max_per_log {
+            let Some(term) = node.log.term_at(LogIndex::new(index)) else {
+                break;
+            };
             terms.insert(term);
-
-            // The terms of a log never fall, so a search by halves finds the entry before this term.
-            let (mut before, mut first) = (node.log.base().index.number().saturating_sub(1), last);
-            while before + 1 < first {
-                let middle = before.midpoint(first);
-                if term_at(middle) < Some(term) {
-                    before = middle;
-                } else {
-                    first = middle;
-                }
-            }
-            last = before;
+            index = find_index_before_term(node, term, index);
         }
     }
+
     terms.remove(&Term::default());
     terms
+}
+
+/// Returns the index just before the first entry of `term` in the server's log. The entry at
+/// `index_in_term` must have that term.
+fn find_index_before_term(node: &NodeView, term: Term, index_in_term: u64) -> u64 {
+    // The terms in a log never decrease, so a binary search works. `high` is always within the
+    // term, and `low` is before it unless it is 0.
+    let mut low = node.log.base().index.number().saturating_sub(1);
+    let mut high = index_in_term;
+    while low + 1 < high {
+        let middle = low.midpoint(high);
+        if node.log.term_at(LogIndex::new(middle)) < Some(term) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    low
 }
 
 /// The symbols of the screen.
@@ -381,7 +415,7 @@ pub mod glyph {
     pub(crate) const VOTE: char = '○';
     /// A server that has an entry on its disk.
     pub(crate) const COPY: char = '■';
-    /// The same for an entry that is not committed.
+    /// A server that has an uncommitted entry on its disk.
     pub(crate) const OPEN_COPY: char = '□';
     /// A candidate.
     pub const CANDIDATE: char = '◆';
@@ -495,7 +529,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_term_has_its_neighbours_colours_nowhere() {
+    fn successive_terms_have_different_colours() {
         for name in [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast] {
             let theme = Theme::named(name);
             for number in 0..20 {
@@ -514,8 +548,8 @@ mod tests {
         let mut cluster = crate::testing::fixture::fresh(5);
         for name in [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast] {
             for step in 1..=12 {
-                for (place, node) in (0..).zip(&mut cluster.nodes) {
-                    node.term = Term::new(1 + place * step);
+                for (index, node) in (0..).zip(&mut cluster.nodes) {
+                    node.term = Term::new(1 + index * step);
                 }
 
                 let theme = Theme::named(name).for_terms_of(&cluster);
@@ -558,7 +592,7 @@ mod tests {
     }
 
     #[test]
-    fn every_glyph_has_an_ascii_character_of_its_own_kind() {
+    fn role_glyphs_have_distinct_ascii_replacements() {
         use glyph::{CANDIDATE, DOWN, FOLLOWER, FROZEN, LEADER, PRE_CANDIDATE};
         let roles = [LEADER, PRE_CANDIDATE, CANDIDATE, FOLLOWER, DOWN, FROZEN].map(ascii);
         let mut distinct = roles.to_vec();

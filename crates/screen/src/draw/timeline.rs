@@ -11,75 +11,88 @@ use super::text::Pen;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
-/// Width of the area before the line.
-const START: u16 = 1;
+/// Columns before the line.
+const LEFT_MARGIN: u16 = 1;
 
+/// Draws the timeline. A dot shows the current time: on the line in the past, or else after it.
 pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let line = columns(area);
-    let here = input
-        .journey
-        .past
-        .map(|_| column(input.snapshot.now, end(input), line));
+    let line_width = measure_line_width(area);
+    let is_past = input.journey.past.is_some();
+    let current_column = time_to_column(input.snapshot.now, run_end_time(input), line_width);
+
     let mut pen = Pen::new(buffer, area, 0);
-    pen.skip(START);
-    for (place, mark) in marks(input, line).into_iter().enumerate() {
-        match mark {
-            _ if here == Some(place) => pen.put(glyph::FOLLOWER, theme.strong),
-            Some(mark) => pen.put(symbol(mark), style(mark, theme)),
-            None => pen.put('─', theme.faint),
-        };
+    pen.skip(LEFT_MARGIN);
+    for (column, mark) in choose_column_marks(input, line_width).into_iter().enumerate() {
+        if is_past && column == current_column {
+            pen.put(glyph::FOLLOWER, theme.strong);
+        } else if let Some(mark) = mark {
+            pen.put(mark_symbol(mark), mark_style(mark, theme));
+        } else {
+            pen.put('─', theme.faint);
+        }
     }
-    if here.is_none() {
+
+    if !is_past {
         pen.put(glyph::FOLLOWER, theme.strong);
     }
 }
 
-/// Returns the width of the line.
-fn columns(area: Rect) -> u16 {
-    area.width.saturating_sub(START + 2)
+/// Returns the width of the line. It leaves two columns on the right, for the dot and a margin.
+fn measure_line_width(area: Rect) -> u16 {
+    area.width.saturating_sub(LEFT_MARGIN + 2)
 }
 
-/// Returns the end of the known run.
-fn end(input: &PaneInput<'_>) -> VirtualTime {
+/// Returns the latest time that the run has reached.
+fn run_end_time(input: &PaneInput<'_>) -> VirtualTime {
     input.journey.past.map_or(input.snapshot.now, |past| past.end)
 }
 
-/// Returns the time at this position.
-pub fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
-    let line = columns(area);
-    let column = place.x.saturating_sub(area.x + START);
-    if place.x < area.x + START || column > line {
+/// Returns the time at `position`. The dot after the line counts as the end of the run.
+pub fn hit_test(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+    let line_width = measure_line_width(area);
+    let Some(column) = position.x.checked_sub(area.x + LEFT_MARGIN) else {
+        return Hit::Nothing;
+    };
+    if column > line_width {
         return Hit::Nothing;
     }
-    let last = u128::from(line.saturating_sub(1).max(1));
-    let nanos = u128::from(end(input).nanos()) * u128::from(column) / last;
-    let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).min(end(input).nanos());
+
+    let end_nanos = run_end_time(input).nanos();
+    let last_column = line_width.saturating_sub(1).max(1);
+    let nanos = u128::from(end_nanos) * u128::from(column) / u128::from(last_column);
+    let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).min(end_nanos);
     Hit::Time(VirtualTime::from_nanos(nanos))
 }
 
-/// Returns the most important mark for each column.
-fn marks(input: &PaneInput<'_>, columns: u16) -> Vec<Option<Mark>> {
-    let mut marks = vec![None; usize::from(columns)];
-    let shown = input.story.shown(0..input.story.shown_len());
-    for line in shown.map(|line| &input.story[line]) {
-        let Some(mark) = line.mark else { continue };
-        let Some(place) = marks.get_mut(column(line.at, end(input), columns)) else {
+/// Returns the most important mark for each column of the line.
+fn choose_column_marks(input: &PaneInput<'_>, line_width: u16) -> Vec<Option<Mark>> {
+    let end_time = run_end_time(input);
+
+    let mut marks = vec![None; usize::from(line_width)];
+    for index in input.story.shown(0..input.story.shown_len()) {
+        let story_line = &input.story[index];
+        let Some(mark) = story_line.mark else { continue };
+        let column = time_to_column(story_line.at, end_time, line_width);
+        let Some(column_mark) = marks.get_mut(column) else {
             continue;
         };
-        if place.is_none_or(|other| rank(mark) >= rank(other)) {
-            *place = Some(mark);
+
+        if column_mark.is_none_or(|earlier| mark_priority(mark) >= mark_priority(earlier)) {
+            *column_mark = Some(mark);
         }
     }
     marks
 }
 
-fn column(at: VirtualTime, now: VirtualTime, columns: u16) -> usize {
-    let last = u128::from(columns.saturating_sub(1));
-    let column = u128::from(at.nanos()) * last / u128::from(now.nanos().max(1));
-    usize::try_from(column.min(last)).unwrap_or(usize::MAX)
+/// Scales a time between 0 and `end_time` to a column of the line.
+fn time_to_column(time: VirtualTime, end_time: VirtualTime, line_width: u16) -> usize {
+    let last_column = u128::from(line_width.saturating_sub(1));
+    let column = u128::from(time.nanos()) * last_column / u128::from(end_time.nanos().max(1));
+    usize::try_from(column.min(last_column)).unwrap_or(usize::MAX)
 }
 
-const fn rank(mark: Mark) -> u8 {
+/// Returns the priority of a mark. The highest one wins if several marks share a column.
+const fn mark_priority(mark: Mark) -> u8 {
     match mark {
         Mark::Violation => 5,
         Mark::Crash => 4,
@@ -90,8 +103,7 @@ const fn rank(mark: Mark) -> u8 {
     }
 }
 
-/// Returns the symbol of a mark.
-pub const fn symbol(mark: Mark) -> char {
+pub const fn mark_symbol(mark: Mark) -> char {
     match mark {
         Mark::Election => glyph::CANDIDATE,
         Mark::Leader => glyph::LEADER,
@@ -102,8 +114,7 @@ pub const fn symbol(mark: Mark) -> char {
     }
 }
 
-/// Returns the style of a mark.
-pub const fn style(mark: Mark, theme: &Theme) -> Style {
+pub const fn mark_style(mark: Mark, theme: &Theme) -> Style {
     match mark {
         Mark::Election => theme.warn,
         Mark::Leader => theme.strong,

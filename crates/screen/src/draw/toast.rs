@@ -8,35 +8,38 @@ use super::text::{Pen, fit, width, wrap_rows};
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
-/// Maximum height.
-pub(super) const ROWS: u16 = 5;
+pub(super) const MAX_ROWS: u16 = 5;
 
-/// Draws the message. `row` is its last row.
-pub fn draw(input: &PaneInput<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
+/// Draws the toast, if there is one. It ends in `last_row` and grows upwards.
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, last_row: Rect, buffer: &mut Buffer) {
     let Some(toast) = &input.view.toast else {
         return;
     };
+
+    let text_width = last_row.width.saturating_sub(2);
+    let lines = wrap_rows(&toast.text, text_width, MAX_ROWS.min(last_row.y + 1));
+    let lines: Vec<_> = lines.iter().map(|line| fit(line, text_width)).collect();
+    let height = u16::try_from(lines.len()).unwrap_or(MAX_ROWS);
+
+    // Clear whole rows. Otherwise the remaining text would look like a part of the message.
+    let covered_rows = Rect {
+        y: (last_row.y + 1).saturating_sub(height),
+        height,
+        ..last_row
+    };
+    pane::clear_area(theme, covered_rows, buffer);
+
+    // Pad all lines to the same width, so that the background is a rectangle.
+    let widest_line = lines.iter().map(|line| width(line)).max().unwrap_or(0);
+    let area = Rect {
+        width: (widest_line + 2).min(last_row.width),
+        ..covered_rows
+    };
     let style = if toast.is_error { theme.alarm } else { theme.chosen };
-    let room = row.width.saturating_sub(2);
-    let lines = wrap_rows(&toast.text, room, ROWS.min(row.y + 1));
-    let lines: Vec<_> = lines.iter().map(|line| fit(line, room)).collect();
-    let rows = u16::try_from(lines.len()).unwrap_or(ROWS);
-    let columns = lines.iter().map(|line| width(line)).max().unwrap_or(0) + 2;
-    let area = Rect {
-        y: (row.y + 1).saturating_sub(rows),
-        height: rows,
-        ..row
-    };
-    // Clear the whole area. Otherwise the remaining text would look like a part of the message.
-    pane::blank(theme, area, buffer);
-    let area = Rect {
-        width: columns.min(row.width),
-        ..area
-    };
-    for (at, line) in (0..rows).zip(&lines) {
-        let mut pen = Pen::new(buffer, area, at);
+    for (row, line) in (0..height).zip(&lines) {
+        let mut pen = Pen::new(buffer, area, row);
         pen.write(" ", style).write(line, style);
-        let rest = " ".repeat(usize::from(pen.left()));
-        pen.write(&rest, style);
+        let padding = " ".repeat(usize::from(pen.left()));
+        pen.write(&padding, style);
     }
 }

@@ -1,4 +1,4 @@
-//! The picture of the course. It has only what the introduced words explain.
+//! The picture of the course. It shows only the concepts that the course has introduced so far.
 
 use std::collections::BTreeSet;
 
@@ -7,6 +7,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::server::time_left;
 use crate::draw::cluster::{self, ServerLayout};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fill};
@@ -14,119 +15,171 @@ use crate::draw::theme::{Theme, glyph};
 use crate::draw::{logs, status};
 use crate::state::view::PaneInput;
 
-/// Minimum width of the servers, and of the panes next to them.
-const COLUMNS: u16 = 40;
+/// Minimum width of a picture with panes beside the servers.
+const MIN_WIDTH_FOR_SIDE_PANES: u16 = 76;
+/// Width of the side panes before the course has introduced logs.
+const SIDE_WIDTH_WITHOUT_LOGS: u16 = 32;
 
-/// Returns the servers, and the area beside them for the logs, the clients and the legend.
-fn parts(
+/// The symbol of each role, in the order of the legend.
+const ROLE_SYMBOLS: [(char, &str); 6] = [
+    (glyph::LEADER, "leader"),
+    (glyph::CANDIDATE, "candidate"),
+    (glyph::FOLLOWER, "follower"),
+    (glyph::LEARNER, "learner"),
+    (glyph::LEARNER, "removed"),
+    (glyph::DOWN, "down"),
+];
+
+/// Returns the layout of the servers, and the area beside them for the logs, the client's requests
+/// and the legend.
+fn lay_out_picture(
     input: &PaneInput<'_>,
-    knows: &IntroducedVocabulary,
+    vocabulary: &IntroducedVocabulary,
     mut area: Rect,
 ) -> (Option<ServerLayout>, Rect) {
-    let columns = match area.width {
-        all if all < 2 * COLUMNS - 4 => all,
-        all if knows.has("log") => all / 2,
-        all => all - COLUMNS + 8,
+    let servers_width = if area.width < MIN_WIDTH_FOR_SIDE_PANES {
+        area.width
+    } else if vocabulary.has("log") {
+        area.width / 2
+    } else {
+        area.width - SIDE_WIDTH_WITHOUT_LOGS
     };
-    let left = take_left(&mut area, columns);
-    (ServerLayout::of(input, left), area)
+    let servers_area = take_left(&mut area, servers_width);
+    (ServerLayout::of(input, servers_area), area)
 }
 
+/// Draws the servers on the left, and the logs, the client's requests and the legend on the right.
 pub(super) fn draw(
     input: &PaneInput<'_>,
-    knows: &IntroducedVocabulary,
+    vocabulary: &IntroducedVocabulary,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let (layout, mut side) = parts(input, knows, area);
-    if let Some(layout) = &layout {
-        cluster::draw_seating(input, layout, &[], theme, buffer);
+    let (server_layout, mut side) = lay_out_picture(input, vocabulary, area);
+    if let Some(server_layout) = &server_layout {
+        cluster::draw_seating(input, server_layout, &[], theme, buffer);
     }
 
-    // The pointer below the logs has the same sign.
-    let arrow = ['▾', '▴', '◂'].into_iter().find(|arrow| is_drawn(*arrow, buffer));
+    // Look for a message before drawing the logs, because their pointer is also an arrow.
+    let message_arrow = ['▾', '▴', '◂']
+        .into_iter()
+        .find(|arrow| is_symbol_drawn(*arrow, buffer));
 
-    let rows = if input.has_logs() {
+    let log_rows = if input.has_logs() {
         logs::table::rows(input, 1) + 2
     } else {
         1
     };
-    let pane = take_top(&mut side, rows);
+    let logs_area = take_top(&mut side, log_rows);
     if input.has_logs() {
-        logs::draw_pane(input, BTreeSet::new(), theme, pane, buffer);
+        logs::draw_pane(input, BTreeSet::new(), theme, logs_area, buffer);
     }
-    let mut cells = pane.positions().filter_map(|place| buffer.cell(place));
-    let has_fold = cells.any(|cell| cell.symbol().starts_with(glyph::ELLIPSIS));
+    let has_fold = logs_area
+        .positions()
+        .filter_map(|position| buffer.cell(position))
+        .any(|cell| cell.symbol().starts_with(glyph::ELLIPSIS));
 
-    let requests = take_top(&mut side, status::ROWS);
+    let requests_area = take_top(&mut side, status::MAX_ROWS);
     if input.has_client() && input.view.requests.is_empty() {
-        Pen::new(buffer, requests, 0).skip(1).write("client", theme.faint);
+        Pen::new(buffer, requests_area, 0)
+            .skip(1)
+            .write("client", theme.faint);
     }
-    status::draw(input, theme, requests, buffer);
-    let names_roles = layout.is_none_or(|layout| layout.names_roles());
-    let legend = fill(
-        &legend(input, knows, names_roles, has_fold, arrow, buffer),
-        " · ",
-        side.width.saturating_sub(1),
+    status::draw(input, theme, requests_area, buffer);
+
+    let cards_name_roles = server_layout.is_none_or(|layout| layout.names_roles());
+    let legend_items = build_legend(
+        input,
+        vocabulary,
+        cards_name_roles,
+        has_fold,
+        message_arrow,
+        buffer,
     );
-    let below = take_bottom(&mut side, u16::try_from(legend.len()).unwrap_or(0));
-    for (row, line) in (0..).zip(&legend) {
-        Pen::new(buffer, below, row).skip(1).write(line, theme.faint);
+    let legend_lines = fill(&legend_items, " · ", side.width.saturating_sub(1));
+    let legend_area = take_bottom(&mut side, u16::try_from(legend_lines.len()).unwrap_or(0));
+    for (row, line) in (0..).zip(&legend_lines) {
+        Pen::new(buffer, legend_area, row)
+            .skip(1)
+            .write(line, theme.faint);
     }
 }
 
-fn is_drawn(sign: char, buffer: &Buffer) -> bool {
-    buffer.content.iter().any(|cell| cell.symbol().starts_with(sign))
+fn is_symbol_drawn(symbol: char, buffer: &Buffer) -> bool {
+    buffer
+        .content
+        .iter()
+        .any(|cell| cell.symbol().starts_with(symbol))
 }
 
-/// Explains the signs in the picture.
-fn legend(
+/// Returns an item such as `★ leader` for each symbol in the picture that needs an explanation.
+fn build_legend(
     input: &PaneInput<'_>,
-    knows: &IntroducedVocabulary,
-    names_roles: bool,
+    vocabulary: &IntroducedVocabulary,
+    cards_name_roles: bool,
     has_fold: bool,
-    arrow: Option<char>,
-    drawn: &Buffer,
+    message_arrow: Option<char>,
+    buffer: &Buffer,
 ) -> Vec<String> {
-    let has = |sign: char| is_drawn(sign, drawn);
-    let nodes = input.snapshot.nodes.iter();
-    let roles: Vec<&str> = nodes.map(|node| knows.role(node, input.snapshot)).collect();
-    let role = |sign, word| (!names_roles && roles.contains(&word), sign, word);
-    let has_heartbeats = roles.len() > 1 && roles.contains(&"leader");
-    let has_timers = input
-        .snapshot
+    let cluster = input.snapshot;
+    let roles: Vec<&str> = cluster
         .nodes
         .iter()
-        .any(|node| crate::describe::server::time_left(node, input.snapshot).is_some());
-    let signs = [
-        role(glyph::LEADER, "leader"),
-        role(glyph::CANDIDATE, "candidate"),
-        role(glyph::FOLLOWER, "follower"),
-        role(glyph::LEARNER, "learner"),
-        role(glyph::LEARNER, "removed"),
-        role(glyph::DOWN, "down"),
-        (!input.cut_links().is_empty(), glyph::DOWN, "no link"),
-        (knows.has("timer") && has_timers, glyph::LINE, "timer"),
-        (!knows.has("follower"), glyph::FOLLOWER, "running"),
-        (!knows.has("term"), glyph::HERE, "selected"),
-        (has_heartbeats, glyph::HEARTBEAT, "heartbeat"),
-        (has_heartbeats, glyph::HEARTBEAT_ANSWER, "its answer"),
-        (has(glyph::SNAPSHOT), glyph::SNAPSHOT, "in the snapshot"),
-        (has('×'), '×', "counts entries that lack room here"),
-        (has_fold && input.is_level(), glyph::ELLIPSIS, "entries not shown"),
-        (arrow.is_some(), arrow.unwrap_or_default(), "message"),
-    ];
-    let shown = signs.into_iter().filter(|(is_shown, ..)| *is_shown);
-    shown.map(|(_, sign, word)| format!("{sign} {word}")).collect()
+        .map(|node| vocabulary.role(node, cluster))
+        .collect();
+    let has_heartbeats = roles.len() > 1 && roles.contains(&"leader");
+    let has_timers = cluster
+        .nodes
+        .iter()
+        .any(|node| time_left(node, cluster).is_some());
+
+    let mut items = Vec::new();
+    let mut explain = |symbol: char, meaning: &str| items.push(format!("{symbol} {meaning}"));
+
+    for (symbol, role) in ROLE_SYMBOLS {
+        if !cards_name_roles && roles.contains(&role) {
+            explain(symbol, role);
+        }
+    }
+    if !input.cut_links().is_empty() {
+        explain(glyph::DOWN, "no link");
+    }
+    if vocabulary.has("timer") && has_timers {
+        explain(glyph::LINE, "timer");
+    }
+    if !vocabulary.has("follower") {
+        explain(glyph::FOLLOWER, "running");
+    }
+    if !vocabulary.has("term") {
+        explain(glyph::HERE, "selected");
+    }
+    if has_heartbeats {
+        explain(glyph::HEARTBEAT, "heartbeat");
+        explain(glyph::HEARTBEAT_ANSWER, "its answer");
+    }
+    if is_symbol_drawn(glyph::SNAPSHOT, buffer) {
+        explain(glyph::SNAPSHOT, "in the snapshot");
+    }
+    if is_symbol_drawn('×', buffer) {
+        explain('×', "counts entries that lack room here");
+    }
+    if has_fold && input.is_level() {
+        explain(glyph::ELLIPSIS, "entries not shown");
+    }
+    if let Some(arrow) = message_arrow {
+        explain(arrow, "message");
+    }
+    items
 }
 
-/// Returns the server at a position.
+/// Returns the server whose card is at `position`.
 pub(super) fn server_at(
     input: &PaneInput<'_>,
-    knows: &IntroducedVocabulary,
+    vocabulary: &IntroducedVocabulary,
     area: Rect,
-    place: Position,
+    position: Position,
 ) -> Option<NodeId> {
-    parts(input, knows, area).0?.node_at(place)
+    let (server_layout, _) = lay_out_picture(input, vocabulary, area);
+    server_layout?.node_at(position)
 }

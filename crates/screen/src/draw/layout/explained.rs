@@ -1,21 +1,32 @@
-//! The layout while an explanation is open. Notes, the banner, a task and the inspector make way for it.
+//! The layout while an explanation is open. It hides the notes, the banner, a task and the
+//! inspector.
 //!
-//! It takes the pane of the Story, so the cards keep their places. If there is no such pane, or if that is
-//! too low, it gets one above the picture.
+//! The explanation takes the story's pane, so that the cards stay still. If that pane is missing or
+//! too low, the explanation goes above the picture.
 
 use ratatui::layout::Rect;
 
-use super::{Layout, TOP_ROWS, take_top};
+use super::{Layout, ROWS_ABOVE_LOGS, take_top};
 use crate::draw::logs::table;
 use crate::draw::story::opened;
 use crate::draw::why::{self, ExplanationPosition};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Pane, PaneInput, Selection, Tab, View};
 
+/// Minimum height of the area below an explanation. A lower area stays empty.
+const MIN_PICTURE_ROWS: u16 = 3;
+
 impl Layout {
-    /// Divides `rest` between the explanation and the picture. The headline gets `top_rows`, which the usual
-    /// layout has above the picture.
-    pub(super) fn explaining(self, frame: &FrameInput<'_>, screen: Rect, rest: Rect, top_rows: u16) -> Self {
+    /// Divides `area` between the explanation and the picture. The headline gets `top_rows`, the
+    /// rows that the usual layout has above the picture.
+    pub(super) fn with_explanation(
+        self,
+        frame: &FrameInput<'_>,
+        screen: Rect,
+        area: Rect,
+        top_rows: u16,
+    ) -> Self {
+        // Lay out the picture as if there were no task and no inspector.
         let view = View {
             selection: Selection::Leader,
             tab: Tab::Node,
@@ -28,62 +39,86 @@ impl Layout {
             ..frame.pane_input
         };
 
-        // Returns the rows at the top, the pane of the Story, and the layout of the picture.
-        let below = |rows: u16, has_story: bool| {
-            let mut layout = self;
-            let mut rest = rest;
-            let top = take_top(&mut rest, rows);
-            if input.story.machine_vtable().is_custom_machine() {
-                layout.place_state(input, frame.sides(), screen, &mut rest);
-            }
-
-            match rest.height {
-                ..3 => {}
-                _ if has_story || self.is_large || view.zoom.is_some() => {
-                    layout.place_panes(input, screen, rest);
-                }
-                // Logs in two blocks above cards of one line would be hard to read.
-                rows if rows < table::rows(input, 1) + 2 + TOP_ROWS => layout.logs = Some(rest),
-                _ => layout.place_without_story(input, screen, rest),
-            }
-            (top, layout.story.take(), layout)
-        };
-
-        let (caption, story, usual) = below(top_rows, true);
-        let in_story = |position| Self {
-            caption: Some(caption).filter(|caption| !caption.is_empty()),
-            why: Some(position),
-            ..usual
-        };
-
-        let Some(explanation) = frame.explanation else {
-            if let Some(pane) = story.filter(|pane| why::rows_of_single(frame, pane.width) <= pane.height) {
-                return in_story(ExplanationPosition::Single(pane));
-            }
-            let (top, _, layout) = below(why::rows_of_single(frame, rest.width), false);
-            return Self {
-                why: Some(ExplanationPosition::Single(top)),
-                ..layout
+        // First choice: the explanation replaces the story in the usual layout.
+        let mut picture_area = area;
+        let headline_area = take_top(&mut picture_area, top_rows);
+        let mut layout = self.with_picture(frame, input, screen, picture_area, true);
+        if let Some(story_area) = layout.story
+            && let Some(position) = fit_explanation_into_story(frame, input, story_area)
+        {
+            layout.story = None;
+            layout.why = Some(position);
+            layout.caption = if headline_area.is_empty() {
+                None
+            } else {
+                Some(headline_area)
             };
-        };
-
-        let fits = |pane: &Rect| {
-            view.zoom.is_some() || opened::least_height(input, explanation, pane.width) <= pane.height
-        };
-        if let Some(pane) = story.filter(fits) {
-            return in_story(ExplanationPosition::Chain(pane));
+            return layout;
         }
 
-        // The rows of a banner or of notes may be what is missing.
-        if top_rows > 1 {
-            return self.explaining(frame, screen, rest, 1);
+        // A chain of causes may fit there if it also gets the rows of the banner or the notes.
+        if frame.explanation.is_some() && top_rows > 1 {
+            return self.with_explanation(frame, screen, area, 1);
         }
 
-        let rows = opened::least_height(input, explanation, rest.width).max(rest.height / 3);
-        let (top, _, layout) = below(rows, false);
+        // Otherwise, the explanation goes above the picture.
+        let mut picture_area = area;
+        let position = if let Some(chain) = frame.explanation {
+            let rows = opened::least_height(input, chain, area.width).max(area.height / 3);
+            ExplanationPosition::Chain(take_top(&mut picture_area, rows))
+        } else {
+            let rows = why::rows_of_single(frame, area.width);
+            ExplanationPosition::Single(take_top(&mut picture_area, rows))
+        };
         Self {
-            why: Some(ExplanationPosition::Chain(top)),
-            ..layout
+            why: Some(position),
+            story: None,
+            ..self.with_picture(frame, input, screen, picture_area, false)
         }
+    }
+
+    /// Returns the layout with the panes of the picture placed in `area`. `input` replaces
+    /// `frame.pane_input`.
+    fn with_picture(
+        mut self,
+        frame: &FrameInput<'_>,
+        input: &PaneInput<'_>,
+        screen: Rect,
+        mut area: Rect,
+        includes_story: bool,
+    ) -> Self {
+        if input.story.machine_vtable().is_custom_machine() {
+            self.place_state_pane(input, frame.sides(), screen, &mut area);
+        }
+        if area.height < MIN_PICTURE_ROWS {
+            return self;
+        }
+
+        if includes_story || self.is_large || input.view.zoom.is_some() {
+            self.place_panes(input, screen, area);
+        } else if area.height < table::rows(input, 1) + 2 + ROWS_ABOVE_LOGS {
+            // Drop the cards: logs in two blocks, with one-line cards, would be hard to read.
+            self.logs = Some(area);
+        } else {
+            self.place_cluster_and_logs(input, screen, area);
+        }
+        self
+    }
+}
+
+/// Returns the position of the explanation in the story's pane, or `None` if the pane is too low.
+/// A chain of causes always takes a zoomed pane.
+fn fit_explanation_into_story(
+    frame: &FrameInput<'_>,
+    input: &PaneInput<'_>,
+    story_area: Rect,
+) -> Option<ExplanationPosition> {
+    if let Some(chain) = frame.explanation {
+        let is_zoomed = input.view.zoom.is_some();
+        let fits = is_zoomed || opened::least_height(input, chain, story_area.width) <= story_area.height;
+        fits.then_some(ExplanationPosition::Chain(story_area))
+    } else {
+        let fits = why::rows_of_single(frame, story_area.width) <= story_area.height;
+        fits.then_some(ExplanationPosition::Single(story_area))
     }
 }

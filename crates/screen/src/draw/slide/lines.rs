@@ -8,8 +8,8 @@ use unicode_width::UnicodeWidthChar;
 
 use crate::draw::text::{pieces_of, width};
 
-/// Signs of Chinese and Japanese that must not begin a line.
-const CLOSING: &str = "、。，．：；？！）」』】》";
+/// Chinese and Japanese punctuation that must not begin a line.
+const CLOSING_PUNCTUATION: &str = "、。，．：；？！）」』】》";
 
 /// A style that does not depend on the theme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,26 +32,28 @@ pub(super) enum ColourRole {
 /// A row of a slide's text.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SlideTextRow {
-    pub(super) pieces: Vec<(String, SlideSpanStyle)>,
-    /// True if it begins a block, an item or a row of a table. A screenful should begin with such a row.
-    pub(super) is_start: bool,
+    pub(super) spans: Vec<(String, SlideSpanStyle)>,
+    /// True if it begins a block, a list item or a table row. A screenful should begin with such a
+    /// row.
+    pub(super) starts_block: bool,
 }
 
 /// A part of a line that is never broken, and the space after it.
 #[derive(Debug, Default)]
 struct UnbreakableWord {
-    row: SlideTextRow,
+    text: SlideTextRow,
     columns: u16,
-    space: Option<SlideSpanStyle>,
+    /// The style of the space after the word, if there is one.
+    trailing_space: Option<SlideSpanStyle>,
 }
 
-/// Collects the words of one line.
+/// Collects the words up to the next forced line break.
 struct WordCollector {
-    all: Vec<UnbreakableWord>,
-    /// The most columns of a word. A longer one is cut.
-    room: u16,
-    /// True if the next letter can't be joined to the last word.
-    is_closed: bool,
+    words: Vec<UnbreakableWord>,
+    /// The width of a row. A longer word is split.
+    max_width: u16,
+    /// True if the next character begins a new word.
+    is_word_finished: bool,
 }
 
 impl From<ColourRole> for SlideSpanStyle {
@@ -64,16 +66,16 @@ impl From<ColourRole> for SlideSpanStyle {
 }
 
 impl SlideSpanStyle {
-    /// `plain` is the role of words without a style.
-    fn of(style: &TextStyle, plain: ColourRole) -> Self {
+    /// Converts a Markdown style. `base_role` is the role of the surrounding words.
+    fn from_text_style(style: &TextStyle, base_role: ColourRole) -> Self {
         let role = match style.verdict {
             Some(ChoiceVerdict::Right) => ColourRole::Right,
             Some(ChoiceVerdict::Wrong) => ColourRole::Wrong,
             None if style.is_code => ColourRole::Code,
             // Within bold text, only a colour can stress a word.
-            None if style.is_bold && plain == ColourRole::Strong => ColourRole::Accent,
-            None if style.is_bold && plain == ColourRole::Text => ColourRole::Strong,
-            None => plain,
+            None if style.is_bold && base_role == ColourRole::Strong => ColourRole::Accent,
+            None if style.is_bold && base_role == ColourRole::Text => ColourRole::Strong,
+            None => base_role,
         };
 
         let mut modifier = Modifier::empty();
@@ -85,33 +87,50 @@ impl SlideSpanStyle {
 }
 
 impl SlideTextRow {
-    pub(super) fn of(text: &str, role: ColourRole) -> Self {
+    pub(super) fn from_text(text: &str, role: ColourRole) -> Self {
         let mut row = Self::default();
-        row.push(text, role.into());
+        row.push_text(text, role.into());
         row
     }
 
     pub(super) fn width(&self) -> u16 {
-        let widths = self.pieces.iter().map(|(text, _)| width(text));
+        let widths = self.spans.iter().map(|(text, _)| width(text));
         widths.fold(0, u16::saturating_add)
     }
 
-    pub(super) fn push(&mut self, text: &str, style: SlideSpanStyle) {
-        match self.pieces.last_mut() {
-            _ if text.is_empty() => {}
-            Some((last, own)) if *own == style => last.push_str(text),
-            Some(_) | None => self.pieces.push((text.to_owned(), style)),
+    /// Appends text. It extends the last span if that has the same style.
+    pub(super) fn push_text(&mut self, text: &str, style: SlideSpanStyle) {
+        if text.is_empty() {
+            return;
+        }
+        match self.spans.last_mut() {
+            Some((last_text, last_style)) if *last_style == style => last_text.push_str(text),
+            Some(_) | None => self.spans.push((text.to_owned(), style)),
         }
     }
 
-    pub(super) fn pad(&mut self, columns: u16, role: ColourRole) {
-        self.push(&" ".repeat(columns.into()), role.into());
+    pub(super) fn push_spaces(&mut self, count: u16, role: ColourRole) {
+        self.push_text(&" ".repeat(count.into()), role.into());
     }
 
-    pub(super) fn append(&mut self, other: &Self) {
-        for (text, style) in &other.pieces {
-            self.push(text, *style);
+    pub(super) fn append_row(&mut self, other: &Self) {
+        for (text, style) in &other.spans {
+            self.push_text(text, *style);
         }
+    }
+
+    /// Joins words into a row, without the space after the last one.
+    fn from_words(words: &[UnbreakableWord]) -> Self {
+        let mut row = Self::default();
+        let mut pending_space = None;
+        for word in words {
+            if let Some(style) = pending_space {
+                row.push_text(" ", style);
+            }
+            row.append_row(&word.text);
+            pending_space = word.trailing_space;
+        }
+        row
     }
 }
 
@@ -121,7 +140,7 @@ impl Fragment for UnbreakableWord {
     }
 
     fn whitespace_width(&self) -> f64 {
-        u8::from(self.space.is_some()).into()
+        if self.trailing_space.is_some() { 1.0 } else { 0.0 }
     }
 
     fn penalty_width(&self) -> f64 {
@@ -130,80 +149,91 @@ impl Fragment for UnbreakableWord {
 }
 
 impl WordCollector {
-    fn add(&mut self, text: &str, style: SlideSpanStyle) {
+    /// Splits text into words. A word can continue in the next text, which may have another style.
+    fn add_text(&mut self, text: &str, style: SlideSpanStyle) {
         for word in text.split_inclusive(' ') {
-            self.add_unspaced(word.trim_end_matches(' '), style);
-            if let Some(last) = self.all.last_mut().filter(|_| word.ends_with(' ')) {
-                last.space = Some(style);
-                self.is_closed = true;
+            self.add_text_without_spaces(word.trim_end_matches(' '), style);
+            if word.ends_with(' ')
+                && let Some(last_word) = self.words.last_mut()
+            {
+                last_word.trailing_space = Some(style);
+                self.is_word_finished = true;
             }
         }
     }
 
-    /// Chinese and Japanese have no spaces, so a line can end after any of their letters.
-    fn add_unspaced(&mut self, word: &str, style: SlideSpanStyle) {
-        let is_wide = |letter: char| letter.width() == Some(2);
-        for part in word.split_inclusive(is_wide) {
-            let has_space = self.all.last().is_none_or(|last| last.space.is_some());
-            self.is_closed &= has_space || !part.starts_with(|letter| CLOSING.contains(letter));
-
-            for piece in pieces_of(part, self.room) {
-                let columns = width(piece);
-                let is_full = self
-                    .all
-                    .last()
-                    .is_none_or(|last| last.columns.saturating_add(columns) > self.room);
-                if std::mem::take(&mut self.is_closed) || is_full {
-                    self.all.push(UnbreakableWord::default());
-                }
-
-                let last = self.all.last_mut().expect("there is a word now");
-                last.row.push(piece, style);
-                last.columns += columns;
+    /// Adds text that has no spaces. Chinese and Japanese use none, so each wide character ends a
+    /// word.
+    fn add_text_without_spaces(&mut self, text: &str, style: SlideSpanStyle) {
+        let is_wide = |character: char| character.width() == Some(2);
+        for segment in text.split_inclusive(is_wide) {
+            // Closing punctuation joins the word directly before it, so that it never begins a line.
+            let is_closing = segment.starts_with(|character| CLOSING_PUNCTUATION.contains(character));
+            let touches_last_word = self
+                .words
+                .last()
+                .is_some_and(|word| word.trailing_space.is_none());
+            if is_closing && touches_last_word {
+                self.is_word_finished = false;
             }
-            self.is_closed = part.ends_with(is_wide);
+
+            for piece in pieces_of(segment, self.max_width) {
+                self.extend_or_start_word(piece, style);
+            }
+            self.is_word_finished = segment.ends_with(is_wide);
         }
     }
 
-    /// Wraps the words, and forgets them.
-    fn take_rows(&mut self) -> Vec<SlideTextRow> {
-        let words = std::mem::take(&mut self.all);
-        let row_of = |line: &[UnbreakableWord]| {
-            let mut row = SlideTextRow::default();
-            let mut space = None;
-            for word in line {
-                if let Some(style) = space {
-                    row.push(" ", style);
-                }
-                row.append(&word.row);
-                space = word.space;
-            }
-            row
-        };
+    /// Appends `piece` to the last word. Starts a new word if that one is finished, or would become
+    /// wider than a row.
+    fn extend_or_start_word(&mut self, piece: &str, style: SlideSpanStyle) {
+        let piece_width = width(piece);
+        let fits_in_last_word = self
+            .words
+            .last()
+            .is_some_and(|word| word.columns.saturating_add(piece_width) <= self.max_width);
+        if self.is_word_finished || !fits_in_last_word {
+            self.words.push(UnbreakableWord::default());
+            self.is_word_finished = false;
+        }
 
-        let lines = wrap_first_fit(&words, &[self.room.into()]).into_iter();
-        lines.filter(|line| !line.is_empty()).map(row_of).collect()
+        let word = self.words.last_mut().expect("there is a word now");
+        word.text.push_text(piece, style);
+        word.columns += piece_width;
+    }
+
+    /// Removes the collected words, and returns them wrapped into rows.
+    fn take_wrapped_rows(&mut self) -> Vec<SlideTextRow> {
+        let words = std::mem::take(&mut self.words);
+        wrap_first_fit(&words, &[self.max_width.into()])
+            .into_iter()
+            .filter(|line| !line.is_empty())
+            .map(SlideTextRow::from_words)
+            .collect()
     }
 }
 
-/// Wraps a text into rows of up to `room` columns. `plain` is the role of words without a style.
-pub(super) fn wrap(text: &[TextSpan], plain: ColourRole, room: u16) -> Vec<SlideTextRow> {
-    let mut words = WordCollector {
-        all: Vec::new(),
-        room: room.max(2),
-        is_closed: true,
+/// Wraps styled text into rows of up to `max_width` columns. `base_role` is the role of words
+/// without a style.
+pub(super) fn wrap_spans(spans: &[TextSpan], base_role: ColourRole, max_width: u16) -> Vec<SlideTextRow> {
+    let mut collector = WordCollector {
+        words: Vec::new(),
+        max_width: max_width.max(2),
+        is_word_finished: true,
     };
 
     let mut rows = Vec::new();
-    for span in text {
+    for span in spans {
         match span {
-            TextSpan::Words(text, style) => words.add(text, SlideSpanStyle::of(style, plain)),
-            TextSpan::Break => rows.extend(words.take_rows()),
+            TextSpan::Words(text, style) => {
+                collector.add_text(text, SlideSpanStyle::from_text_style(style, base_role));
+            }
+            TextSpan::Break => rows.extend(collector.take_wrapped_rows()),
             TextSpan::Picture(picture) => {
-                words.add(&format!(" {} ", picture.label()), ColourRole::Faint.into());
+                collector.add_text(&format!(" {} ", picture.label()), ColourRole::Faint.into());
             }
         }
     }
-    rows.extend(words.take_rows());
+    rows.extend(collector.take_wrapped_rows());
     rows
 }

@@ -1,54 +1,54 @@
 //! Divides the screen between the title, the text and the cluster.
 //!
-//! The plan depends only on the slide and the size. So the cluster stays still while it plays, and `check`
-//! knows what fits without a screen.
+//! The layout depends only on the slide and the screen size. So the cluster stays still while it
+//! plays, and `check` knows what fits without a screen.
 
 use std::ops::Range;
 
 use raft_play_files::__private::slides::{ClusterVisibility, TextBlock, TextSpan};
 use ratatui::layout::{Margin, Rect};
 
-use super::lines::{self, ColourRole, SlideTextRow};
-use super::typeset::{BlockSpacing, TypesetText, typeset};
+use super::lines::{ColourRole, SlideTextRow, wrap_spans};
+use super::typeset::{BlockSpacing, TypesetText, typeset_text};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::state::slide::{ShownSlide, is_caption};
 
-/// Size from which a slide has wider margins.
-const ROOMY_COLUMNS: u16 = 96;
-const ROOMY_ROWS: u16 = 28;
+const MIN_WIDTH_FOR_WIDE_MARGINS: u16 = 96;
+/// Minimum screen height for blank rows between the parts of a slide.
+const MIN_HEIGHT_FOR_GAPS: u16 = 28;
 /// Columns that the title leaves to the number of the slide.
-const NUMBER_COLUMNS: u16 = 18;
-/// The most rows of a caption.
-const CAPTION_ROWS: usize = 4;
-/// The least size of a cluster with its logs.
-const CLUSTER_COLUMNS: u16 = 46;
-const CLUSTER_ROWS: u16 = 16;
-/// The least width of a text beside the cluster.
-const BESIDE_COLUMNS: u16 = 26;
-/// The most width of a text, unless it needs more. Longer lines are hard to follow.
-const READABLE_COLUMNS: u16 = 92;
+const SLIDE_NUMBER_WIDTH: u16 = 18;
+const MAX_CAPTION_ROWS: usize = 4;
+/// Minimum size of a cluster with its logs.
+const MIN_CLUSTER_WIDTH: u16 = 46;
+const MIN_CLUSTER_HEIGHT: u16 = 16;
+/// Minimum width of a text beside the cluster.
+const MIN_SIDE_TEXT_WIDTH: u16 = 26;
+/// Maximum width of a text, unless it needs more. Longer lines are hard to follow.
+const MAX_READABLE_WIDTH: u16 = 92;
 
 /// The areas of a slide, and its text in rows.
 #[derive(Debug, Default)]
 pub(crate) struct SlideLayout {
+    /// The wrapped lines of the title.
     pub(super) title: Vec<String>,
     pub(super) title_area: Rect,
-    /// The row below the title. The status line takes it when the user touches the cluster.
+    /// The row below the title. The header takes it when the user touches the cluster.
     pub(in crate::draw) header: Rect,
     pub(super) text_area: Rect,
     pub(super) footer: Rect,
-    /// The area for the cluster. `None` if the text is alone.
+    /// The area for the cluster. `None` if the slide has only text.
     pub(in crate::draw) cluster: Option<Rect>,
-    /// True if the text is beside the cluster.
-    pub(in crate::draw) is_beside: bool,
-    /// True if the screen is high enough for empty rows between the parts.
+    pub(in crate::draw) is_text_beside_cluster: bool,
+    /// True if the screen is tall enough for blank rows between the parts.
     pub(in crate::draw) is_roomy: bool,
     pub(super) is_centred: bool,
-    rows: Vec<SlideTextRow>,
-    screenfuls: Vec<Range<usize>>,
+    text_rows: Vec<SlideTextRow>,
+    /// The range of `text_rows` for each screenful.
+    screenful_ranges: Vec<Range<usize>>,
 }
 
-/// A place for the text.
+/// One way to divide the area below the title between the text and the cluster.
 struct TextPlacement {
     text: Rect,
     cluster: Option<Rect>,
@@ -56,96 +56,132 @@ struct TextPlacement {
 }
 
 impl SlideLayout {
+    /// Lays out a slide on a screen of this size, and splits its text into screenfuls.
     pub(crate) fn of(slide: &ShownSlide, visibility: ClusterVisibility, screen: Rect) -> Self {
-        let margin = if screen.width >= ROOMY_COLUMNS { 4 } else { 2 };
-        let inset = |area: Rect| area.inner(Margin::new(margin, 0));
-        let is_roomy = screen.height >= ROOMY_ROWS;
+        let has_wide_margins = screen.width >= MIN_WIDTH_FOR_WIDE_MARGINS;
+        let margin = if has_wide_margins { 4 } else { 2 };
+        // If the text is revealed in steps, reserve the room for all of it.
+        let blocks = slide.whole.as_ref().unwrap_or(&slide.blocks);
 
+        // The row above the footer is kept free for the timeline.
         let mut rest = screen;
         let mut layout = Self {
-            footer: inset(take_bottom(&mut rest, 1)),
-            title: title_of(slide, inset(screen).width.saturating_sub(NUMBER_COLUMNS)),
-            is_roomy,
+            footer: inside_margins(take_bottom(&mut rest, 1), margin),
+            title: wrap_title(slide, inside_margins(screen, margin)),
+            is_roomy: screen.height >= MIN_HEIGHT_FOR_GAPS,
             ..Self::default()
         };
         take_bottom(&mut rest, 1);
 
-        // A title that would take half of the screen is cut.
+        // A very long title is cut, so that it can't take half of the screen.
         layout.title.truncate(usize::from(screen.height / 4));
-        let title_rows = rows(layout.title.len());
-        let blocks = slide.whole.as_ref().unwrap_or(&slide.blocks);
         if slide.is_cover && visibility == ClusterVisibility::Hidden {
-            let height =
-                title_rows + 2 + rows(typeset(blocks, BlockSpacing::Usual, inset(rest).width).rows.len());
-            layout.is_centred = height <= rest.height;
-            let above = rest.height.saturating_sub(height) / 2;
-            take_top(&mut rest, above);
+            layout.centre_cover(blocks, margin, &mut rest);
         }
+        layout.place_title(margin, &mut rest);
 
-        let has_space = title_rows > 0 && is_roomy;
-        take_top(&mut rest, (has_space && !layout.is_centred).into());
-        layout.title_area = inset(take_top(&mut rest, title_rows));
-        layout.header = take_top(&mut rest, 1);
-        take_top(&mut rest, (has_space || layout.is_centred).into());
-
-        let placement = match visibility {
-            // Without a title, the text is the statement of the slide.
-            ClusterVisibility::Hidden if layout.is_centred && title_rows == 0 && is_caption(blocks) => {
-                TextPlacement::alone(inset(rest), BlockSpacing::Caption)
-            }
-            ClusterVisibility::Hidden if layout.is_centred => {
-                TextPlacement::alone(inset(rest), BlockSpacing::Usual)
-            }
-            ClusterVisibility::Hidden => place_alone(blocks, inset(rest)),
-            ClusterVisibility::IfRoom | ClusterVisibility::Shown => {
-                place_with_cluster(slide, blocks, visibility, rest, margin)
-            }
+        let placement = if visibility == ClusterVisibility::Hidden {
+            layout.choose_placement_without_cluster(blocks, inside_margins(rest, margin))
+        } else {
+            choose_placement_with_cluster(slide, blocks, visibility, rest, margin)
         };
         layout.text_area = placement.text;
-        layout.is_beside = placement
-            .cluster
-            .is_some_and(|cluster| cluster.x > placement.text.x);
-        layout.cluster = placement.cluster.map(|mut cluster| {
-            take_top(&mut cluster, (is_roomy && !layout.is_beside).into());
+        if let Some(cluster_area) = placement.cluster {
+            // The rows of the logs begin with a space, so they need one column less of a margin.
+            let cluster_margin = if has_wide_margins { margin - 1 } else { 0 };
+            layout.place_cluster(cluster_area, cluster_margin);
+        }
 
-            // The rows of the logs begin with a space.
-            let indent = if screen.width >= ROOMY_COLUMNS {
-                margin - 1
-            } else {
-                0
-            };
-            take_left(&mut cluster, if layout.is_beside { 0 } else { indent });
-            cluster.width = cluster.width.saturating_sub(indent);
-            cluster
-        });
-        layout.rows = typeset(&slide.blocks, placement.spacing, placement.text.width).rows;
-        layout.screenfuls = screenfuls_of(&layout.rows, placement.text.height);
+        layout.text_rows = typeset_text(&slide.blocks, placement.spacing, placement.text.width).rows;
+        layout.screenful_ranges = split_into_screenfuls(&layout.text_rows, placement.text.height);
         layout
     }
 
-    /// Returns the number of screens that the text needs.
+    /// Centres a cover slide if it fits, by removing the blank rows above it from `rest`.
+    fn centre_cover(&mut self, blocks: &[TextBlock], margin: u16, rest: &mut Rect) {
+        let text_width = inside_margins(*rest, margin).width;
+        let text_rows = typeset_text(blocks, BlockSpacing::Usual, text_width).rows.len();
+        // The title is followed by its underline and a blank row.
+        let height = to_height(self.title.len()) + 2 + to_height(text_rows);
+
+        self.is_centred = height <= rest.height;
+        let blank_rows = rest.height.saturating_sub(height) / 2;
+        take_top(rest, blank_rows);
+    }
+
+    /// Takes the rows of the title and the header from `rest`, with the blank rows around them.
+    fn place_title(&mut self, margin: u16, rest: &mut Rect) {
+        let has_gaps = !self.title.is_empty() && self.is_roomy;
+        if has_gaps && !self.is_centred {
+            take_top(rest, 1);
+        }
+
+        self.title_area = inside_margins(take_top(rest, to_height(self.title.len())), margin);
+        self.header = take_top(rest, 1);
+
+        if has_gaps || self.is_centred {
+            take_top(rest, 1);
+        }
+    }
+
+    fn choose_placement_without_cluster(&self, blocks: &[TextBlock], body: Rect) -> TextPlacement {
+        if !self.is_centred {
+            return choose_text_only_placement(blocks, body);
+        }
+
+        // Without a title, a short text is the statement of the slide, so it is bold like a caption.
+        if self.title.is_empty() && is_caption(blocks) {
+            TextPlacement::new_text_only(body, BlockSpacing::Caption)
+        } else {
+            TextPlacement::new_text_only(body, BlockSpacing::Usual)
+        }
+    }
+
+    /// Gives the cluster `area` without its margins. `text_area` must be set already.
+    fn place_cluster(&mut self, mut area: Rect, margin: u16) {
+        self.is_text_beside_cluster = area.x > self.text_area.x;
+
+        // Beside the text, the cluster only needs its right margin.
+        if !self.is_text_beside_cluster {
+            if self.is_roomy {
+                take_top(&mut area, 1);
+            }
+            take_left(&mut area, margin);
+        }
+        area.width = area.width.saturating_sub(margin);
+        self.cluster = Some(area);
+    }
+
+    /// Returns the number of screens that the text needs. It is at least 1.
     pub(crate) const fn screenfuls(&self) -> usize {
-        self.screenfuls.len()
+        self.screenful_ranges.len()
     }
 
-    /// Returns the number of rows that the text needs, and the number that it has.
+    /// Returns the number of rows that the text needs, and the number that fit on the screen.
     pub(crate) const fn rows(&self) -> (usize, u16) {
-        (self.rows.len(), self.text_area.height)
+        (self.text_rows.len(), self.text_area.height)
     }
 
-    /// True if the text is alone.
-    pub(crate) const fn is_alone(&self) -> bool {
+    /// Returns true if the slide shows no cluster.
+    pub(crate) const fn is_text_only(&self) -> bool {
         self.cluster.is_none()
     }
 
-    /// Returns the rows of a screenful, or of the last one.
-    pub(super) fn screenful(&self, place: usize) -> &[SlideTextRow] {
-        let range = self.screenfuls.get(place).or(self.screenfuls.last());
-        range.map_or(&[], |range| &self.rows[range.clone()])
+    /// Returns true if the slide number goes beside the title, and false if it goes in the footer.
+    pub(super) const fn has_number_beside_title(&self) -> bool {
+        !self.title.is_empty() && !self.is_centred
     }
 
-    /// Returns the line below the title.
-    pub(super) const fn rule(&self) -> Rect {
+    /// Returns the rows of the screenful with this index. Past the end, returns those of the last.
+    pub(super) fn screenful_rows(&self, index: usize) -> &[SlideTextRow] {
+        match self.screenful_ranges.get(index).or(self.screenful_ranges.last()) {
+            Some(range) => &self.text_rows[range.clone()],
+            None => &[],
+        }
+    }
+
+    /// Returns the area of the line below the title.
+    pub(super) const fn underline_area(&self) -> Rect {
         Rect {
             y: self.header.y,
             height: self.header.height,
@@ -155,7 +191,7 @@ impl SlideLayout {
 }
 
 impl TextPlacement {
-    const fn alone(text: Rect, spacing: BlockSpacing) -> Self {
+    const fn new_text_only(text: Rect, spacing: BlockSpacing) -> Self {
         Self {
             text,
             cluster: None,
@@ -163,8 +199,8 @@ impl TextPlacement {
         }
     }
 
-    fn above(height: u16, spacing: BlockSpacing, mut body: Rect, margin: u16) -> Self {
-        let text = take_top(&mut body, height).inner(Margin::new(margin, 0));
+    fn new_above_cluster(text_height: u16, spacing: BlockSpacing, mut body: Rect, margin: u16) -> Self {
+        let text = inside_margins(take_top(&mut body, text_height), margin);
         Self {
             text,
             cluster: Some(body),
@@ -172,9 +208,9 @@ impl TextPlacement {
         }
     }
 
-    fn beside(columns: u16, spacing: BlockSpacing, mut body: Rect, margin: u16) -> Self {
+    fn new_beside_cluster(text_width: u16, spacing: BlockSpacing, mut body: Rect, margin: u16) -> Self {
         take_left(&mut body, margin);
-        let text = take_left(&mut body, columns);
+        let text = take_left(&mut body, text_width);
         take_left(&mut body, 2);
         Self {
             text,
@@ -183,117 +219,166 @@ impl TextPlacement {
         }
     }
 
-    /// True if a text fits, and can be read without effort unless it may be squeezed.
-    fn holds(&self, blocks: &[TextBlock], may_squeeze: bool) -> bool {
-        let TypesetText { rows, is_squeezed } = typeset(blocks, self.spacing, self.text.width);
-        rows.len() <= self.text.height.into() && (may_squeeze || !is_squeezed)
+    /// Returns true if the text fits, even if code or a table has to wrap.
+    fn fits_text(&self, blocks: &[TextBlock]) -> bool {
+        let rows = typeset_text(blocks, self.spacing, self.text.width).rows;
+        rows.len() <= self.text.height.into()
+    }
+
+    /// Returns true if the text fits, and no code or table has to wrap.
+    fn fits_text_comfortably(&self, blocks: &[TextBlock]) -> bool {
+        let TypesetText { rows, is_squeezed } = typeset_text(blocks, self.spacing, self.text.width);
+        rows.len() <= self.text.height.into() && !is_squeezed
     }
 }
 
-/// Converts a number of rows. It stays small enough to be added to others.
-fn rows(count: usize) -> u16 {
-    u16::try_from(count).unwrap_or(u16::MAX).min(u16::MAX / 4)
+/// Returns `area` without `margin` columns on each side.
+fn inside_margins(area: Rect, margin: u16) -> Rect {
+    area.inner(Margin::new(margin, 0))
 }
 
-fn title_of(slide: &ShownSlide, room: u16) -> Vec<String> {
-    let text: Vec<TextSpan> = slide.title.iter().map(TextSpan::plain).collect();
-    let rows = lines::wrap(&text, ColourRole::Text, room).into_iter();
-    rows.map(|row| row.pieces.into_iter().map(|(text, _)| text).collect())
+/// Converts a number of rows. The result is capped, so that adding a few heights can't overflow.
+fn to_height(row_count: usize) -> u16 {
+    u16::try_from(row_count).unwrap_or(u16::MAX).min(u16::MAX / 4)
+}
+
+/// Wraps the slide's title, leaving room in `area` for the slide number.
+fn wrap_title(slide: &ShownSlide, area: Rect) -> Vec<String> {
+    let Some(title) = &slide.title else {
+        return Vec::new();
+    };
+
+    let max_width = area.width.saturating_sub(SLIDE_NUMBER_WIDTH);
+    wrap_spans(&[TextSpan::plain(title)], ColourRole::Text, max_width)
+        .into_iter()
+        .map(|row| row.spans.into_iter().map(|(text, _)| text).collect())
         .collect()
 }
 
-/// Takes the most generous setting that fits.
-fn place_alone(blocks: &[TextBlock], body: Rect) -> TextPlacement {
-    let readable = Rect {
-        width: body.width.min(READABLE_COLUMNS),
+/// Returns the most generous placement in which a text without a cluster fits.
+fn choose_text_only_placement(blocks: &[TextBlock], body: Rect) -> TextPlacement {
+    let readable_area = Rect {
+        width: body.width.min(MAX_READABLE_WIDTH),
         ..body
     };
-    let choices = [
-        (readable, BlockSpacing::Airy, false),
-        (readable, BlockSpacing::Usual, false),
-        (body, BlockSpacing::Usual, true),
-        (body, BlockSpacing::Tight, true),
-    ];
+    for spacing in [BlockSpacing::Airy, BlockSpacing::Usual] {
+        let placement = TextPlacement::new_text_only(readable_area, spacing);
+        if placement.fits_text_comfortably(blocks) {
+            return placement;
+        }
+    }
 
-    let fitting = choices.into_iter().find_map(|(area, spacing, may_squeeze)| {
-        Some(TextPlacement::alone(area, spacing)).filter(|placement| placement.holds(blocks, may_squeeze))
-    });
-    fitting.unwrap_or(TextPlacement::alone(body, BlockSpacing::Usual))
+    for spacing in [BlockSpacing::Usual, BlockSpacing::Tight] {
+        let placement = TextPlacement::new_text_only(body, spacing);
+        if placement.fits_text(blocks) {
+            return placement;
+        }
+    }
+
+    // Nothing fits, so the text gets several screenfuls.
+    TextPlacement::new_text_only(body, BlockSpacing::Usual)
 }
 
-fn place_with_cluster(
+/// Returns the best placement for a text and the cluster. It drops the cluster only if `visibility`
+/// is `IfRoom`.
+fn choose_placement_with_cluster(
     slide: &ShownSlide,
     blocks: &[TextBlock],
     visibility: ClusterVisibility,
     body: Rect,
     margin: u16,
 ) -> TextPlacement {
-    let room = body.width.saturating_sub(2 * margin);
-    let height_of = |blocks: &[TextBlock], spacing| typeset(blocks, spacing, room).rows.len();
+    let full_width = body.width.saturating_sub(2 * margin);
+    let beside = |width, spacing| TextPlacement::new_beside_cluster(width, spacing, body, margin);
+    let above = |height, spacing| TextPlacement::new_above_cluster(height, spacing, body, margin);
 
-    let own = is_caption(blocks).then(|| height_of(blocks, BlockSpacing::Caption));
-    if let Some(own) = own.filter(|own| *own <= CAPTION_ROWS) {
-        let others = slide
-            .neighbours
-            .iter()
-            .map(|blocks| height_of(blocks, BlockSpacing::Caption));
-        let height = others
-            .filter(|height| *height <= CAPTION_ROWS)
-            .fold(own, usize::max);
-        return TextPlacement::above(
-            rows(height).min(body.height / 2),
-            BlockSpacing::Caption,
-            body,
-            margin,
-        );
+    // A short text is a caption above the cluster.
+    if let Some(height) = measure_caption_height(slide, blocks, full_width) {
+        return above(height.min(body.height / 2), BlockSpacing::Caption);
     }
 
-    // The cluster gets as much width as the text can spare.
-    let widest = body.width.saturating_sub(2 * margin + CLUSTER_COLUMNS);
-    let usual = (body.width * 34 / 100).min(widest);
-    let has_width = widest >= BESIDE_COLUMNS;
-    let beside = |columns, spacing| has_width.then(|| TextPlacement::beside(columns, spacing, body, margin));
-    let above = |spacing| {
-        let height = rows(height_of(blocks, spacing));
-        (height + CLUSTER_ROWS <= body.height).then(|| TextPlacement::above(height, spacing, body, margin))
-    };
-
-    let is_easy = |placement: &TextPlacement| placement.holds(blocks, false);
-    let fits = |placement: &TextPlacement| placement.holds(blocks, true);
-    let easy = beside(usual, BlockSpacing::Airy)
-        .filter(is_easy)
-        .or_else(|| beside(usual, BlockSpacing::Usual).filter(is_easy))
-        .or_else(|| beside(usual.midpoint(widest), BlockSpacing::Usual).filter(is_easy))
-        .or_else(|| beside(widest, BlockSpacing::Usual).filter(is_easy))
-        .or_else(|| above(BlockSpacing::Usual))
-        .or_else(|| above(BlockSpacing::Tight));
-    if let Some(placement) = easy {
-        return placement;
+    // A longer text goes beside the cluster, which gets as much width as the text can spare.
+    let max_width = body.width.saturating_sub(2 * margin + MIN_CLUSTER_WIDTH);
+    let usual_width = (body.width * 34 / 100).min(max_width);
+    let has_room_beside = max_width >= MIN_SIDE_TEXT_WIDTH;
+    if has_room_beside {
+        for (width, spacing) in [
+            (usual_width, BlockSpacing::Airy),
+            (usual_width, BlockSpacing::Usual),
+            (usual_width.midpoint(max_width), BlockSpacing::Usual),
+            (max_width, BlockSpacing::Usual),
+        ] {
+            let placement = beside(width, spacing);
+            if placement.fits_text_comfortably(blocks) {
+                return placement;
+            }
+        }
     }
+
+    // Otherwise it goes above the cluster, if both fit.
+    for spacing in [BlockSpacing::Usual, BlockSpacing::Tight] {
+        let height = to_height(typeset_text(blocks, spacing, full_width).rows.len());
+        if height + MIN_CLUSTER_HEIGHT <= body.height {
+            return above(height, spacing);
+        }
+    }
+
     if visibility == ClusterVisibility::IfRoom {
-        return place_alone(blocks, body.inner(Margin::new(margin, 0)));
+        return choose_text_only_placement(blocks, inside_margins(body, margin));
     }
 
-    let tight = beside(widest, BlockSpacing::Usual)
-        .filter(fits)
-        .or_else(|| beside(widest, BlockSpacing::Tight).filter(fits));
-    tight
-        .or_else(|| beside(widest, BlockSpacing::Usual))
-        .unwrap_or_else(|| TextPlacement::above(body.height / 3, BlockSpacing::Tight, body, margin))
+    // The cluster must be shown, so the text is squeezed, or gets several screenfuls.
+    if !has_room_beside {
+        return above(body.height / 3, BlockSpacing::Tight);
+    }
+    for spacing in [BlockSpacing::Usual, BlockSpacing::Tight] {
+        let placement = beside(max_width, spacing);
+        if placement.fits_text(blocks) {
+            return placement;
+        }
+    }
+    beside(max_width, BlockSpacing::Usual)
 }
 
-/// Divides a text that is too long. A screenful ends before a block or an item, unless that wastes half of
-/// it.
-fn screenfuls_of(rows: &[SlideTextRow], height: u16) -> Vec<Range<usize>> {
+/// Returns the rows to reserve for `blocks` as a caption, or `None` if they are no short caption.
+///
+/// Neighbouring captions get the height of the tallest one, so that the cluster stays still.
+fn measure_caption_height(slide: &ShownSlide, blocks: &[TextBlock], width: u16) -> Option<u16> {
+    if !is_caption(blocks) {
+        return None;
+    }
+    let count_rows = |blocks: &[TextBlock]| typeset_text(blocks, BlockSpacing::Caption, width).rows.len();
+    let mut rows = count_rows(blocks);
+    if rows > MAX_CAPTION_ROWS {
+        return None;
+    }
+
+    for neighbour in &slide.neighbours {
+        let neighbour_rows = count_rows(neighbour);
+        if neighbour_rows <= MAX_CAPTION_ROWS {
+            rows = rows.max(neighbour_rows);
+        }
+    }
+    Some(to_height(rows))
+}
+
+/// Splits rows into screenfuls of up to `height` rows. A screenful ends before a block or a list
+/// item, unless that would leave more than half of it empty.
+fn split_into_screenfuls(rows: &[SlideTextRow], height: u16) -> Vec<Range<usize>> {
     let height = usize::from(height.max(1));
+
     let mut screenfuls = Vec::new();
     let mut start = 0;
     while rows.len() - start > height {
-        let mut ends = start + height.div_ceil(2)..=start + height;
-        let end = ends.rfind(|end| rows[*end].is_start).unwrap_or(start + height);
+        let min_end = start + height.div_ceil(2);
+        let max_end = start + height;
+        let end = (min_end..=max_end)
+            .rfind(|end| rows[*end].starts_block)
+            .unwrap_or(max_end);
         screenfuls.push(start..end);
         start = end;
     }
+
     screenfuls.push(start..rows.len());
     screenfuls
 }

@@ -1,28 +1,28 @@
-//! Sets the blocks of a slide into rows of a given width.
+//! Typesets the blocks of a slide into rows of a given width.
 
 use raft_play_files::__private::slides::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
 };
 
-use super::lines::{ColourRole, SlideTextRow, wrap};
+use super::lines::{ColourRole, SlideTextRow, wrap_spans};
 use crate::draw::text::{pieces_of, width};
 use crate::draw::theme::glyph;
 
 /// Columns between two cells of a table.
-const GUTTER: u16 = 3;
-/// The least width of a table's column that is narrowed.
-const CELL_MIN: u16 = 6;
+const CELL_GAP: u16 = 3;
+/// A table's column is never narrowed below this width.
+const MIN_CELL_WIDTH: u16 = 6;
 
-/// The room between the blocks of a text.
+/// The blank rows between the blocks of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BlockSpacing {
-    /// For a caption: none, and the choices share a row if they can. The text is bold, to be read from afar.
+    /// No blank rows, and choices share a row if they can. The text is bold, to be read from afar.
     Caption,
-    /// None.
+    /// No blank rows.
     Tight,
-    /// An empty row between two blocks.
+    /// A blank row between two blocks.
     Usual,
-    /// Also between the items of a list.
+    /// A blank row between two blocks, and between the items of a list.
     Airy,
 }
 
@@ -36,273 +36,323 @@ pub(super) struct TypesetText {
 
 struct Typesetter {
     spacing: BlockSpacing,
+    /// Becomes `TypesetText::is_squeezed`.
     is_squeezed: bool,
 }
 
-pub(super) fn typeset(blocks: &[TextBlock], spacing: BlockSpacing, room: u16) -> TypesetText {
+/// Typesets `blocks` into rows of up to `max_width` columns.
+pub(super) fn typeset_text(blocks: &[TextBlock], spacing: BlockSpacing, max_width: u16) -> TypesetText {
     let mut typesetter = Typesetter {
         spacing,
         is_squeezed: false,
     };
+    let rows = typesetter.typeset_blocks(blocks, max_width, 0);
     TypesetText {
-        rows: typesetter.blocks(blocks, room, 0),
+        rows,
         is_squeezed: typesetter.is_squeezed,
     }
 }
 
 impl Typesetter {
-    /// `depth` is the number of lists around the blocks.
-    fn blocks(&mut self, blocks: &[TextBlock], room: u16, depth: usize) -> Vec<SlideTextRow> {
-        let has_gaps = depth == 0 && matches!(self.spacing, BlockSpacing::Usual | BlockSpacing::Airy);
-        stacked(
-            blocks.iter().map(|block| self.block(block, room, depth)),
-            has_gaps,
-        )
+    /// Typesets blocks below each other. `list_depth` is the number of lists around them.
+    fn typeset_blocks(
+        &mut self,
+        blocks: &[TextBlock],
+        max_width: u16,
+        list_depth: usize,
+    ) -> Vec<SlideTextRow> {
+        let has_gaps = list_depth == 0 && matches!(self.spacing, BlockSpacing::Usual | BlockSpacing::Airy);
+        let block_rows = blocks
+            .iter()
+            .map(|block| self.typeset_block(block, max_width, list_depth));
+        stack_groups(block_rows, has_gaps)
     }
 
-    fn block(&mut self, block: &TextBlock, room: u16, depth: usize) -> Vec<SlideTextRow> {
+    fn typeset_block(&mut self, block: &TextBlock, max_width: u16, list_depth: usize) -> Vec<SlideTextRow> {
         match block {
-            TextBlock::Heading(text) => wrap(text, ColourRole::Accent, room),
+            TextBlock::Heading(text) => wrap_spans(text, ColourRole::Accent, max_width),
             TextBlock::Paragraph(text) if self.spacing == BlockSpacing::Caption => {
-                wrap(text, ColourRole::Strong, room)
+                wrap_spans(text, ColourRole::Strong, max_width)
             }
-            TextBlock::Paragraph(text) => wrap(text, ColourRole::Text, room),
-            TextBlock::List { start, items } => self.list(*start, items, room, depth),
-            TextBlock::Table { columns, rows } => self.table(columns, rows, room),
-            TextBlock::Code(lines) => self.code(lines, room),
+            TextBlock::Paragraph(text) => wrap_spans(text, ColourRole::Text, max_width),
+            TextBlock::List { start, items } => self.typeset_list(*start, items, max_width, list_depth),
+            TextBlock::Table { columns, rows } => self.typeset_table(columns, rows, max_width),
+            TextBlock::Code(lines) => self.typeset_code(lines, max_width),
             TextBlock::Quotation(blocks) => {
-                let bar = SlideTextRow::of("▌ ", ColourRole::Faint);
-                indented(self.blocks(blocks, room.saturating_sub(2), depth), &bar, &bar)
+                let bar = SlideTextRow::from_text("▌ ", ColourRole::Faint);
+                let rows = self.typeset_blocks(blocks, max_width.saturating_sub(2), list_depth);
+                prefix_rows(&rows, &bar, &bar)
             }
-            TextBlock::Choices(choices) => self.choices(choices, room),
+            TextBlock::Choices(choices) => self.typeset_choices(choices, max_width),
         }
     }
 
-    fn list(&mut self, start: Option<u64>, items: &[ListItem], room: u16, depth: usize) -> Vec<SlideTextRow> {
-        let digits = start.map_or(0, |start| {
-            start.saturating_add(items.len() as u64 - 1).to_string().len()
-        });
-        let has_gaps = depth == 0 && self.spacing == BlockSpacing::Airy;
+    /// Typesets a numbered list, or a list with bullets if `first_number` is `None`.
+    fn typeset_list(
+        &mut self,
+        first_number: Option<u64>,
+        items: &[ListItem],
+        max_width: u16,
+        list_depth: usize,
+    ) -> Vec<SlideTextRow> {
+        // Numbers are right-aligned to the width of the last one.
+        let last_number = first_number.map(|first| first.saturating_add(items.len() as u64 - 1));
+        let number_width = last_number.map_or(0, |number| number.to_string().len());
 
-        let item = |(item, place): (&ListItem, u64)| {
-            let mut marker = match start {
-                Some(start) => format!("{:>digits$}. ", start.saturating_add(place)),
-                None if depth.is_multiple_of(2) => "• ".to_owned(),
+        let mut item_rows = Vec::new();
+        for (index, item) in (0..).zip(items) {
+            let mut marker = match first_number {
+                Some(first) => format!("{:>number_width$}. ", first.saturating_add(index)),
+                None if list_depth.is_multiple_of(2) => "• ".to_owned(),
                 None => "– ".to_owned(),
             };
-            marker.extend(
-                item.is_crossed
-                    .map(|is_crossed| if is_crossed { "[x] " } else { "[ ] " }),
-            );
+            if let Some(is_checked) = item.is_crossed {
+                marker.push_str(if is_checked { "[x] " } else { "[ ] " });
+            }
 
-            let mut rows = self.blocks(&item.blocks, room.saturating_sub(width(&marker)), depth + 1);
-            rows.resize_with(rows.len().max(1), SlideTextRow::default);
-            hanging(rows, &SlideTextRow::of(&marker, ColourRole::Accent))
-        };
-        stacked(items.iter().zip(0..).map(item), has_gaps)
+            let text_width = max_width.saturating_sub(width(&marker));
+            let rows = self.typeset_blocks(&item.blocks, text_width, list_depth + 1);
+            item_rows.push(add_hanging_marker(
+                rows,
+                &SlideTextRow::from_text(&marker, ColourRole::Accent),
+            ));
+        }
+
+        let has_gaps = list_depth == 0 && self.spacing == BlockSpacing::Airy;
+        stack_groups(item_rows.into_iter(), has_gaps)
     }
 
-    /// A mark takes two columns. They are kept free, so that the choices stay still when it appears.
-    fn choices(&self, choices: &[QuestionChoice], room: u16) -> Vec<SlideTextRow> {
-        let has_marks = self.spacing != BlockSpacing::Caption;
-        let set = |choice: &QuestionChoice, room: u16| {
-            let (mark, role) = match choice.verdict {
-                Some(ChoiceVerdict::Right) => (format!("{} ", glyph::CHECK), ColourRole::Right),
-                Some(ChoiceVerdict::Wrong) => (format!("{} ", glyph::DOWN), ColourRole::Wrong),
-                None => ("  ".repeat(has_marks.into()), ColourRole::Strong),
-            };
-            let rows = wrap(&choice.text, role, room.saturating_sub(width(&mark) + 3));
-            let mut rows = indented(
-                rows,
-                &SlideTextRow::default(),
-                &SlideTextRow::of("   ", ColourRole::Text),
-            );
-            rows.resize_with(rows.len().max(1), SlideTextRow::default);
-            hanging(rows, &SlideTextRow::of(&mark, role))
-        };
-        if has_marks {
-            return stacked(
-                choices.iter().map(|choice| set(choice, room)),
-                self.spacing == BlockSpacing::Airy,
-            );
+    /// Typesets the choices of a question below each other. In a caption, they share rows instead.
+    fn typeset_choices(&self, choices: &[QuestionChoice], max_width: u16) -> Vec<SlideTextRow> {
+        let choice_rows = choices
+            .iter()
+            .map(|choice| self.typeset_choice(choice, max_width));
+        if self.spacing != BlockSpacing::Caption {
+            return stack_groups(choice_rows, self.spacing == BlockSpacing::Airy);
         }
 
         let mut rows: Vec<SlideTextRow> = Vec::new();
-        for row in choices.iter().flat_map(|choice| set(choice, room)) {
-            match rows.last_mut() {
-                Some(last) if last.width() + width(CHOICE_GAP) + row.width() <= room => {
-                    last.push(CHOICE_GAP, ColourRole::Text.into());
-                    last.append(&row);
-                }
-                Some(_) | None => rows.push(row),
-            }
-        }
-        rows
-    }
-
-    fn code(&mut self, lines: &[String], room: u16) -> Vec<SlideTextRow> {
-        let longest = lines.iter().map(|line| width(line)).max().unwrap_or(0);
-        let inner = longest.min(room.saturating_sub(3)).max(1);
-        self.is_squeezed |= longest > inner;
-
-        let mut rows = Vec::new();
-        for line in lines {
-            let mut pieces = pieces_of(line, inner);
-            let first = pieces.next().unwrap_or_default();
-            for (place, piece) in [first].into_iter().chain(pieces).enumerate() {
-                let edge = if place == 0 {
-                    glyph::DIVIDER
-                } else {
-                    glyph::MORE_RIGHT
-                };
-                let mut row = SlideTextRow::of(&edge.to_string(), ColourRole::Faint);
-                row.push(&format!(" {piece}"), ColourRole::Code.into());
-                row.pad(inner.saturating_sub(width(piece)) + 1, ColourRole::Code);
+        for row in choice_rows.flatten() {
+            if let Some(last_row) = rows.last_mut()
+                && last_row.width() + width(CHOICE_GAP) + row.width() <= max_width
+            {
+                last_row.push_text(CHOICE_GAP, ColourRole::Text.into());
+                last_row.append_row(&row);
+            } else {
                 rows.push(row);
             }
         }
         rows
     }
 
-    fn table(
+    /// Typesets one choice, with `✓` or `✗` before it once the question is answered.
+    fn typeset_choice(&self, choice: &QuestionChoice, max_width: u16) -> Vec<SlideTextRow> {
+        let (mark, role) = match choice.verdict {
+            Some(ChoiceVerdict::Right) => (format!("{} ", glyph::CHECK), ColourRole::Right),
+            Some(ChoiceVerdict::Wrong) => (format!("{} ", glyph::DOWN), ColourRole::Wrong),
+            None if self.spacing == BlockSpacing::Caption => (String::new(), ColourRole::Strong),
+            // Keep the mark's columns free, so that the choices stay still when it appears.
+            None => ("  ".to_owned(), ColourRole::Strong),
+        };
+
+        // Indent the rows after the first one past the choice's letter.
+        let indent = SlideTextRow::from_text("   ", ColourRole::Text);
+        let text_width = max_width.saturating_sub(width(&mark) + indent.width());
+        let rows = wrap_spans(&choice.text, role, text_width);
+        let rows = prefix_rows(&rows, &SlideTextRow::default(), &indent);
+        add_hanging_marker(rows, &SlideTextRow::from_text(&mark, role))
+    }
+
+    /// Typesets a code listing as a rectangle. Each line begins with `│`. If it is too long, it
+    /// continues in rows that begin with `›`.
+    fn typeset_code(&mut self, lines: &[String], max_width: u16) -> Vec<SlideTextRow> {
+        // The left edge and a space on each side take three columns.
+        let widest_line = lines.iter().map(|line| width(line)).max().unwrap_or(0);
+        let code_width = widest_line.min(max_width.saturating_sub(3)).max(1);
+        if widest_line > code_width {
+            self.is_squeezed = true;
+        }
+
+        let build_row = |edge: char, code: &str| {
+            let mut row = SlideTextRow::from_text(&edge.to_string(), ColourRole::Faint);
+            row.push_text(&format!(" {code}"), ColourRole::Code.into());
+            row.push_spaces(code_width.saturating_sub(width(code)) + 1, ColourRole::Code);
+            row
+        };
+
+        let mut rows = Vec::new();
+        for line in lines {
+            // An empty line has no pieces, but still gets a row.
+            let mut pieces = pieces_of(line, code_width);
+            rows.push(build_row(glyph::DIVIDER, pieces.next().unwrap_or_default()));
+            for piece in pieces {
+                rows.push(build_row(glyph::MORE_RIGHT, piece));
+            }
+        }
+        rows
+    }
+
+    /// Typesets a table whose first row is the header. Cells wrap if the table is too wide.
+    fn typeset_table(
         &mut self,
         alignments: &[ColumnAlignment],
-        cells: &[Vec<RichText>],
-        room: u16,
+        table_rows: &[Vec<RichText>],
+        max_width: u16,
     ) -> Vec<SlideTextRow> {
-        let natural = |column: usize| {
-            let rows = cells
-                .iter()
-                .flat_map(|row| wrap(&row[column], ColourRole::Text, room.saturating_mul(2)));
-            rows.map(|row| row.width()).max().unwrap_or(0)
-        };
-        let natural: Vec<u16> = (0..alignments.len()).map(natural).collect();
-        let longest_word = |column: usize| {
-            cells
-                .iter()
-                .map(|row| widest_word(&row[column]))
-                .max()
-                .unwrap_or(0)
-        };
-        let words: Vec<u16> = (0..alignments.len()).map(longest_word).collect();
-        let widths =
-            narrowed(&natural, &words, room).or_else(|| narrowed(&natural, &vec![0; words.len()], room));
-        let is_squeezed = widths.as_ref() != Some(&natural);
+        // Measure each column's widest line, and its widest word.
+        let mut natural_widths = Vec::new();
+        let mut word_widths = Vec::new();
+        for column in 0..alignments.len() {
+            let cells = table_rows.iter().map(|row| &row[column]);
+            let lines = cells
+                .clone()
+                .flat_map(|cell| wrap_spans(cell, ColourRole::Text, max_width.saturating_mul(2)));
+            natural_widths.push(lines.map(|line| line.width()).max().unwrap_or(0));
+            word_widths.push(cells.map(|cell| measure_widest_word(cell)).max().unwrap_or(0));
+        }
+
+        // Break words only if the table doesn't fit otherwise.
+        let widths = fit_column_widths(&natural_widths, &word_widths, max_width)
+            .or_else(|| fit_column_widths(&natural_widths, &vec![0; alignments.len()], max_width));
+        let is_squeezed = widths.as_ref() != Some(&natural_widths);
         self.is_squeezed |= is_squeezed;
 
         let Some(widths) = widths else {
-            // So many columns have no room side by side. Each row becomes a paragraph.
-            let row =
-                |cells: &Vec<RichText>| wrap(&cells.join(&TextSpan::plain(" | ")), ColourRole::Text, room);
-            return stacked(cells.iter().map(row), true);
+            // There are too many columns to fit side by side, so each row becomes a paragraph.
+            let paragraphs = table_rows
+                .iter()
+                .map(|cells| wrap_spans(&cells.join(&TextSpan::plain(" | ")), ColourRole::Text, max_width));
+            return stack_groups(paragraphs, true);
         };
 
-        let columns = widths.iter().map(|width| width + GUTTER).sum::<u16>() - GUTTER;
-        let divider = SlideTextRow::of(&"─".repeat(columns.into()), ColourRole::Faint);
+        let table_width = widths.iter().map(|width| width + CELL_GAP).sum::<u16>() - CELL_GAP;
+        let divider = SlideTextRow::from_text(&"─".repeat(table_width.into()), ColourRole::Faint);
+        // Without dividers, the rows of cells that wrap would run into each other.
+        let divides_all_rows = is_squeezed && self.spacing != BlockSpacing::Tight;
+
         let mut rows = Vec::new();
-        for (place, cells) in cells.iter().enumerate() {
-            // Without lines, the rows of cells that wrap would run into each other.
-            if place == 1 || (place > 1 && is_squeezed && self.spacing != BlockSpacing::Tight) {
+        for (index, cells) in table_rows.iter().enumerate() {
+            if index == 1 || (index > 1 && divides_all_rows) {
                 rows.push(divider.clone());
             }
-            let role = if place == 0 {
+            let role = if index == 0 {
                 ColourRole::Strong
             } else {
                 ColourRole::Text
             };
-            rows.extend(side_by_side(cells, role, alignments, &widths));
+            rows.extend(typeset_table_row(cells, role, alignments, &widths));
         }
         rows
     }
 }
 
-fn widest_word(text: &[TextSpan]) -> u16 {
-    let of_span = |span: &TextSpan| match span {
+fn measure_widest_word(spans: &[TextSpan]) -> u16 {
+    let widest_in_span = |span: &TextSpan| match span {
         TextSpan::Words(words, _) => words.split(' ').map(width).max(),
         TextSpan::Break | TextSpan::Picture(_) => None,
     };
-    text.iter().filter_map(of_span).max().unwrap_or(0)
+    spans.iter().filter_map(widest_in_span).max().unwrap_or(0)
 }
 
-/// Returns the widths of a table's columns. The widest ones give way first, but not below `least`. Returns
-/// `None` if nothing fits.
-fn narrowed(natural: &[u16], least: &[u16], room: u16) -> Option<Vec<u16>> {
-    let up_to = |most: u16| {
-        natural
+/// Returns column widths for a table of up to `max_width` columns, or `None` if it can't fit. The
+/// widest columns shrink first, but not below their `min_widths`.
+fn fit_column_widths(natural_widths: &[u16], min_widths: &[u16], max_width: u16) -> Option<Vec<u16>> {
+    // Lower a limit for all columns until the table fits.
+    for limit in (MIN_CELL_WIDTH..=max_width).rev() {
+        let widths = natural_widths
             .iter()
-            .zip(least)
-            .map(move |(own, least)| most.max(*least).min(*own))
-    };
-    let fits = |most: &u16| {
-        let columns = up_to(*most).map(|width| u64::from(width) + u64::from(GUTTER));
-        columns.sum::<u64>() <= u64::from(room) + u64::from(GUTTER)
-    };
-    Some(up_to((CELL_MIN..=room).rfind(fits)?).collect())
+            .zip(min_widths)
+            .map(|(&natural_width, &min_width)| limit.max(min_width).min(natural_width));
+
+        // The sum includes a gap after the last column, which needs no room.
+        let gap = u64::from(CELL_GAP);
+        let total_width: u64 = widths.clone().map(|width| u64::from(width) + gap).sum();
+        if total_width <= u64::from(max_width) + gap {
+            return Some(widths.collect());
+        }
+    }
+    None
 }
 
-/// Sets one row of a table.
-fn side_by_side(
+/// Wraps the cells of one table row, and aligns their lines side by side.
+fn typeset_table_row(
     cells: &[RichText],
     role: ColourRole,
     alignments: &[ColumnAlignment],
-    widths: &[u16],
+    column_widths: &[u16],
 ) -> Vec<SlideTextRow> {
-    let cells: Vec<Vec<SlideTextRow>> = cells
+    let wrapped_cells: Vec<Vec<SlideTextRow>> = cells
         .iter()
-        .zip(widths)
-        .map(|(cell, room)| wrap(cell, role, *room))
+        .zip(column_widths)
+        .map(|(cell, column_width)| wrap_spans(cell, role, *column_width))
         .collect();
-    let height = cells.iter().map(Vec::len).max().unwrap_or(0);
+    let height = wrapped_cells.iter().map(Vec::len).max().unwrap_or(0);
 
-    let row_at = |line: usize| {
+    let mut rows = Vec::new();
+    for line_index in 0..height {
         let mut row = SlideTextRow {
-            is_start: line == 0,
+            starts_block: line_index == 0,
             ..SlideTextRow::default()
         };
-        let mut pending = 0;
-        for ((cell, alignment), room) in cells.iter().zip(alignments).zip(widths) {
-            let own = cell.get(line).cloned().unwrap_or_default();
-            let spare = room.saturating_sub(own.width());
-            let before = match alignment {
+
+        // A cell's right padding is written with the next cell, so the last cell has none.
+        let mut pending_spaces = 0;
+        for ((cell, alignment), column_width) in wrapped_cells.iter().zip(alignments).zip(column_widths) {
+            let cell_line = cell.get(line_index).cloned().unwrap_or_default();
+            let padding = column_width.saturating_sub(cell_line.width());
+            let left_padding = match alignment {
                 ColumnAlignment::Left => 0,
-                ColumnAlignment::Centre => spare / 2,
-                ColumnAlignment::Right => spare,
+                ColumnAlignment::Centre => padding / 2,
+                ColumnAlignment::Right => padding,
             };
-            row.pad(pending + before, ColourRole::Text);
-            row.append(&own);
-            pending = spare - before + GUTTER;
+            row.push_spaces(pending_spaces + left_padding, ColourRole::Text);
+            row.append_row(&cell_line);
+            pending_spaces = padding - left_padding + CELL_GAP;
         }
-        row
-    };
-    (0..height).map(row_at).collect()
+        rows.push(row);
+    }
+    rows
 }
 
-/// Puts groups of rows below each other.
-fn stacked(groups: impl Iterator<Item = Vec<SlideTextRow>>, has_gaps: bool) -> Vec<SlideTextRow> {
+/// Puts groups of rows below each other, with a blank row between them if `has_gaps`. Marks the
+/// first row of each group as the start of a block.
+fn stack_groups(groups: impl Iterator<Item = Vec<SlideTextRow>>, has_gaps: bool) -> Vec<SlideTextRow> {
     let mut rows = Vec::new();
     for mut group in groups.filter(|group| !group.is_empty()) {
         if has_gaps && !rows.is_empty() {
             rows.push(SlideTextRow::default());
         }
-        group[0].is_start = true;
+        group[0].starts_block = true;
         rows.append(&mut group);
     }
     rows
 }
 
-/// Puts a marker before the first row, and as many spaces before the others.
-fn hanging(rows: Vec<SlideTextRow>, marker: &SlideTextRow) -> Vec<SlideTextRow> {
-    let mut spaces = SlideTextRow::default();
-    spaces.pad(marker.width(), ColourRole::Text);
-    indented(rows, marker, &spaces)
+/// Puts a marker before the first row, and indents the others by its width. Without any rows, the
+/// marker stands alone.
+fn add_hanging_marker(mut rows: Vec<SlideTextRow>, marker: &SlideTextRow) -> Vec<SlideTextRow> {
+    if rows.is_empty() {
+        rows.push(SlideTextRow::default());
+    }
+
+    let mut indent = SlideTextRow::default();
+    indent.push_spaces(marker.width(), ColourRole::Text);
+    prefix_rows(&rows, marker, &indent)
 }
 
-fn indented(rows: Vec<SlideTextRow>, first: &SlideTextRow, others: &SlideTextRow) -> Vec<SlideTextRow> {
-    let indent = |(place, row): (usize, SlideTextRow)| {
-        let mut whole = if place == 0 { first.clone() } else { others.clone() };
-        whole.append(&row);
-        whole.is_start = row.is_start;
-        whole
-    };
-    rows.into_iter().enumerate().map(indent).collect()
+/// Puts `first_prefix` before the first row, and `later_prefix` before each of the others.
+fn prefix_rows(
+    rows: &[SlideTextRow],
+    first_prefix: &SlideTextRow,
+    later_prefix: &SlideTextRow,
+) -> Vec<SlideTextRow> {
+    let mut prefixed_rows = Vec::new();
+    for (index, row) in rows.iter().enumerate() {
+        let prefix = if index == 0 { first_prefix } else { later_prefix };
+        let mut prefixed_row = prefix.clone();
+        prefixed_row.append_row(row);
+        prefixed_row.starts_block = row.starts_block;
+        prefixed_rows.push(prefixed_row);
+    }
+    prefixed_rows
 }

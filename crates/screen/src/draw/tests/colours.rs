@@ -13,9 +13,9 @@ const THEMES: [ThemeName; 3] = [ThemeName::Dark, ThemeName::Light, ThemeName::Hi
 
 type Matrix = [[f64; 3]; 3];
 
-/// The perception of a linear colour: with usual eyes, and with protanopia, deuteranopia and tritanopia. The
-/// model is that of Machado, Oliveira and Fernandes (2009).
-const EYES: [Matrix; 4] = [
+/// How a linear colour is perceived with normal vision, protanopia, deuteranopia and tritanopia.
+/// The model is from Machado, Oliveira and Fernandes (2009).
+const VISION_MODELS: [Matrix; 4] = [
     [[1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, 1.0]],
     [
         [0.152, 1.053, -0.205],
@@ -45,82 +45,96 @@ const TO_OKLAB: Matrix = [
     [0.0259, 0.7828, -0.8087],
 ];
 
-/// Returns the channels of `#rrggbb`, from 0 to 1.
-fn channels(colour: &str) -> [f64; 3] {
-    [1, 3, 5].map(|at| f64::from(u8::from_str_radix(&colour[at..at + 2], 16).unwrap()) / 255.0)
+/// Parses a colour such as `#ff8000` into channels from 0 to 1.
+fn parse_rgb(colour: &str) -> [f64; 3] {
+    [1, 3, 5].map(|offset| f64::from(u8::from_str_radix(&colour[offset..offset + 2], 16).unwrap()) / 255.0)
 }
 
-fn times(matrix: &Matrix, vector: [f64; 3]) -> [f64; 3] {
+fn multiply(matrix: &Matrix, vector: [f64; 3]) -> [f64; 3] {
     matrix.map(|row| row.iter().zip(vector).map(|(factor, value)| factor * value).sum())
 }
 
-fn apart(one: [f64; 3], other: [f64; 3]) -> f64 {
-    let squares = one.iter().zip(other).map(|(one, other)| (one - other).powi(2));
+fn euclidean_distance(first: [f64; 3], second: [f64; 3]) -> f64 {
+    let squares = first.iter().zip(second).map(|(a, b)| (a - b).powi(2));
     squares.sum::<f64>().sqrt()
 }
 
-fn distance(one: &str, other: &str, eyes: &Matrix) -> f64 {
-    let linear = |value: f64| {
+/// Converts `#rrggbb` to Oklab, as it is perceived with one of the `VISION_MODELS`.
+fn to_perceived_oklab(colour: &str, vision: &Matrix) -> [f64; 3] {
+    // Undo the gamma of sRGB.
+    let linear = parse_rgb(colour).map(|value| {
         if value <= 0.04045 {
             value / 12.92
         } else {
             ((value + 0.055) / 1.055).powf(2.4)
         }
-    };
-    let oklab = |colour| {
-        let seen = times(eyes, channels(colour).map(linear)).map(|value| value.clamp(0.0, 1.0));
-        times(&TO_OKLAB, times(&TO_CONES, seen).map(f64::cbrt))
-    };
-    apart(oklab(one), oklab(other))
+    });
+    let perceived = multiply(vision, linear).map(|value| value.clamp(0.0, 1.0));
+    multiply(&TO_OKLAB, multiply(&TO_CONES, perceived).map(f64::cbrt))
 }
 
-/// Returns the colour of a style, as terminals, the text screen of the page and exports show it.
-fn ink(style: Style) -> String {
+/// Returns the Oklab distance between two `#rrggbb` colours, for this kind of vision.
+fn perceived_distance(first: &str, second: &str, vision: &Matrix) -> f64 {
+    euclidean_distance(
+        to_perceived_oklab(first, vision),
+        to_perceived_oklab(second, vision),
+    )
+}
+
+/// Returns a style's foreground as `#rrggbb`, as terminals, the page's text screen and exports
+/// show it.
+fn foreground_hex(style: Style) -> String {
     picture::colour(style.fg.unwrap(), "")
 }
 
-/// Returns the colours of the terms, up to the first one that repeats.
-fn terms_of(theme: &Theme) -> Vec<String> {
-    let mut all = (1..).map(|term| ink(theme.term(Term::new(term))));
-    let first = all.next().unwrap();
-    let others = all.take_while(|colour| *colour != first);
-    let terms: Vec<String> = [first.clone()].into_iter().chain(others).collect();
-    assert!(terms.len() >= 8, "Figure 7 has eight terms");
-    terms
+/// Returns the colours of the terms from term 1 on, until they repeat.
+fn term_colours(theme: &Theme) -> Vec<String> {
+    let mut colours = Vec::new();
+    for number in 1.. {
+        let colour = foreground_hex(theme.term(Term::new(number)));
+        if colours.first() == Some(&colour) {
+            break;
+        }
+        colours.push(colour);
+    }
+
+    assert!(colours.len() >= 8, "Figure 7 has eight terms");
+    colours
 }
 
-fn statuses_of(theme: &Theme) -> [String; 4] {
-    [theme.warn, theme.good, theme.bad, theme.wall].map(ink)
+fn status_colours(theme: &Theme) -> [String; 4] {
+    [theme.warn, theme.good, theme.bad, theme.wall].map(foreground_hex)
 }
 
+/// Asserts that each term's colour is at least `min_distance` from each status colour.
 #[track_caller]
-fn assert_no_term_has_a_status(name: &str, terms: &[String], statuses: &[String], least: f64) {
+fn assert_terms_differ_from_statuses(name: &str, terms: &[String], statuses: &[String], min_distance: f64) {
     for (number, term) in (1..).zip(terms) {
         for status in statuses {
-            let distance = distance(term, status, &EYES[0]);
+            let distance = perceived_distance(term, status, &VISION_MODELS[0]);
             assert!(
-                distance >= least,
+                distance >= min_distance,
                 "{name}: term {number} is only {distance:.3} from {status}"
             );
         }
     }
 }
 
-/// All terms differ for usual eyes, and successive ones for all eyes.
+/// Asserts that all terms differ for normal vision, and successive terms for every kind of vision.
 #[track_caller]
 fn assert_terms_differ(name: &str, terms: &[String]) {
-    for (place, term) in terms.iter().enumerate() {
-        for other in &terms[..place] {
-            let distance = distance(term, other, &EYES[0]);
+    for (index, term) in terms.iter().enumerate() {
+        for earlier in &terms[..index] {
+            let distance = perceived_distance(term, earlier, &VISION_MODELS[0]);
             assert!(
                 distance >= 0.13,
-                "{name}: {term} is only {distance:.3} from {other}"
+                "{name}: {term} is only {distance:.3} from {earlier}"
             );
         }
 
-        let next = &terms[(place + 1) % terms.len()];
-        for (kind, eyes) in EYES.iter().enumerate() {
-            let distance = distance(term, next, eyes);
+        let next = &terms[(index + 1) % terms.len()];
+        for (kind, vision) in VISION_MODELS.iter().enumerate() {
+            let distance = perceived_distance(term, next, vision);
             assert!(
                 distance >= 0.08,
                 "{name}, eyes {kind}: {term} is only {distance:.3} from {next}"
@@ -133,10 +147,10 @@ fn assert_terms_differ(name: &str, terms: &[String]) {
 fn no_term_has_the_colour_of_a_status() {
     for name in THEMES {
         let theme = Theme::named(name);
-        assert_no_term_has_a_status(
+        assert_terms_differ_from_statuses(
             &format!("{name:?}"),
-            &terms_of(&theme),
-            &statuses_of(&theme),
+            &term_colours(&theme),
+            &status_colours(&theme),
             0.15,
         );
     }
@@ -146,21 +160,17 @@ fn no_term_has_the_colour_of_a_status() {
 #[test]
 fn no_term_has_the_colour_of_a_status_in_a_terminal_with_16_colours() {
     let nearest = |colour: &String| {
-        let off = |index: &u8| {
-            apart(
-                channels(colour),
-                channels(&picture::colour(Color::Indexed(*index), "")),
-            )
+        let distance_to = |index: &u8| {
+            let terminal_colour = picture::colour(Color::Indexed(*index), "");
+            euclidean_distance(parse_rgb(colour), parse_rgb(&terminal_colour))
         };
-        (0..16)
-            .min_by(|one, other| off(one).total_cmp(&off(other)))
-            .unwrap()
-            % 8
+        let nearest_index = (0..16).min_by(|a, b| distance_to(a).total_cmp(&distance_to(b)));
+        nearest_index.unwrap() % 8
     };
     for name in THEMES {
         let theme = Theme::named(name);
-        let statuses = statuses_of(&theme).each_ref().map(nearest);
-        for term in terms_of(&theme) {
+        let statuses = status_colours(&theme).each_ref().map(nearest);
+        for term in term_colours(&theme) {
             assert!(!statuses.contains(&nearest(&term)), "{name:?}: {term}");
         }
     }
@@ -169,38 +179,43 @@ fn no_term_has_the_colour_of_a_status_in_a_terminal_with_16_colours() {
 #[test]
 fn colour_blind_people_tell_successive_terms_apart() {
     for name in THEMES {
-        assert_terms_differ(&format!("{name:?}"), &terms_of(&Theme::named(name)));
+        assert_terms_differ(&format!("{name:?}"), &term_colours(&Theme::named(name)));
     }
 }
 
 #[test]
-fn an_open_entry_has_no_coloured_ground() {
+fn uncommitted_entry_has_grey_background() {
     for name in THEMES {
         for term in 1..=8 {
             let style = Theme::named(name).term_tinted(Term::new(term));
-            let ground = picture::colour(style.bg.unwrap(), "");
-            assert_eq!(ground[1..], ground[1..3].repeat(3), "{name:?}: it must be grey");
+            let background = picture::colour(style.bg.unwrap(), "");
+            assert_eq!(
+                background[1..],
+                background[1..3].repeat(3),
+                "{name:?}: it must be grey"
+            );
         }
     }
 }
 
 #[test]
-fn the_colours_of_the_page_keep_their_distance() {
+fn page_stylesheet_colours_are_distinguishable() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../web/page/style.css");
     let sheet = std::fs::read_to_string(path).unwrap();
 
     // The dark theme follows the light one, and replaces some of its colours.
     let (light, _) = sheet.split_once(":root[data-theme=\"dark\"]").unwrap();
     for (name, rules) in [("light", light), ("dark", &sheet)] {
+        // Reads the last definition of a variable, such as `--good: #1a7f37`.
         let colour =
             |variable: &str| rules.rsplit_once(&format!("--{variable}: ")).unwrap().1[..7].to_owned();
         let terms =
             |form: &str| -> Vec<String> { (1..=8).map(|term| colour(&format!("{form}-{term}"))).collect() };
 
         for form in ["term", "edge"] {
-            assert_no_term_has_a_status(name, &terms(form), &["good", "bad"].map(colour), 0.12);
+            assert_terms_differ_from_statuses(name, &terms(form), &["good", "bad"].map(colour), 0.12);
             // A waiting request is grey, so each hue tells a term from it.
-            assert_no_term_has_a_status(name, &terms(form), &[colour("dim")], 0.1);
+            assert_terms_differ_from_statuses(name, &terms(form), &[colour("dim")], 0.1);
         }
         assert_terms_differ(name, &terms("term"));
     }

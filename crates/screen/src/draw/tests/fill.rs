@@ -1,4 +1,4 @@
-//! Filled means committed: in each view and theme, the fill of an entry follows its server's commit index.
+//! In each view and theme, an entry is filled exactly if its server knows that it is committed.
 //!
 //! Screenshots, animations and handouts are made from the same cells.
 
@@ -11,7 +11,7 @@ use ratatui::layout::Rect;
 
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
-use crate::draw::{Hit, draw_frame, logs, table};
+use crate::draw::{Hit, draw_frame, lay_out_log_table, logs};
 use crate::state::action::Action;
 use crate::state::frame::FrameInput;
 use crate::state::view::{PaneInput, ThemeName, View};
@@ -25,25 +25,26 @@ const VIEWS: [(ThemeName, (u16, u16), bool); 4] = [
     (ThemeName::Dark, (120, 36), true),
 ];
 
-/// Returns the number of entries that were compared.
+/// Asserts, in each of the `VIEWS`, that exactly the entries known to be committed are filled.
+/// Returns the number of entries that were checked.
 #[track_caller]
-fn assert_fill_is_true(keyboard: &Keyboard, situation: &str) -> usize {
-    let mut compared = 0;
+fn assert_only_committed_entries_are_filled(keyboard: &Keyboard, situation: &str) -> usize {
+    let mut checked_count = 0;
     for (theme, (width, height), presents) in VIEWS {
-        let shown = keyboard.app.frame();
+        let app_frame = keyboard.app.frame();
         let view = View {
             theme,
             presents,
             toast: None,
-            ..shown.pane_input.view.clone()
+            ..app_frame.pane_input.view.clone()
         };
         let input = PaneInput {
             view: &view,
-            ..shown.pane_input
+            ..app_frame.pane_input
         };
         let frame = FrameInput {
             pane_input: input,
-            ..shown
+            ..app_frame
         };
 
         let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
@@ -51,11 +52,12 @@ fn assert_fill_is_true(keyboard: &Keyboard, situation: &str) -> usize {
             .draw(|canvas| draw_frame(&frame, &[], &[], canvas))
             .unwrap();
         let layout = Layout::of_frame(Rect::new(0, 0, width, height), &frame).unwrap();
-        let Some(table) = table(&input, &layout) else {
+        let Some(table) = lay_out_log_table(&input, &layout) else {
             continue;
         };
 
         let colours = Theme::of(&view).for_terms_of(input.snapshot);
+        // An entry has several cells. It is filled if any of them has the term's colour.
         let mut entries = BTreeMap::new();
         for position in layout.logs.unwrap().positions() {
             if let Hit::Entry { node, index } = logs::hit(&table, position) {
@@ -65,27 +67,27 @@ fn assert_fill_is_true(keyboard: &Keyboard, situation: &str) -> usize {
             }
         }
 
-        compared += entries.len();
+        checked_count += entries.len();
         for ((id, index), is_filled) in entries {
             let node = input.snapshot.node(id).unwrap();
-            let is_known = input.commit(node).is_some() && index <= node.commit;
+            let is_known_committed = input.commit(node).is_some() && index <= node.commit;
             assert_eq!(
                 is_filled,
-                is_known,
+                is_known_committed,
                 "{situation}: entry {index} of {id}\n{}",
                 terminal.backend()
             );
         }
     }
-    compared
+    checked_count
 }
 
 #[test]
 fn each_included_scene_fills_only_committed_entries() {
-    let compared: usize = shipped_names()
-        .map(|name| assert_fill_is_true(&Keyboard::opens(name), name))
+    let checked_count: usize = shipped_names()
+        .map(|name| assert_only_committed_entries_are_filled(&Keyboard::opens(name), name))
         .sum();
-    assert!(compared > 500, "{compared}");
+    assert!(checked_count > 500, "{checked_count}");
 }
 
 #[test]
@@ -110,7 +112,7 @@ fn each_step_of_an_explanation_fills_only_committed_entries() {
             keyboard.app.update(Action::Words((*line).to_owned()));
         }
         for key in ["End", "Enter", "↑", "↑", "↑", "↑"] {
-            assert!(assert_fill_is_true(keyboard.press(key), &lines.join(" / ")) > 0);
+            assert!(assert_only_committed_entries_are_filled(keyboard.press(key), &lines.join(" / ")) > 0);
         }
     }
 }
