@@ -1,4 +1,8 @@
 //! The narrator's sentences, and the formatting that they share.
+//!
+//! Most functions in the submodules turn one event into a `LineDraft`, which has a short form for
+//! narrow panes, a long form, and an explanation. The examples in their comments show the short
+//! form, unless they say otherwise.
 
 mod causes;
 pub(super) mod client;
@@ -29,65 +33,70 @@ use raft_server::machine::readable;
 
 use crate::playground::names::ServerNames;
 
-/// Maximum width of the short form, in columns.
+/// Maximum width of a line's short form, in columns.
 pub(super) const SHORT_WIDTH: usize = 37;
-/// Maximum width of the long form, in columns. Only texts from outside can reach it.
+/// Maximum width of a line's long form, in columns. Only lines that quote external text reach it.
 pub(super) const LONG_WIDTH: usize = 1000;
 /// Maximum width of a command within a sentence, in columns.
 const LABEL_WIDTH: usize = 14;
-/// The same for a user's state machine, whose commands have names and several values.
+/// Replaces `LABEL_WIDTH` for a custom state machine, whose commands have names and several values.
 const WIDE_LABEL_WIDTH: usize = 26;
 /// Maximum width of a response or a command at the end of a long form, in columns.
-const LAST_LABEL_WIDTH: usize = 200;
+const TRAILING_LABEL_WIDTH: usize = 200;
 /// Maximum width of a list of servers, in columns. Longer lists are replaced by their length.
-const NODES_WIDTH: usize = 17;
-/// Up to this number, servers are listed individually instead of as ranges.
-const NODES_NAMED: usize = 5;
+const SERVER_LIST_WIDTH: usize = 17;
+/// Lists of up to this many servers name each server. Longer lists use ranges.
+const MAX_SERVERS_WITHOUT_RANGES: usize = 5;
 
-/// Returns the maximum width of a text on a terminal. All characters that may be wide count as two
-/// columns.
+/// Returns an upper bound for the number of terminal columns that `text` occupies.
 pub(crate) fn columns(text: &str) -> usize {
-    text.chars().map(columns_of).sum()
+    text.chars().map(max_char_width).sum()
 }
 
-fn columns_of(character: char) -> usize {
+/// Returns 2 if a terminal may draw the character two columns wide, and 1 otherwise.
+fn max_char_width(character: char) -> usize {
     match u32::from(character) {
+        // Alphabets such as Latin, Greek and Cyrillic, and then punctuation, arrows and symbols.
         0..0x1100 | 0x2000..0x2e80 => 1,
         _ => 2,
     }
 }
 
-/// Truncates a text to `width` columns. Truncated text ends with `…`.
+/// Truncates `text` to `width` columns. Truncated text ends with `…`.
 pub(super) fn fit(text: String, width: usize) -> String {
     if columns(&text) <= width {
         return text;
     }
-    let mut used = 1;
-    let mut kept: String = text
-        .chars()
-        .take_while(|&character| {
-            used += columns_of(character);
-            used <= width
-        })
-        .collect();
-    kept.truncate(kept.trim_end().len());
-    kept.push('…');
-    kept
+
+    let mut truncated = String::new();
+    // One column is reserved for the ellipsis.
+    let mut used_width = 1;
+    for character in text.chars() {
+        used_width += max_char_width(character);
+        if used_width > width {
+            break;
+        }
+        truncated.push(character);
+    }
+
+    truncated.truncate(truncated.trim_end().len());
+    truncated.push('…');
+    truncated
 }
 
-/// Makes a text from outside printable, and short enough for a part of a sentence.
+/// Makes external text, such as a command, printable and short enough to quote within a sentence.
 pub(super) fn label(text: &str) -> String {
     fit(readable(text.as_bytes()), LABEL_WIDTH)
 }
 
-/// Like [`label`], for a user's state machine.
+/// Like [`label`], but with more room, for the commands and answers of a custom state machine.
 pub(super) fn wide_label(text: &str) -> String {
     fit(readable(text.as_bytes()), WIDE_LABEL_WIDTH)
 }
 
 /// Like [`label`], but for the end of a long form, where a long text can't hide other words.
 pub(super) fn last_label(text: &str) -> String {
-    fit(readable(text.as_bytes()), LAST_LABEL_WIDTH)
+    fit(readable(text.as_bytes()), TRAILING_LABEL_WIDTH)
 }
 
 /// Lists servers: `S1 S2 S5`. Longer lists contain ranges: `S1–S4 S6`.
@@ -95,48 +104,62 @@ pub fn node_names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     list_of(ServerNames::usual(), nodes)
 }
 
-/// Like [`node_names`], with the names of the servers. An own name is never a part of a range.
+/// Like [`node_names`], but with the given server names. A custom name is never part of a range.
 pub fn list_of<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     let nodes: Vec<NodeId> = nodes.into_iter().copied().collect();
-    match nodes.len() {
-        0..=NODES_NAMED => joined(nodes.iter().map(|id| names.of(*id).to_string())),
-        _ => joined(runs(names, &nodes).into_iter().map(|run| run_name(names, run))),
+    if nodes.len() <= MAX_SERVERS_WITHOUT_RANGES {
+        return join_with_spaces(nodes.iter().map(|id| names.of(*id).to_string()));
     }
+
+    let ranges = group_into_ranges(names, &nodes);
+    join_with_spaces(ranges.into_iter().map(|range| format_server_range(names, range)))
 }
 
-/// Lists servers, or returns their number if the list is too long: `13 nodes`.
-pub(super) fn nodes<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+/// Returns a list such as `S1 S2 S5`, or a count such as `13 nodes` if the list is too wide.
+/// Returns `none` for an empty list.
+pub(super) fn format_servers_or_count<'a>(
+    names: &ServerNames,
+    nodes: impl IntoIterator<Item = &'a NodeId>,
+) -> String {
     let nodes: Vec<&NodeId> = nodes.into_iter().collect();
     if nodes.is_empty() {
         return "none".to_owned();
     }
 
-    // The usual names decide, so that long names do not cost a line its facts.
-    if columns(&node_names(nodes.iter().copied())) <= NODES_WIDTH {
+    // Measure the default names, so that long custom names don't turn the list into a mere count.
+    let default_list = node_names(nodes.iter().copied());
+    if columns(&default_list) <= SERVER_LIST_WIDTH {
         list_of(names, nodes)
     } else {
         format!("{} nodes", nodes.len())
     }
 }
 
-fn joined(names: impl Iterator<Item = String>) -> String {
+fn join_with_spaces(names: impl Iterator<Item = String>) -> String {
     names.collect::<Vec<_>>().join(" ")
 }
 
-/// Groups consecutive servers with usual names into ranges, each with its first and last ID.
-fn runs(names: &ServerNames, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
-    let is_usual = |id| names.custom_name(id).is_none();
-    let mut runs: Vec<(NodeId, NodeId)> = Vec::new();
+/// Groups consecutive IDs into `(first, last)` ranges. A server with a custom name stays alone.
+fn group_into_ranges(names: &ServerNames, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
+    let has_default_name = |id| names.custom_name(id).is_none();
+
+    let mut ranges: Vec<(NodeId, NodeId)> = Vec::new();
     for &node in nodes {
-        match runs.last_mut() {
-            Some((_, last)) if last.next() == node && is_usual(*last) && is_usual(node) => *last = node,
-            Some(_) | None => runs.push((node, node)),
+        if let Some((_, range_end)) = ranges.last_mut()
+            && range_end.next() == node
+            && has_default_name(*range_end)
+            && has_default_name(node)
+        {
+            *range_end = node;
+        } else {
+            ranges.push((node, node));
         }
     }
-    runs
+    ranges
 }
 
-fn run_name(names: &ServerNames, (first, last): (NodeId, NodeId)) -> String {
+/// Returns e.g. `S1`, `S1 S2` or `S1–S4`.
+fn format_server_range(names: &ServerNames, (first, last): (NodeId, NodeId)) -> String {
     if first == last {
         names.of(first).to_string()
     } else if first.next() == last {
@@ -146,25 +169,29 @@ fn run_name(names: &ServerNames, (first, last): (NodeId, NodeId)) -> String {
     }
 }
 
-/// Counts the voters among `servers`: `3 of 5`, or `2 of 3 old and 1 of 3 new` during joint
-/// consensus.
-pub(super) fn share(configuration: &Configuration, servers: &BTreeSet<NodeId>) -> String {
-    let count = |voters: &BTreeSet<NodeId>| (voters.intersection(servers).count(), voters.len());
-    let (new, new_all) = count(&configuration.voters);
-    match configuration.outgoing.as_ref().map(count) {
-        None => format!("{new} of {new_all}"),
-        Some((old, old_all)) => format!("{old} of {old_all} old and {new} of {new_all} new"),
+/// Counts the voters among `servers`. Returns e.g. `3 of 5`, or `2 of 3 old and 1 of 3 new` during
+/// joint consensus.
+pub(super) fn format_voter_count(configuration: &Configuration, servers: &BTreeSet<NodeId>) -> String {
+    let count_among = |voters: &BTreeSet<NodeId>| {
+        let count = voters.intersection(servers).count();
+        format!("{count} of {}", voters.len())
+    };
+
+    let current_count = count_among(&configuration.voters);
+    match &configuration.outgoing {
+        None => current_count,
+        Some(old_voters) => format!("{} old and {current_count} new", count_among(old_voters)),
     }
 }
 
 /// Formats a range of entries: `entry 5`, or `entries 3–5`.
-pub(super) fn entries(first: LogIndex, last: LogIndex) -> String {
+pub(super) fn format_entry_range(first: LogIndex, last: LogIndex) -> String {
     let noun = if first == last { "entry" } else { "entries" };
-    format!("{noun} {}", indices(first, last))
+    format!("{noun} {}", format_index_range(first, last))
 }
 
 /// Formats a range of log indices: `5`, or `3–5`.
-fn indices(first: LogIndex, last: LogIndex) -> String {
+fn format_index_range(first: LogIndex, last: LogIndex) -> String {
     if first == last {
         last.to_string()
     } else {
@@ -172,31 +199,44 @@ fn indices(first: LogIndex, last: LogIndex) -> String {
     }
 }
 
-/// Formats a duration: `187 ms`, `0.6 ms`, `2.5 s`.
-pub(super) fn duration(duration: Duration) -> String {
-    let micros = duration.as_micros();
-    if micros < 10_000_000 {
-        format!("{} ms", decimal(micros, 3))
+/// Formats a duration: `187 ms`, `0.6 ms`, `12.5 s`.
+pub(super) fn format_duration(duration: Duration) -> String {
+    let (amount, unit) = to_amount_and_unit(duration);
+    format!("{amount} {unit}")
+}
+
+/// Chooses the unit for a duration. Returns e.g. `("187", "ms")` or `("12.5", "s")`.
+fn to_amount_and_unit(duration: Duration) -> (String, &'static str) {
+    if duration < Duration::from_secs(10) {
+        (format_fixed_point(duration.as_micros(), 3), "ms")
     } else {
-        format!("{} s", decimal(micros / 1000, 3))
+        (format_fixed_point(duration.as_millis(), 3), "s")
     }
 }
 
-/// Formats parts per million as a percentage: `30 %`, `0.5 %`.
-pub(super) fn percent(ppm: u32) -> String {
-    format!("{} %", decimal(u128::from(ppm), 4))
+/// Formats nanoseconds, rounded down to whole milliseconds: `187 ms` for 187,600,000.
+fn format_nanos(nanos: u64) -> String {
+    const NANOS_PER_MILLI: u64 = 1_000_000;
+    format_duration(Duration::from_millis(nanos / NANOS_PER_MILLI))
 }
 
-/// Formats `number / 10^places` without trailing zeros.
-fn decimal(number: u128, places: u32) -> String {
-    let unit = 10u128.pow(places);
+/// Formats parts per million as a percentage: `30 %`, `0.5 %`.
+pub(super) fn format_ppm_as_percent(ppm: u32) -> String {
+    format!("{} %", format_fixed_point(u128::from(ppm), 4))
+}
+
+/// Formats `number / 10^places` without trailing zeros: `12.5` for 12,500 with 3 places.
+fn format_fixed_point(number: u128, places: u32) -> String {
+    let divisor = 10u128.pow(places);
+    let integer_part = number / divisor;
+
     let width = places as usize;
-    let fraction = format!("{:0width$}", number % unit);
-    let fraction = fraction.trim_end_matches('0');
+    let padded_fraction = format!("{:0width$}", number % divisor);
+    let fraction = padded_fraction.trim_end_matches('0');
     if fraction.is_empty() {
-        (number / unit).to_string()
+        integer_part.to_string()
     } else {
-        format!("{}.{fraction}", number / unit)
+        format!("{integer_part}.{fraction}")
     }
 }
 
@@ -205,10 +245,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_of_nodes_stay_short() {
+    fn shortens_long_server_lists_to_ranges_or_a_count() {
         let list = |numbers: &[u64]| {
             let ids: Vec<NodeId> = numbers.iter().copied().map(NodeId::new).collect();
-            nodes(ServerNames::usual(), &ids)
+            format_servers_or_count(ServerNames::usual(), &ids)
         };
         assert_eq!(list(&[]), "none");
         assert_eq!(list(&[1, 2, 3, 5]), "S1 S2 S3 S5");
@@ -218,16 +258,16 @@ mod tests {
     }
 
     #[test]
-    fn numbers_carry_no_noise() {
-        assert_eq!(duration(Duration::from_millis(187)), "187 ms");
-        assert_eq!(duration(Duration::from_micros(600)), "0.6 ms");
-        assert_eq!(duration(Duration::from_millis(12_500)), "12.5 s");
-        assert_eq!(percent(300_000), "30 %");
-        assert_eq!(percent(5_000), "0.5 %");
+    fn formats_durations_and_percentages_without_trailing_zeros() {
+        assert_eq!(format_duration(Duration::from_millis(187)), "187 ms");
+        assert_eq!(format_duration(Duration::from_micros(600)), "0.6 ms");
+        assert_eq!(format_duration(Duration::from_millis(12_500)), "12.5 s");
+        assert_eq!(format_ppm_as_percent(300_000), "30 %");
+        assert_eq!(format_ppm_as_percent(5_000), "0.5 %");
     }
 
     #[test]
-    fn what_is_too_wide_is_cut_and_says_so() {
+    fn truncates_wide_text_with_an_ellipsis() {
         assert_eq!(fit("S3 leads".to_owned(), 8), "S3 leads");
         assert_eq!(fit("S3 leads".to_owned(), 4), "S3…");
         assert_eq!(fit("日本語".to_owned(), 5), "日本…");

@@ -1,11 +1,13 @@
-//! The words for causes. Each text is a clause without a full stop, so it can follow `because`.
+//! Texts for the causes of events. Each is a clause without a full stop, to follow `because`.
 
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
 
 use super::list_of;
-use crate::explain::cause::{ElectionFailure, ElectionFailureKind, MissedHeartbeatReason, UnsafeStep};
+use crate::explain::cause::{
+    ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, MissedHeartbeatReason, UnsafeStep,
+};
 use crate::explain::faults::reach::LostContactDirection;
 use crate::explain::outlook::commit::ReplicationDelayReason;
 use crate::explain::outlook::wait::WaitReasonKind;
@@ -13,31 +15,41 @@ use crate::playground::names::ServerNames;
 
 const IGNORED_TERM: &str = "servers ignore new terms: step-down-on-higher-term is off";
 
-/// Rounds to whole milliseconds, which is exact enough for a reason.
-fn millis(time: Duration) -> u128 {
+/// Rounds to the nearest millisecond, which is precise enough for an explanation.
+fn round_to_millis(time: Duration) -> u128 {
     (time.as_micros() + 500) / 1000
 }
 
-impl crate::explain::cause::ElectionTimeoutReasons {
-    /// Tells the event, for the server whose timer it is.
-    pub fn words(&self, own: NodeId, names: &ServerNames) -> String {
-        let name = names.of(own);
-        let event = match (self.waited, self.silence) {
-            (Some(_), Some(MissedHeartbeatReason::Fired)) | (None, _) => format!("{name} times out"),
-            (Some(waited), _) => format!("{name} times out after {} ms", millis(waited)),
+impl ElectionTimeoutReasons {
+    /// Says that the election timer of `server` expired, and why.
+    ///
+    /// Returns e.g. `S2 times out after 187 ms: a new cluster has no leader`.
+    pub fn words(&self, server: NodeId, names: &ServerNames) -> String {
+        let server = names.of(server);
+        if self.silence == Some(MissedHeartbeatReason::Fired) {
+            // A command ended the timer early, so its length doesn't matter.
+            return format!("{server} times out, and starts an election");
+        }
+
+        let event = match self.waited {
+            Some(timeout) => format!("{server} times out after {} ms", round_to_millis(timeout)),
+            None => format!("{server} times out"),
         };
 
-        match (self.silence, self.failure) {
-            (Some(MissedHeartbeatReason::Fired), _) => format!("{event}, and starts an election"),
-            (Some(silence), _) => format!("{event}: {}", silence.words(names)),
-            (None, Some(failure)) => format!("{event}. The last election failed: {}", failure.words(names)),
-            (None, None) => format!("{event} without a leader"),
+        if let Some(silence_reason) = self.silence {
+            format!("{event}: {}", silence_reason.words(names))
+        } else if let Some(failure) = self.failure {
+            format!("{event}. The last election failed: {}", failure.words(names))
+        } else {
+            format!("{event} without a leader")
         }
     }
 }
 
 impl MissedHeartbeatReason {
-    /// Says why a server, which is `it` here, has heard no leader.
+    /// Says why a server has not heard from a leader. The text calls that server `it`.
+    ///
+    /// Returns e.g. `the heartbeats of S1 can't reach it`.
     pub fn words(self, names: &ServerNames) -> String {
         let name = |id| names.of(id);
         match self {
@@ -63,36 +75,30 @@ impl MissedHeartbeatReason {
 }
 
 impl ElectionFailure {
-    /// Says why the election had no winner.
+    /// Says why the election had no winner. Returns e.g. `S2 can reach only 2 of 5 voters`.
     pub fn words(self, names: &ServerNames) -> String {
         let candidate = names.of(self.candidate);
         match self.kind {
             ElectionFailureKind::Removed => format!("{candidate} was removed, and its log is not up-to-date"),
+            ElectionFailureKind::Stopped => format!("{candidate} has stopped"),
+            // `reached` includes the candidate itself.
             ElectionFailureKind::TooFew {
                 reached: 1,
                 voters: 2..,
                 direction: LostContactDirection::Out,
             } => format!("{candidate} can't reach any other voter"),
-            ElectionFailureKind::Stopped => format!("{candidate} has stopped"),
-            ElectionFailureKind::TooFew {
-                reached,
-                voters,
-                direction,
-            } if 2 * reached > voters => {
-                format!(
-                    "{candidate} {} no majority of both the old and the new voters",
-                    direction.verb()
-                )
-            }
             ElectionFailureKind::TooFew {
                 reached,
                 voters,
                 direction,
             } => {
-                format!(
-                    "{candidate} {} only {reached} of {voters} voters",
-                    direction.verb()
-                )
+                let verb = direction.verb();
+                // More than half of all voters can only be too few in a joint configuration.
+                if 2 * reached > voters {
+                    format!("{candidate} {verb} no majority of both the old and the new voters")
+                } else {
+                    format!("{candidate} {verb} only {reached} of {voters} voters")
+                }
             }
             ElectionFailureKind::WasCutOff => {
                 format!("{candidate} was not connected to a majority when it asked")
@@ -106,7 +112,10 @@ impl ElectionFailure {
                 format!("{candidate} needs a voter that has just heard a leader, and ignores it")
             }
             ElectionFailureKind::ShortTimeout(timeout) => {
-                format!("a timeout of {} ms is shorter than a round trip", millis(timeout))
+                format!(
+                    "a timeout of {} ms is shorter than a round trip",
+                    round_to_millis(timeout)
+                )
             }
             ElectionFailureKind::SlowDisk => "a slow disk takes too long to save a vote".to_owned(),
             ElectionFailureKind::Lost => "too many messages are lost".to_owned(),
@@ -116,7 +125,7 @@ impl ElectionFailure {
 }
 
 impl LostContactDirection {
-    /// Returns the verb for the voters with which a server still has contact.
+    /// Returns the verb for a server's remaining contacts, e.g. `hears` in `S1 hears only S2`.
     pub const fn verb(self) -> &'static str {
         match self {
             Self::Out => "can reach",
@@ -127,7 +136,9 @@ impl LostContactDirection {
 }
 
 impl WaitReasonKind {
-    /// Says why a request, which is `it` here, waits.
+    /// Says why a client request is still pending. The text calls the request `it`.
+    ///
+    /// Returns e.g. `there is no leader to commit it`.
     pub fn words(&self, names: &ServerNames) -> String {
         let name = |id: &NodeId| names.of(*id);
         match self {
@@ -137,11 +148,12 @@ impl WaitReasonKind {
                 format!("the new leader {} lacks it, so no server sends it", name(leader))
             }
             Self::OutOfReach(leader, reach) => {
-                let others = list_of(names, reach.reached.iter().filter(|id| *id != leader));
-                if others.is_empty() {
-                    format!("{} {} no other voter", name(leader), reach.direction.verb())
+                let verb = reach.direction.verb();
+                let other_voters = list_of(names, reach.reached.iter().filter(|id| *id != leader));
+                if other_voters.is_empty() {
+                    format!("{} {verb} no other voter", name(leader))
                 } else {
-                    format!("{} {} only {others}", name(leader), reach.direction.verb())
+                    format!("{} {verb} only {other_voters}", name(leader))
                 }
             }
             Self::EarlierTerm(leader) => format!(
@@ -177,7 +189,9 @@ impl WaitReasonKind {
 }
 
 impl UnsafeStep {
-    /// Tells the step.
+    /// Describes the step that a rule would have prevented.
+    ///
+    /// Returns e.g. `S2 voted for both S1 and S3 in term 4`.
     pub fn words(&self, names: &ServerNames) -> String {
         match self {
             Self::TwoVotes {
@@ -185,12 +199,15 @@ impl UnsafeStep {
                 candidates,
                 term,
             } => {
-                let [one, other] = candidates.map(|id| match names.of(id) {
-                    _ if id == *voter => "itself".to_owned(),
-                    name => name.to_string(),
+                let [first_choice, second_choice] = candidates.map(|candidate| {
+                    if candidate == *voter {
+                        "itself".to_owned()
+                    } else {
+                        names.of(candidate).to_string()
+                    }
                 });
                 format!(
-                    "{} voted for both {one} and {other} in term {term}",
+                    "{} voted for both {first_choice} and {second_choice} in term {term}",
                     names.of(*voter)
                 )
             }
@@ -205,7 +222,7 @@ impl UnsafeStep {
                 entry.index,
                 entry.term
             ),
-            Self::Other(words) => words.clone(),
+            Self::Other(description) => description.clone(),
         }
     }
 }

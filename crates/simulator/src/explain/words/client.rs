@@ -1,53 +1,64 @@
 //! Texts for applied commands and for responses to clients.
 
-use raft_consensus::types::{LogPosition, Payload};
+use raft_consensus::types::{LogIndex, LogPosition, Payload};
 use raft_server::machine::Execution;
 use raft_server::node::ClientAnswer;
 
 use super::forwarding::refusal;
 use super::line_draft::LineDraft;
-use super::naming::{answer_for, briefly};
+use super::naming::{answer_for, format_range_briefly};
 use super::{label, last_label, reads, session};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
 
+/// Describes that a server applied a log entry: `S1 applies entry 3 (x=1)`.
 pub(crate) fn applied(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     position: LogPosition,
     payload: &Payload,
     execution: &Execution,
 ) -> LineDraft {
     let index = position.index;
+
+    // Session events, and commands that a session keeps from executing, have special texts.
     match (execution, payload) {
-        (Execution::Opened(opened), _) => return session::opened(wording, own, index, *opened),
-        (Execution::Closed(closed), _) => return session::closed(wording, own, index, *closed),
-        (Execution::Expired(expired), _) => return session::expired(wording, memory, own, index, expired),
-        (Execution::Refused(_), Payload::CloseSession(closed)) => {
-            return session::was_closed(wording, own, index, *closed);
+        (Execution::Opened(session_id), _) => {
+            return session::describe_session_opened(wording, server, index, *session_id);
         }
-        (Execution::Repeated(answer), Payload::SessionCommand(guarded)) => {
-            return session::repeated(wording, own, index, guarded, answer);
+        (Execution::Closed(session_id), _) => {
+            return session::describe_session_closed(wording, server, index, *session_id);
         }
-        (Execution::Refused(reason), Payload::SessionCommand(guarded)) => {
-            return session::not_executed(wording, own, index, guarded, *reason);
+        (Execution::Expired(session_ids), _) => {
+            return session::describe_sessions_expired(wording, memory, server, index, session_ids);
+        }
+        (Execution::Refused(_), Payload::CloseSession(session_id)) => {
+            return session::describe_close_of_unknown_session(wording, server, index, *session_id);
+        }
+        (Execution::Repeated(answer), Payload::SessionCommand(command)) => {
+            return session::describe_duplicate_command(wording, server, index, command, answer);
+        }
+        (Execution::Refused(reason), Payload::SessionCommand(command)) => {
+            return session::describe_refused_command(wording, server, index, command, *reason);
         }
         (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
         }
     }
-    let what = match payload {
+
+    let content = match payload {
         Payload::Configuration(configuration) => label(&wording.change_at(position, configuration)),
         _ => wording.entry(payload),
     };
-    let draft = LineDraft::routine(own, format!("{own} applies entry {index} ({what})"))
-        .because("Every server applies the committed entries in log order", "§5.3")
-        .value(format!("the entry: {position}"))
-        .otherwise("An uncommitted entry could still be overwritten, so it would have to wait.")
-        .about(index);
+    let draft = LineDraft::new_routine(server, format!("{server} applies entry {index} ({content})"))
+        .with_reason("Every server applies the committed entries in log order", "§5.3")
+        .with_fact(format!("the entry: {position}"))
+        .with_counterfactual("An uncommitted entry could still be overwritten, so it would have to wait.")
+        .with_entry_index(index);
+
     match execution {
-        Execution::Executed(answer) => draft.value(format!(
+        Execution::Executed(answer) => draft.with_fact(format!(
             "the answer of the state machine: {}",
             wording.machine_vtable.answer_text(answer)
         )),
@@ -55,109 +66,146 @@ pub(crate) fn applied(
     }
 }
 
-/// Describes a response that never arrives, because the server crashed or stopped waiting.
-fn unknown(own: ServerName<'_>, is_down: bool) -> LineDraft {
+/// Describes a request whose outcome the client never learns, because the server crashed or stopped
+/// waiting: `S1 answers: outcome unknown`.
+fn describe_unknown_outcome(server: ServerName<'_>, is_down: bool) -> LineDraft {
     let (short, long) = if is_down {
         (
-            format!("{own}'s client gets no answer"),
-            format!("{own}'s client gets no answer. Its command can still take effect"),
+            format!("{server}'s client gets no answer"),
+            format!("{server}'s client gets no answer. Its command can still take effect"),
         )
     } else {
         (
-            format!("{own} answers: outcome unknown"),
-            format!("{own} answers its client: the outcome is unknown"),
+            format!("{server} answers: outcome unknown"),
+            format!("{server} answers its client: the outcome is unknown"),
         )
     };
-    LineDraft::step(own, short)
-        .long(long)
-        .because(
-            "If its server crashes or can't commit in time, a client can't know if its command was committed",
+
+    LineDraft::new_step(server, short)
+        .with_long_form(long)
+        .with_reason(
+            "If its server crashes or can't commit in time, a client can't know if its \
+             command was committed",
             "§8",
         )
-        .otherwise("The client can retry. Only a session makes that safe.")
+        .with_counterfactual("The client can retry. Only a session makes that safe.")
 }
 
-/// Describes an answer for which [`answered`] has no line. The Story needs one, because the answer can
-/// leave long after the server's decision, or when a time limit ends without any other event.
-pub(crate) fn decision_sent(own: ServerName<'_>, answer: &ClientAnswer) -> LineDraft {
+/// Describes a refusal, or the confirmation that a transfer has begun: `S1 answers: refused`.
+///
+/// [`answered`] has no line for these answers. The Story needs one, because the answer can leave
+/// long after the server's decision, or when a deadline passes without any other event.
+pub(crate) fn decision_sent(server: ServerName<'_>, answer: &ClientAnswer) -> LineDraft {
     if matches!(answer, ClientAnswer::TransferStarted) {
-        return LineDraft::step(own, format!("{own} answers: the transfer has begun"))
-            .because("The new leader must still win an election", "thesis §3.10");
+        return LineDraft::new_step(server, format!("{server} answers: the transfer has begun"))
+            .with_reason("The new leader must still win an election", "thesis §3.10");
     }
 
-    let draft = LineDraft::step(own, format!("{own} answers: refused"))
-        .long(format!("{own} answers its client: refused"))
-        .because(
-            "A server refuses what it can't serve, or can't confirm in time. Then the client asks another one",
+    let draft = LineDraft::new_step(server, format!("{server} answers: refused"))
+        .with_long_form(format!("{server} answers its client: refused"))
+        .with_reason(
+            "A server refuses what it can't serve, or can't confirm in time. Then the \
+             client asks another one",
             "§8",
         );
     match answer {
-        ClientAnswer::Refused(reason) => draft.value(refusal(own.names, *reason)),
+        ClientAnswer::Refused(reason) => draft.with_fact(refusal(server.names, *reason)),
         _ => draft,
     }
 }
 
+/// Describes a server's answer to its client: `S1 answers x=1: ok`.
+///
+/// Returns `None` if the server's decision already has a line.
 pub(crate) fn answered(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     answer: &ClientAnswer,
 ) -> Option<LineDraft> {
     match answer {
         ClientAnswer::Done { index, answer } => {
-            let what = memory
-                .request_at(own.id, *index)
-                .map(|request| wording.entry(request));
-            let what = what.map_or_else(String::new, |text| format!(" ({text})"));
-            let what = format!("entry {index}{what}");
-            let entry = memory.entry(own.id, *index);
-            let answer = answer_for(wording, entry, answer);
-            let short = briefly(wording, *index, *index, entry);
-            Some(
-                LineDraft::step(own, format!("{own} answers {short}: {}", label(&answer)))
-                    .long(format!(
-                        "{own} has applied {what}, and answers its client: {}",
-                        last_label(&answer)
-                    ))
-                    .because(
-                        "The client gets the answer after its command was applied",
-                        "§5.3, Figure 2",
-                    )
-                    .value(format!("entry {index} is committed and applied at {own}"))
-                    .value(format!("the state machine's answer: {answer}"))
-                    .otherwise(
-                        "An answer before the commit would be wrong if the command was lost afterwards.",
-                    )
-                    .about(*index),
-            )
+            Some(describe_command_result(memory, wording, server, *index, answer))
         }
-        // The refusal of the server is reported instead.
         ClientAnswer::Refused(_)
         | ClientAnswer::ChangeRefused(_)
         | ClientAnswer::TransferStarted
         | ClientAnswer::TransferRefused(_) => None,
-        ClientAnswer::SessionOpened(opened) => Some(session::told_opened(wording, own, *opened)),
-        ClientAnswer::SessionClosed(closed) => Some(session::told_closed(wording, own, *closed)),
-        ClientAnswer::SessionRefused { index, reason } => Some(session::told_refused(own, *index, *reason)),
-        ClientAnswer::Read { applied, answer } => Some(reads::answered(wording, own, *applied, answer)),
-        ClientAnswer::Joined(node) => Some(
-            LineDraft::step(own, format!("{own} answers: you are {}", own.names.of(*node)))
-                .because(
-                    "A server that repeats its request to join gets the same ID",
-                    "thesis §4.4",
-                )
-                .otherwise("Its first request or the answer was lost. A new token would have got a new ID."),
-        ),
-        ClientAnswer::Overwritten { index } => Some(
-            LineDraft::turn(own, format!("{own} tells its client: no effect"))
-                .long(format!(
-                    "{own} tells its client: the command was overwritten and had no effect"
-                ))
-                .because("A later leader can overwrite uncommitted entries", "§5.3")
-                .value(format!("another entry is committed as entry {index}"))
-                .otherwise("A committed entry must never be overwritten.")
-                .about(*index),
-        ),
-        ClientAnswer::Unknown => Some(unknown(own, memory.node(own.id).is_down)),
+        ClientAnswer::SessionOpened(session_id) => Some(session::describe_session_opened_answer(
+            wording,
+            server,
+            *session_id,
+        )),
+        ClientAnswer::SessionClosed(session_id) => Some(session::describe_session_closed_answer(
+            wording,
+            server,
+            *session_id,
+        )),
+        ClientAnswer::SessionRefused { index, reason } => {
+            Some(session::describe_session_refusal_answer(server, *index, *reason))
+        }
+        ClientAnswer::Read { applied, answer } => {
+            Some(reads::describe_read_answer(wording, server, *applied, answer))
+        }
+        ClientAnswer::Joined(assigned_id) => Some(describe_repeated_join_answer(
+            server,
+            server.names.of(*assigned_id),
+        )),
+        ClientAnswer::Overwritten { index } => Some(describe_overwritten_command(server, *index)),
+        ClientAnswer::Unknown => Some(describe_unknown_outcome(server, memory.node(server.id).is_down)),
     }
+}
+
+/// Describes the answer to the request at `index`, which the server applied: `S1 answers x=1: ok`.
+fn describe_command_result(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    server: ServerName<'_>,
+    index: LogIndex,
+    answer: &[u8],
+) -> LineDraft {
+    let long_entry_name = match memory.request_at(server.id, index) {
+        Some(request) => format!("entry {index} ({})", wording.entry(request)),
+        None => format!("entry {index}"),
+    };
+    let entry = memory.entry(server.id, index);
+    let answer = answer_for(wording, entry, answer);
+    let short_entry_name = format_range_briefly(wording, index, index, entry);
+
+    let short = format!("{server} answers {short_entry_name}: {}", label(&answer));
+    LineDraft::new_step(server, short)
+        .with_long_form(format!(
+            "{server} has applied {long_entry_name}, and answers its client: {}",
+            last_label(&answer)
+        ))
+        .with_reason(
+            "The client gets the answer after its command was applied",
+            "§5.3, Figure 2",
+        )
+        .with_fact(format!("entry {index} is committed and applied at {server}"))
+        .with_fact(format!("the state machine's answer: {answer}"))
+        .with_counterfactual("An answer before the commit would be wrong if the command was lost afterwards.")
+        .with_entry_index(index)
+}
+
+/// Describes the answer to a server that asked to join a second time: `S1 answers: you are S6`.
+fn describe_repeated_join_answer(server: ServerName<'_>, joined_server: ServerName<'_>) -> LineDraft {
+    LineDraft::new_step(server, format!("{server} answers: you are {joined_server}"))
+        .with_reason(
+            "A server that repeats its request to join gets the same ID",
+            "thesis §4.4",
+        )
+        .with_counterfactual("Its first request or the answer was lost. A new token would have got a new ID.")
+}
+
+/// Describes the answer to a command whose entry was replaced: `S1 tells its client: no effect`.
+fn describe_overwritten_command(server: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::new_milestone(server, format!("{server} tells its client: no effect"))
+        .with_long_form(format!(
+            "{server} tells its client: the command was overwritten and had no effect"
+        ))
+        .with_reason("A later leader can overwrite uncommitted entries", "§5.3")
+        .with_fact(format!("another entry is committed as entry {index}"))
+        .with_counterfactual("A committed entry must never be overwritten.")
+        .with_entry_index(index)
 }

@@ -1,24 +1,28 @@
 //! Texts for the commands of users and scripts.
 
-use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
+use raft_consensus::{ReadWay, Rule};
 use raft_server::machine::readable;
 
 use super::line_draft::LineDraft;
-use super::{SHORT_WIDTH, columns, duration, gossip, label, manual_delivery, nodes, percent, session};
+use super::{
+    SHORT_WIDTH, columns, format_ppm_as_percent, format_servers_or_count, gossip, label, manual_delivery,
+    session, to_amount_and_unit,
+};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
 use crate::playground::names::{ServerName, ServerNames};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings, Load, Span, Switch};
 
-/// The rule behind client requests.
-const ASKING: &str = "Clients send all of their requests to the leader";
-/// The rule behind proposals.
-const PROPOSING: &str = "A client sends its commands to the leader, which replicates them";
+/// The reason that lines about a workload give.
+const CLIENT_REQUEST_RULE: &str = "Clients send all of their requests to the leader";
+/// The reason that lines about proposals give.
+const PROPOSAL_RULE: &str = "A client sends its commands to the leader, which replicates them";
 
-/// Describes a command. Returns `None` if the command's effect is reported instead.
-#[expect(clippy::too_many_lines, reason = "one arm for each command, and nothing else")]
+/// Describes a command of a user or script, e.g. `you crash S2`.
+///
+/// Returns `None` if the command's effect is reported instead.
 pub(crate) fn commanded(
     memory: &NarratorMemory,
     wording: Wording<'_>,
@@ -26,211 +30,340 @@ pub(crate) fn commanded(
 ) -> Option<LineDraft> {
     let names = wording.names;
     let name = |id: &NodeId| names.of(*id);
-    let name_if = |id: &Option<NodeId>| id.as_ref().map(name);
+    let optional_name = |id: &Option<NodeId>| id.as_ref().map(name);
 
     let draft = match command {
-        Command::Propose { to, command } => propose(memory, wording, name_if(to), command),
-        Command::OpenSession { to, timeout_ms } => session::you_open(name_if(to), *timeout_ms),
-        Command::CloseSession { to, session } => session::you_close(wording, name_if(to), *session),
+        // Client requests
+        Command::Propose { to, command } => describe_proposal(memory, wording, optional_name(to), command),
+        Command::OpenSession { to, timeout_ms } => {
+            session::describe_open_request(optional_name(to), *timeout_ms)
+        }
+        Command::CloseSession { to, session } => {
+            session::describe_close_request(wording, optional_name(to), *session)
+        }
         Command::ProposeIn {
             to,
             session,
             serial,
             command,
-        } => session::you_propose_in(wording, name_if(to), (*session, *serial), command),
-        Command::Retry { to } => session::you_retry(memory, wording, name_if(to)),
-        Command::Crash(node) => crash(memory, name(node)),
-        Command::CutPower(node) => cut_power(memory, name(node)),
-        Command::Tear(node) => tear(memory, name(node)),
-        Command::Restart(node) => restart(name(node)),
-        Command::Freeze(node) => pause(name(node), "freeze", "it keeps its memory, but does nothing"),
-        Command::Thaw(node) => pause(name(node), "thaw", "it resumes where it stopped"),
-        Command::FireTimer(node) => fire(name(node)),
-        Command::TieTimers(tied) => tie(names, tied),
-        Command::SpreadTimers => spread(),
-        Command::Partition(groups) => part(names, groups),
-        Command::CutOnly(links) => cut_only(names, links),
-        Command::Cut { from, to } => on_link("cut", name(from), "–", name(to)).mark(Mark::Cut),
-        Command::Mend { from, to } => on_link("restore", name(from), "–", name(to)),
-        Command::CutOneWay { from, to } => cut_one_way(name(from), name(to)),
-        Command::MendOneWay { from, to } => on_link("restore", name(from), "→", name(to)),
-        Command::Heal => network(None, "you heal the network".to_owned()),
-        Command::Link { from, to, settings } => link(name_if(from), name_if(to), settings),
-        Command::Disk { node, settings } => disk(name_if(node), settings),
-        Command::DiskFault { node, fault } => disk_fault(name(node), *fault),
-        Command::Drift { node, ppm } => drift(name(node), *ppm),
-        Command::ElectionTimeout { min_ms, max_ms } => act(format!("you set timeouts: {min_ms}–{max_ms} ms"))
-            .long(format!("you set election timeouts: {min_ms}–{max_ms} ms"))
-            .because(
-                "Election timeouts are much longer than a message takes, and much shorter than the time between failures",
-                "§5.6",
-            ),
-        Command::Heartbeat { every_ms } => act(format!("you set heartbeats: every {every_ms} ms")).because(
-            "Heartbeats are frequent enough that no follower times out",
-            "§5.2",
-        ),
-        Command::Batch { entries: 1 } => act("you allow 1 entry per message".to_owned())
-            .because("A leader can send many entries in one message", "§5.3"),
-        Command::Batch { entries } => act(format!("you allow {entries} entries per message"))
-            .because("A leader can send many entries in one message", "§5.3"),
-        Command::UncommittedLimit { bytes } => act(format!("you limit uncommitted entries: {bytes} bytes")).because(
-            "A leader limits its uncommitted entries, so that its memory is bounded",
-            "",
-        ),
-        Command::Transfer(target) => transfer(name(target)),
-        Command::Join => act("you add a new server".to_owned())
-            .long("you add a new server as a non-voting learner".to_owned())
-            .because("A joining server gets its ID from the log. IDs are never reused", "thesis §4.4"),
-        Command::Promote(id) => member(name(id), format!("you make {} a voter", name(id))),
-        Command::ForcePromote(id) => member(name(id), format!("you force {} to be a voter", name(id))),
-        Command::Demote(id) => member(name(id), format!("you make {} a learner", name(id))),
-        Command::Remove(id) => {
-            let id = name(id);
-            member(id, format!("you remove {id}")).long(format!("you remove {id} from the cluster"))
+        } => session::describe_session_proposal(wording, optional_name(to), *session, *serial, command),
+        Command::Retry { to } => session::describe_retry(memory, wording, optional_name(to)),
+        Command::Read { at, query, way } => describe_read_request(optional_name(at), query, *way),
+        Command::Via { node, command } => commanded(memory, wording, command)?.via_server(name(node)),
+        Command::Load(load) => describe_workload(names, *load),
+
+        // Servers, disks and clocks
+        Command::Crash(node) => describe_crash(memory, name(node)),
+        Command::CutPower(node) => describe_power_cut(memory, name(node)),
+        Command::Tear(node) => describe_torn_write(memory, name(node)),
+        Command::Restart(node) => describe_restart_command(name(node)),
+        Command::Freeze(node) => {
+            describe_freeze_or_thaw(name(node), "freeze", "it keeps its memory, but does nothing")
         }
-        Command::Reconfigure { voters, learners } | Command::ForceReconfigure { voters, learners } => {
-            let is_forced = matches!(command, Command::ForceReconfigure { .. });
-            let verb = if is_forced { "force" } else { "set" };
-            let voters = nodes(names, voters);
-            let after = match learners[..] {
-                [] => format!("you {verb} the voters: {voters}"),
-                [_, ..] => format!("you {verb} the voters: {voters}, learners: {}", nodes(names, learners)),
-            };
-            act(after).because(
-                "A change of several voters uses joint consensus: every decision needs both majorities",
-                "§6",
-            )
+        Command::Thaw(node) => describe_freeze_or_thaw(name(node), "thaw", "it resumes where it stopped"),
+        Command::FireTimer(node) => describe_forced_timeout(name(node)),
+        Command::TieTimers(servers) => describe_simultaneous_timeouts(names, servers),
+        Command::SpreadTimers => describe_spread_timers(),
+        Command::Disk { node, settings } => describe_disk_settings(optional_name(node), settings),
+        Command::DiskFault { node, fault } => describe_disk_fault(name(node), *fault),
+        Command::Drift { node, ppm } => describe_clock_drift(name(node), *ppm),
+        Command::Snapshot(node) => describe_snapshot_command(name(node)),
+
+        // Network and addresses
+        Command::Partition(groups) => describe_partition(names, groups),
+        Command::CutOnly(links) => describe_exact_link_cuts(names, links),
+        Command::Cut { from, to } => {
+            describe_link_action("cut", name(from), "–", name(to)).with_timeline_mark(Mark::Cut)
         }
-        Command::AutoPromote(switch) => act(format!("you switch auto-promotion {}", words_of(*switch))).because(
-            "A learner that has caught up can be promoted automatically",
-            "thesis §4.2.1",
-        ),
-        Command::Reroute(switch) => act(format!("you switch request forwarding {}", words_of(*switch))).because(
-            "A follower can forward a request to the leader, and return the answer",
-            "thesis §6.2",
-        ),
-        Command::Gossip(switch) => gossip::switched(*switch),
-        Command::LoseRoute { at, of } => gossip::route_lost(name(at), name(of)),
-        Command::Readdress(node) => gossip::moved(name(node)),
-        Command::JoinVia(seed) => gossip::join_via(name(seed)),
-        Command::Read { at, query, way } => read(name_if(at), query, *way),
-        Command::Snapshot(node) => snapshot(name(node)),
-        Command::Compact { entries, bytes, keep } => compact(*entries, *bytes, *keep),
-        Command::Chunk { bytes } => act(format!("you split snapshots into pieces of {bytes} bytes")).because(
-            "A snapshot is sent in pieces, so that messages stay small and heartbeats continue",
-            "§7, Figure 13",
-        ),
-        Command::Lease(switch) => act(format!("you switch leases {}", words_of(*switch))).because(
-            "With a lease, a leader answers reads without asking the others: a majority ignores other candidates for that time",
-            "thesis §6.4.1",
-        ),
-        Command::PreVote(switch) => switched("PreVote", *switch, "before starting an election, a server asks if it could win").because(
-            "With PreVote, a server asks if it would win before it increases its term",
-            "thesis §9.6",
-        ),
-        Command::CheckQuorum(switch) => switched("CheckQuorum", *switch, "a leader without a majority steps down").because(
-            "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers with a leader ignore other candidates",
-            "thesis §6.2, §4.2.3",
-        ),
-        Command::Via { node, command } => commanded(memory, wording, command)?.at(name(node)),
-        Command::Break(rule) => act(format!("you break {rule}"))
-            .long(format!("you break the rule {rule}"))
-            .because(
-                &format!("This rule no longer applies: {}", rule.sentence()),
-                rule.section(),
-            ),
-        Command::Keep(rule) => {
-            let rule = memory.restored_by(*rule);
-            act(format!("you restore {rule}"))
-                .long(format!("you restore the rule {rule}"))
-                .because(rule.sentence(), rule.section())
+        Command::Mend { from, to } => describe_link_action("restore", name(from), "–", name(to)),
+        Command::CutOneWay { from, to } => describe_one_way_cut(name(from), name(to)),
+        Command::MendOneWay { from, to } => describe_link_action("restore", name(from), "→", name(to)),
+        Command::Heal => describe_connectivity_change(None, "you heal the network".to_owned()),
+        Command::Link { from, to, settings } => {
+            describe_link_settings(optional_name(from), optional_name(to), settings)
         }
-        Command::Manual(switch) => manual_delivery::all_in_hand(*switch),
-        Command::FinishWrite(node) => manual_delivery::now(
+        Command::Gossip(switch) => gossip::describe_gossip_switch(*switch),
+        Command::GossipNow(node) => gossip::describe_forced_gossip(name(node)),
+        Command::LoseRoute { at, of } => gossip::describe_forgotten_address(name(at), name(of)),
+        Command::Readdress(node) => gossip::describe_address_change(name(node)),
+
+        // Leadership and membership
+        Command::Transfer(target) => describe_transfer_command(name(target)),
+        Command::Join => describe_join(),
+        Command::JoinVia(seed) => gossip::describe_join_via_seed(name(seed)),
+        Command::Promote(id) => {
+            describe_single_server_change(name(id), format!("you make {} a voter", name(id)))
+        }
+        Command::ForcePromote(id) => {
+            describe_single_server_change(name(id), format!("you force {} to be a voter", name(id)))
+        }
+        Command::Demote(id) => {
+            describe_single_server_change(name(id), format!("you make {} a learner", name(id)))
+        }
+        Command::Remove(id) => describe_removal(name(id)),
+        Command::Reconfigure { voters, learners } => describe_reconfiguration(names, "set", voters, learners),
+        Command::ForceReconfigure { voters, learners } => {
+            describe_reconfiguration(names, "force", voters, learners)
+        }
+
+        // Settings and rules
+        Command::ElectionTimeout { min_ms, max_ms } => describe_election_timeout_setting(*min_ms, *max_ms),
+        Command::Heartbeat { every_ms } => describe_heartbeat_setting(*every_ms),
+        Command::Batch { entries } => describe_batch_limit(*entries),
+        Command::UncommittedLimit { bytes } => describe_uncommitted_limit(*bytes),
+        Command::Compact { entries, bytes, keep } => describe_compaction_settings(*entries, *bytes, *keep),
+        Command::Chunk { bytes } => describe_snapshot_chunk_size(*bytes),
+        Command::AutoPromote(switch) => describe_auto_promotion_switch(*switch),
+        Command::Reroute(switch) => describe_forwarding_switch(*switch),
+        Command::Lease(switch) => describe_lease_switch(*switch),
+        Command::PreVote(switch) => describe_pre_vote_switch(*switch),
+        Command::CheckQuorum(switch) => describe_check_quorum_switch(*switch),
+        Command::Break(rule) => describe_broken_rule(*rule),
+        Command::Keep(rule) => describe_restored_rule(memory, *rule),
+
+        // Manual control
+        Command::Manual(switch) => manual_delivery::describe_manual_mode_switch(*switch),
+        Command::FinishWrite(node) => manual_delivery::describe_operation_finished_early(
             name(node),
             "write",
             "Answers wait until the disk has saved the data",
         ),
-        Command::FinishSnapshot(node) => manual_delivery::now(
+        Command::FinishSnapshot(node) => manual_delivery::describe_operation_finished_early(
             name(node),
             "snapshot",
             "Servers take snapshots on their own, and continue to work meanwhile",
         ),
-        Command::GossipNow(node) => gossip::now(name(node)),
-        Command::Load(load) => clients_ask(names, *load),
-        // The record of the effect contains the message.
+        // These commands only have a message ID. The record of their effect contains the message.
         Command::Drop(_)
         | Command::Hold(_)
         | Command::Release(_)
         | Command::Deliver(_)
         | Command::Duplicate(_) => return None,
     };
+
     Some(draft)
 }
 
-/// Describes a request of a simulated client.
-pub(crate) fn client_asked(wording: Wording<'_>, command: &Command) -> Option<LineDraft> {
-    if let Command::Propose {
-        to: Some(node),
-        command,
-    } = command
-    {
-        let node = wording.names.of(*node);
-        let what = wording.typed(command);
-        Some(
-            LineDraft::step(node, format!("a client proposes {what} at {node}"))
-                .because(PROPOSING, "§8")
-                .value(format!("the command: {what}"))
-                .otherwise("A server that is not the leader refuses, and names the leader it knows."),
+/// Returns e.g. the line `you set timeouts: 150–300 ms`.
+fn describe_election_timeout_setting(min_ms: u64, max_ms: u64) -> LineDraft {
+    new_cluster_action_line(format!("you set timeouts: {min_ms}–{max_ms} ms"))
+        .with_long_form(format!("you set election timeouts: {min_ms}–{max_ms} ms"))
+        .with_reason(
+            "Election timeouts are much longer than a message takes, and much shorter than the \
+             time between failures",
+            "§5.6",
         )
-    } else if let Command::Read {
-        at: Some(node),
-        query,
-        way,
-    } = command
-    {
-        let node = wording.names.of(*node);
-        let what = label(&readable(query.as_bytes()));
-        let (how, sentence) = way_of(*way);
-        Some(
-            LineDraft::step(node, format!("a client reads {what} at {node}"))
-                .long(format!("a client reads {what} at {node}, {how}"))
-                .because(sentence, "§8, thesis §6.4")
-                .value(format!("the question: {what}")),
-        )
-    } else {
-        None
-    }
 }
 
-fn clients_ask(names: &ServerNames, load: Option<Load>) -> LineDraft {
+/// Returns e.g. the line `you set heartbeats: every 50 ms`.
+fn describe_heartbeat_setting(interval_ms: u64) -> LineDraft {
+    new_cluster_action_line(format!("you set heartbeats: every {interval_ms} ms")).with_reason(
+        "Heartbeats are frequent enough that no follower times out",
+        "§5.2",
+    )
+}
+
+/// Returns e.g. the line `you allow 8 entries per message`.
+fn describe_batch_limit(max_entries: u32) -> LineDraft {
+    let text = match max_entries {
+        1 => "you allow 1 entry per message".to_owned(),
+        _ => format!("you allow {max_entries} entries per message"),
+    };
+    new_cluster_action_line(text).with_reason("A leader can send many entries in one message", "§5.3")
+}
+
+/// Returns e.g. the line `you limit uncommitted entries: 64 bytes`.
+fn describe_uncommitted_limit(max_bytes: u64) -> LineDraft {
+    new_cluster_action_line(format!("you limit uncommitted entries: {max_bytes} bytes")).with_reason(
+        "A leader limits its uncommitted entries, so that its memory is bounded",
+        "",
+    )
+}
+
+/// Returns e.g. the line `you split snapshots into pieces of 32 bytes`.
+fn describe_snapshot_chunk_size(bytes: u64) -> LineDraft {
+    new_cluster_action_line(format!("you split snapshots into pieces of {bytes} bytes")).with_reason(
+        "A snapshot is sent in pieces, so that messages stay small and heartbeats continue",
+        "§7, Figure 13",
+    )
+}
+
+/// Returns e.g. the line `you switch auto-promotion on`.
+fn describe_auto_promotion_switch(switch: Switch) -> LineDraft {
+    new_cluster_action_line(format!("you switch auto-promotion {}", format_on_or_off(switch))).with_reason(
+        "A learner that has caught up can be promoted automatically",
+        "thesis §4.2.1",
+    )
+}
+
+/// Returns e.g. the line `you switch request forwarding on`.
+fn describe_forwarding_switch(switch: Switch) -> LineDraft {
+    new_cluster_action_line(format!(
+        "you switch request forwarding {}",
+        format_on_or_off(switch)
+    ))
+    .with_reason(
+        "A follower can forward a request to the leader, and return the answer",
+        "thesis §6.2",
+    )
+}
+
+/// Returns e.g. the line `you switch leases on`.
+fn describe_lease_switch(switch: Switch) -> LineDraft {
+    new_cluster_action_line(format!("you switch leases {}", format_on_or_off(switch))).with_reason(
+        "With a lease, a leader answers reads without asking the others: a majority ignores other \
+         candidates for that time",
+        "thesis §6.4.1",
+    )
+}
+
+/// Returns e.g. the line `you switch PreVote on`.
+fn describe_pre_vote_switch(switch: Switch) -> LineDraft {
+    let effect = "before starting an election, a server asks if it could win";
+    describe_extension_switch("PreVote", switch, effect).with_reason(
+        "With PreVote, a server asks if it would win before it increases its term",
+        "thesis §9.6",
+    )
+}
+
+/// Returns e.g. the line `you switch CheckQuorum on`.
+fn describe_check_quorum_switch(switch: Switch) -> LineDraft {
+    let effect = "a leader without a majority steps down";
+    describe_extension_switch("CheckQuorum", switch, effect).with_reason(
+        "With CheckQuorum, a leader steps down if it does not hear from a majority, and followers \
+         with a leader ignore other candidates",
+        "thesis §6.2, §4.2.3",
+    )
+}
+
+/// Describes that the user switched a rule of Raft off: `you break one-vote-per-term`.
+fn describe_broken_rule(rule: Rule) -> LineDraft {
+    let reason = format!("This rule no longer applies: {}", rule.sentence());
+    new_cluster_action_line(format!("you break {rule}"))
+        .with_long_form(format!("you break the rule {rule}"))
+        .with_reason(&reason, rule.section())
+}
+
+/// Describes that the user switched a rule back on: `you restore one-vote-per-term`.
+fn describe_restored_rule(memory: &NarratorMemory, rule: Rule) -> LineDraft {
+    // If only a part of the rule was off, the line names that part.
+    let restored_rule = memory.restored_by(rule);
+    new_cluster_action_line(format!("you restore {restored_rule}"))
+        .with_long_form(format!("you restore the rule {restored_rule}"))
+        .with_reason(restored_rule.sentence(), restored_rule.section())
+}
+
+/// Returns the line `you add a new server`.
+fn describe_join() -> LineDraft {
+    new_cluster_action_line("you add a new server".to_owned())
+        .with_long_form("you add a new server as a non-voting learner".to_owned())
+        .with_reason(
+            "A joining server gets its ID from the log. IDs are never reused",
+            "thesis §4.4",
+        )
+}
+
+/// Returns e.g. the line `you remove S2`.
+fn describe_removal(server: ServerName<'_>) -> LineDraft {
+    describe_single_server_change(server, format!("you remove {server}"))
+        .with_long_form(format!("you remove {server} from the cluster"))
+}
+
+/// Returns e.g. the line `you set the voters: S1 S2 S3`. `verb` is `set` or `force`.
+fn describe_reconfiguration(
+    names: &ServerNames,
+    verb: &str,
+    voters: &[NodeId],
+    learners: &[NodeId],
+) -> LineDraft {
+    let voters = format_servers_or_count(names, voters);
+    let text = if learners.is_empty() {
+        format!("you {verb} the voters: {voters}")
+    } else {
+        let learners = format_servers_or_count(names, learners);
+        format!("you {verb} the voters: {voters}, learners: {learners}")
+    };
+
+    new_cluster_action_line(text).with_reason(
+        "A change of several voters uses joint consensus: every decision needs both majorities",
+        "§6",
+    )
+}
+
+/// Describes a request of a simulated client: `a client proposes x=1 at S2`.
+///
+/// Returns `None` unless the command is a proposal or a read for a specific server.
+pub(crate) fn client_asked(wording: Wording<'_>, command: &Command) -> Option<LineDraft> {
+    let draft = match command {
+        Command::Propose {
+            to: Some(server),
+            command,
+        } => {
+            let server = wording.names.of(*server);
+            let command = wording.typed(command);
+            LineDraft::new_step(server, format!("a client proposes {command} at {server}"))
+                .with_reason(PROPOSAL_RULE, "§8")
+                .with_fact(format!("the command: {command}"))
+                .with_counterfactual(
+                    "A server that is not the leader refuses, and names the leader it knows.",
+                )
+        }
+        Command::Read {
+            at: Some(server),
+            query,
+            way,
+        } => {
+            let server = wording.names.of(*server);
+            let query = label(&readable(query.as_bytes()));
+            let (method, reason) = explain_read_method(*way);
+            LineDraft::new_step(server, format!("a client reads {query} at {server}"))
+                .with_long_form(format!("a client reads {query} at {server}, {method}"))
+                .with_reason(reason, "§8, thesis §6.4")
+                .with_fact(format!("the question: {query}"))
+        }
+        _ => return None,
+    };
+
+    Some(draft)
+}
+
+/// Returns the line `you start a workload`, or `you stop the workload` if `load` is `None`.
+fn describe_workload(names: &ServerNames, load: Option<Load>) -> LineDraft {
     let Some(load) = load else {
-        return act("you stop the workload".to_owned()).because(ASKING, "§8");
+        return new_cluster_action_line("you stop the workload".to_owned())
+            .with_reason(CLIENT_REQUEST_RULE, "§8");
     };
     let Load {
         per_second,
         keys,
         skew,
         reads,
-        at,
+        at: target,
     } = load;
-    let place = at.map_or_else(String::new, |node| format!(" at {}", names.of(node)));
-    let times = match per_second {
-        1 => "once".to_owned(),
-        times => format!("{times} times"),
+
+    let target_suffix = match target {
+        Some(server) => format!(" at {}", names.of(server)),
+        None => String::new(),
     };
-    act("you start a workload".to_owned())
-        .long(format!("you start a workload: {times} per second{place}"))
-        .because(ASKING, "§8")
-        .value(format!("keys: {keys}"))
-        .value(format!(
+    let frequency = match per_second {
+        1 => "once".to_owned(),
+        count => format!("{count} times"),
+    };
+
+    new_cluster_action_line("you start a workload".to_owned())
+        .with_long_form(format!(
+            "you start a workload: {frequency} per second{target_suffix}"
+        ))
+        .with_reason(CLIENT_REQUEST_RULE, "§8")
+        .with_fact(format!("keys: {keys}"))
+        .with_fact(format!(
             "skew: {skew} % of the requests are always for the first key"
         ))
-        .value(format!("reads: {reads} %"))
+        .with_fact(format!("reads: {reads} %"))
 }
 
-/// Returns the name of a kind of read, and a sentence about it.
-fn way_of(way: ReadWay) -> (&'static str, &'static str) {
+/// Returns a phrase that names the read method, e.g. `by lease`, and a sentence that explains it.
+fn explain_read_method(way: ReadWay) -> (&'static str, &'static str) {
     match way {
         ReadWay::Log => (
             "through the log",
@@ -247,153 +380,184 @@ fn way_of(way: ReadWay) -> (&'static str, &'static str) {
     }
 }
 
-fn read(at: Option<ServerName<'_>>, query: &str, way: ReadWay) -> LineDraft {
-    let what = label(&readable(query.as_bytes()));
-    let place = at.map_or_else(|| "at the leader".to_owned(), |at| format!("at {at}"));
-    let (how, sentence) = way_of(way);
-    LineDraft::act(at, format!("you read {what} {place}"))
-        .long(format!("you read {what} {place}, {how}"))
-        .because(sentence, "§8, thesis §6.4")
-        .value(format!("the question: {what}"))
+/// Returns e.g. the line `you read x at S2`. Without a `target`, the read goes to the leader.
+fn describe_read_request(target: Option<ServerName<'_>>, query: &str, way: ReadWay) -> LineDraft {
+    let query = label(&readable(query.as_bytes()));
+    let destination = match target {
+        Some(server) => format!("at {server}"),
+        None => "at the leader".to_owned(),
+    };
+    let (method, reason) = explain_read_method(way);
+
+    LineDraft::new_user_action(target, format!("you read {query} {destination}"))
+        .with_long_form(format!("you read {query} {destination}, {method}"))
+        .with_reason(reason, "§8, thesis §6.4")
+        .with_fact(format!("the question: {query}"))
 }
 
-fn drift(node: ServerName<'_>, ppm: i32) -> LineDraft {
-    let share = percent(ppm.unsigned_abs());
-    let text = match ppm {
+/// Returns e.g. the line `you make S2's clock 5 % fast`. The drift is in parts per million.
+fn describe_clock_drift(node: ServerName<'_>, drift_ppm: i32) -> LineDraft {
+    let percentage = format_ppm_as_percent(drift_ppm.unsigned_abs());
+    let text = match drift_ppm {
         0 => format!("you correct {node}'s clock"),
-        1.. => format!("you make {node}'s clock {share} fast"),
-        ..0 => format!("you make {node}'s clock {share} slow"),
+        1.. => format!("you make {node}'s clock {percentage} fast"),
+        ..0 => format!("you make {node}'s clock {percentage} slow"),
     };
-    LineDraft::act(Some(node), text)
-        .because(
+
+    LineDraft::new_user_action(Some(node), text)
+        .with_reason(
             "A lease is shorter than the followers' waiting time, by the allowed clock drift: here a tenth",
             "thesis §6.4.1",
         )
-        .otherwise("With more drift, a leader can use a lease that its followers no longer respect.")
+        .with_counterfactual(
+            "With more drift, a leader can use a lease that its followers no longer respect.",
+        )
 }
 
-fn compact(entries: Option<u64>, bytes: Option<u64>, keep: u64) -> LineDraft {
-    let every: Vec<String> = [
-        entries.map(|entries| format!("{entries} entries")),
-        bytes.map(|bytes| format!("{bytes} bytes")),
-    ]
-    .into_iter()
-    .flatten()
-    .collect();
-    let draft = if every.is_empty() {
-        act("you switch snapshots off".to_owned())
+/// Returns e.g. the line `you set snapshots: every 10 entries`, or `you switch snapshots off`.
+fn describe_compaction_settings(
+    entry_threshold: Option<u64>,
+    byte_threshold: Option<u64>,
+    retained_entries: u64,
+) -> LineDraft {
+    let mut thresholds = Vec::new();
+    if let Some(count) = entry_threshold {
+        thresholds.push(format!("{count} entries"));
+    }
+    if let Some(count) = byte_threshold {
+        thresholds.push(format!("{count} bytes"));
+    }
+
+    let draft = if thresholds.is_empty() {
+        new_cluster_action_line("you switch snapshots off".to_owned())
     } else {
-        act(format!("you set snapshots: every {}", every.join(", "))).long(format!(
-            "you make servers take a snapshot every {}, and keep {keep} old entries in the log",
-            every.join(", ")
+        let interval = thresholds.join(", ");
+        new_cluster_action_line(format!("you set snapshots: every {interval}")).with_long_form(format!(
+            "you make servers take a snapshot every {interval}, and keep {retained_entries} old \
+             entries in the log"
         ))
     };
+
     draft
-        .because(
+        .with_reason(
             "The log grows with every request. After a snapshot, a server can discard the entries before it",
             "§7",
         )
-        .value(format!("entries kept after a snapshot: {keep}"))
-        .otherwise("Frequent snapshots cost time. Rare ones need more space and a longer replay.")
+        .with_fact(format!("entries kept after a snapshot: {retained_entries}"))
+        .with_counterfactual("Frequent snapshots cost time. Rare ones need more space and a longer replay.")
 }
 
-fn snapshot(node: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(node), format!("you take a snapshot at {node}"))
-        .because("Each server takes snapshots of its own applied state", "§7")
+/// Returns e.g. the line `you take a snapshot at S2`.
+fn describe_snapshot_command(node: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you take a snapshot at {node}"))
+        .with_reason("Each server takes snapshots of its own applied state", "§7")
 }
 
-fn transfer(target: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(target), format!("you transfer leadership to {target}")).because(
+/// Returns e.g. the line `you transfer leadership to S2`.
+fn describe_transfer_command(target: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(target), format!("you transfer leadership to {target}")).with_reason(
         "A leader can transfer its leadership to another server",
         "thesis §3.10",
     )
 }
 
-fn member(id: ServerName<'_>, text: String) -> LineDraft {
-    LineDraft::act(Some(id), text).because(
+/// Creates a line with `text`, and explains why one server's membership can change safely.
+fn describe_single_server_change(server: ServerName<'_>, text: String) -> LineDraft {
+    LineDraft::new_user_action(Some(server), text).with_reason(
         "One voter can be added or removed at a time, because then old and new majorities always overlap",
         "thesis §4.1",
     )
 }
 
-fn words_of(switch: Switch) -> &'static str {
+fn format_on_or_off(switch: Switch) -> &'static str {
     match switch {
         Switch::Off => "off",
         Switch::On => "on",
     }
 }
 
-/// Describes the switch of an extension that the paper lacks, so its name alone says too little.
-fn switched(name: &str, switch: Switch, effect: &str) -> LineDraft {
-    let short = format!("you switch {name} {}", words_of(switch));
+/// Returns e.g. the line `you switch PreVote on`.
+///
+/// The paper lacks these extensions, so a name alone says too little. When an extension is switched
+/// on, the long form adds its `effect`.
+fn describe_extension_switch(extension: &str, switch: Switch, effect: &str) -> LineDraft {
+    let short = format!("you switch {extension} {}", format_on_or_off(switch));
     match switch {
-        Switch::On => act(short.clone()).long(format!("{short}: {effect}")),
-        Switch::Off => act(short),
+        Switch::On => new_cluster_action_line(short.clone()).with_long_form(format!("{short}: {effect}")),
+        Switch::Off => new_cluster_action_line(short),
     }
 }
 
-fn act(text: String) -> LineDraft {
-    LineDraft::act(None, text)
+/// Creates a line about a user's action that concerns no single server.
+fn new_cluster_action_line(text: String) -> LineDraft {
+    LineDraft::new_user_action(None, text)
 }
 
-fn propose(
+/// Returns e.g. the line `you propose x=1 at S2`. Without a `target`, it goes to the leader.
+fn describe_proposal(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    to: Option<ServerName<'_>>,
+    target: Option<ServerName<'_>>,
     command: &str,
 ) -> LineDraft {
-    let what = wording.typed(command);
-    let at = to.or_else(|| memory.leader().map(|id| wording.names.of(id)));
-    let place = match (to, at) {
+    let command_label = wording.typed(command);
+    let receiver = target.or_else(|| memory.leader().map(|id| wording.names.of(id)));
+    let destination = match (target, receiver) {
         (Some(node), _) => format!("at {node}"),
         (None, Some(leader)) => format!("at {leader}, the leader"),
         (None, None) => "at the leader".to_owned(),
     };
-    LineDraft::act(at, format!("you propose {what} {place}"))
-        .because(PROPOSING, "§8")
-        .value(format!("the command: {what}"))
-        .otherwise("A server that is not the leader refuses, and names the leader it knows.")
+
+    LineDraft::new_user_action(receiver, format!("you propose {command_label} {destination}"))
+        .with_reason(PROPOSAL_RULE, "§8")
+        .with_fact(format!("the command: {command_label}"))
+        .with_counterfactual("A server that is not the leader refuses, and names the leader it knows.")
 }
 
-fn crash(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(node), format!("you crash {node}"))
-        .because(
+/// Returns e.g. the line `you crash S2`.
+fn describe_crash(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you crash {node}"))
+        .with_reason(
             "A crash ends the process. The server loses its memory, but its files survive",
             "",
         )
-        .value(kept(memory, node))
-        .mark(Mark::Crash)
+        .with_fact(format_durable_state(memory, node))
+        .with_timeline_mark(Mark::Crash)
 }
 
-fn cut_power(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(node), format!("you cut {node}'s power"))
-        .because(
+/// Returns e.g. the line `you cut S2's power`.
+fn describe_power_cut(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you cut {node}'s power"))
+        .with_reason(
             "A power failure erases the server's memory, and all data that is not synced yet",
             "",
         )
-        .value(kept(memory, node))
-        .mark(Mark::Crash)
+        .with_fact(format_durable_state(memory, node))
+        .with_timeline_mark(Mark::Crash)
 }
 
-fn tear(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(node), format!("you cut {node}'s power mid-write"))
-        .long(format!("you cut {node}'s power while it writes"))
-        .because(
+/// Returns e.g. the line `you cut S2's power mid-write`.
+fn describe_torn_write(memory: &NarratorMemory, node: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you cut {node}'s power mid-write"))
+        .with_long_form(format!("you cut {node}'s power while it writes"))
+        .with_reason(
             "Unsynced data can be lost, partly or completely. The next start removes an incomplete end",
             "",
         )
-        .value(kept(memory, node))
-        .mark(Mark::Crash)
+        .with_fact(format_durable_state(memory, node))
+        .with_timeline_mark(Mark::Crash)
 }
 
-fn disk_fault(node: ServerName<'_>, fault: DiskFault) -> LineDraft {
-    let (text, why) = match fault {
+/// Returns e.g. the line `you break S2's disk: syncs fail`.
+fn describe_disk_fault(node: ServerName<'_>, fault: DiskFault) -> LineDraft {
+    let (text, reason) = match fault {
         DiskFault::SyncsFail => (
             format!("you break {node}'s disk: syncs fail"),
-            "After a failed sync, the content of the disk is unknown. So the server stops, and does not retry",
+            "After a failed sync, the content of the disk is unknown. So the server stops, \
+             and does not retry",
         ),
-        DiskFault::Full(room) => (
-            format!("you fill {node}'s disk: {room} bytes left"),
+        DiskFault::Full(free_bytes) => (
+            format!("you fill {node}'s disk: {free_bytes} bytes left"),
             "A server that can't write must stop, because it can't keep its data",
         ),
         DiskFault::Mended => (
@@ -401,168 +565,218 @@ fn disk_fault(node: ServerName<'_>, fault: DiskFault) -> LineDraft {
             "A restarted server uses the data on its disk",
         ),
     };
-    LineDraft::act(Some(node), text).because(why, "")
+
+    LineDraft::new_user_action(Some(node), text).with_reason(reason, "")
 }
 
-fn kept(memory: &NarratorMemory, node: ServerName<'_>) -> String {
-    let seen = memory.node(node.id);
-    format!("{node}: term {}, synced up to {}", seen.term, seen.durable)
+/// Returns e.g. `S2: term 3, synced up to 7`.
+fn format_durable_state(memory: &NarratorMemory, node: ServerName<'_>) -> String {
+    let state = memory.node(node.id);
+    format!("{node}: term {}, synced up to {}", state.term, state.durable)
 }
 
-fn restart(node: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(node), format!("you restart {node}")).because(
+/// Returns e.g. the line `you restart S2`.
+fn describe_restart_command(node: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you restart {node}")).with_reason(
         "A server starts with the term, vote and log on its disk, and as a follower",
         "Figure 2",
     )
 }
 
-fn pause(node: ServerName<'_>, verb: &str, effect: &str) -> LineDraft {
-    LineDraft::act(Some(node), format!("you {verb} {node}"))
-        .long(format!("you {verb} {node}: {effect}"))
-        .because(
+/// Returns e.g. the line `you freeze S2`. The long form adds the `effect`.
+fn describe_freeze_or_thaw(node: ServerName<'_>, verb: &str, effect: &str) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you {verb} {node}"))
+        .with_long_form(format!("you {verb} {node}: {effect}"))
+        .with_reason(
             "A server can pause for any length of time. Raft's safety does not depend on timing",
             "§5.6",
         )
 }
 
-fn fire(node: ServerName<'_>) -> LineDraft {
-    LineDraft::act(Some(node), format!("you make {node} time out")).because(
+/// Returns e.g. the line `you make S2 time out`.
+fn describe_forced_timeout(node: ServerName<'_>) -> LineDraft {
+    LineDraft::new_user_action(Some(node), format!("you make {node} time out")).with_reason(
         "On a timeout, a follower or a candidate starts an election. A leader only sends heartbeats",
         "§5.2",
     )
 }
 
-fn tie(names: &ServerNames, tied: &[NodeId]) -> LineDraft {
-    let who = if tied.is_empty() {
+/// Returns e.g. the line `you make S1 S2 time out`. An empty list means all servers.
+fn describe_simultaneous_timeouts(names: &ServerNames, servers: &[NodeId]) -> LineDraft {
+    let server_list = if servers.is_empty() {
         "all servers".to_owned()
     } else {
-        nodes(names, tied)
+        format_servers_or_count(names, servers)
     };
-    act(format!("you make {who} time out"))
-        .long(format!("you make {who} time out at the same moment"))
-        .because(
+
+    new_cluster_action_line(format!("you make {server_list} time out"))
+        .with_long_form(format!("you make {server_list} time out at the same moment"))
+        .with_reason(
             "Simultaneous candidates split the vote. Random timeouts make this rare",
             "§5.2",
         )
 }
 
-fn spread() -> LineDraft {
-    act("you spread the timers".to_owned())
-        .long("you spread the timers: one expires well before the others".to_owned())
-        .because(
+/// Returns the line `you spread the timers`.
+fn describe_spread_timers() -> LineDraft {
+    new_cluster_action_line("you spread the timers".to_owned())
+        .with_long_form("you spread the timers: one expires well before the others".to_owned())
+        .with_reason(
             "Election timeouts are random, so that usually a single server times out first",
             "§5.2",
         )
 }
 
-fn part(names: &ServerNames, groups: &[Vec<NodeId>]) -> LineDraft {
-    let sides: Vec<String> = groups.iter().map(|group| nodes(names, group)).collect();
-    let listed = match groups {
-        [one, others] | [others, one] if one.len() == 1 && others.len() > 1 => {
-            format!("you cut {} off", names.of(one[0]))
+/// Returns e.g. the line `you partition S1 S2 | S3 S4 S5`, or `you cut S1 off` for a single server.
+fn describe_partition(names: &ServerNames, groups: &[Vec<NodeId>]) -> LineDraft {
+    let group_lists: Vec<String> = groups
+        .iter()
+        .map(|group| format_servers_or_count(names, group))
+        .collect();
+    let long = match groups {
+        [isolated, others] | [others, isolated] if isolated.len() == 1 && others.len() > 1 => {
+            format!("you cut {} off", names.of(isolated[0]))
         }
-        _ => format!("you partition {}", sides.join(" | ")),
+        _ => format!("you partition {}", group_lists.join(" | ")),
     };
-    let short = if columns(&listed) <= SHORT_WIDTH {
-        listed.clone()
+    let short = if columns(&long) <= SHORT_WIDTH {
+        long.clone()
     } else {
         format!("you partition them into {} groups", groups.len())
     };
-    let draft = network(None, short).long(listed).mark(Mark::Cut);
-    sides.into_iter().fold(draft, |draft, side| {
-        draft.value(format!("reach each other: {side}"))
-    })
+
+    let mut draft = describe_connectivity_change(None, short)
+        .with_long_form(long)
+        .with_timeline_mark(Mark::Cut);
+    for group_list in group_lists {
+        draft = draft.with_fact(format!("reach each other: {group_list}"));
+    }
+
+    draft
 }
 
-fn cut_only(names: &ServerNames, links: &[(NodeId, NodeId)]) -> LineDraft {
-    let arrow = |&(from, to): &(NodeId, NodeId)| format!("{} → {}", names.of(from), names.of(to));
-    let arrows: Vec<String> = links.iter().map(arrow).collect();
+/// Describes a command that cuts the given `(from, to)` links and restores all others:
+/// `you cut S1 → S2 and no other link`.
+fn describe_exact_link_cuts(names: &ServerNames, links: &[(NodeId, NodeId)]) -> LineDraft {
+    let format_link = |&(from, to): &(NodeId, NodeId)| format!("{} → {}", names.of(from), names.of(to));
+    let link_names: Vec<String> = links.iter().map(format_link).collect();
+
     match links.len() {
-        0 => network(None, "you restore all links".to_owned()),
-        1 => network(None, format!("you cut {} and no other link", arrows[0])).mark(Mark::Cut),
-        count => network(None, format!("you cut {count} links and restore all others"))
-            .long(format!(
+        0 => describe_connectivity_change(None, "you restore all links".to_owned()),
+        1 => describe_connectivity_change(None, format!("you cut {} and no other link", link_names[0]))
+            .with_timeline_mark(Mark::Cut),
+        count => describe_connectivity_change(None, format!("you cut {count} links and restore all others"))
+            .with_long_form(format!(
                 "you cut {count} links in one direction and restore all others"
             ))
-            .value(arrows.join(", "))
-            .mark(Mark::Cut),
+            .with_fact(link_names.join(", "))
+            .with_timeline_mark(Mark::Cut),
     }
 }
 
-fn on_link(verb: &str, from: ServerName<'_>, sign: &str, to: ServerName<'_>) -> LineDraft {
-    network(Some(from), format!("you {verb} {from} {sign} {to}"))
+/// Returns e.g. the line `you cut S1 – S2`, or `you restore S1 → S2` for one direction.
+fn describe_link_action(
+    verb: &str,
+    from: ServerName<'_>,
+    direction_symbol: &str,
+    to: ServerName<'_>,
+) -> LineDraft {
+    describe_connectivity_change(Some(from), format!("you {verb} {from} {direction_symbol} {to}"))
 }
 
-fn cut_one_way(from: ServerName<'_>, to: ServerName<'_>) -> LineDraft {
-    on_link("cut", from, "→", to)
-        .long(format!(
+/// Returns e.g. the line `you cut S1 → S2`.
+fn describe_one_way_cut(from: ServerName<'_>, to: ServerName<'_>) -> LineDraft {
+    describe_link_action("cut", from, "→", to)
+        .with_long_form(format!(
             "you cut the link from {from} to {to}, in that direction only"
         ))
-        .mark(Mark::Cut)
+        .with_timeline_mark(Mark::Cut)
 }
 
-fn network(node: Option<ServerName<'_>>, text: String) -> LineDraft {
-    LineDraft::act(node, text)
-        .because(
+/// Creates a line with `text`, and explains how Raft copes with cut links.
+fn describe_connectivity_change(node: Option<ServerName<'_>>, text: String) -> LineDraft {
+    LineDraft::new_user_action(node, text)
+        .with_reason(
             "Raft stays safe even if links are cut and messages are lost",
             "§2",
         )
-        .otherwise("A group that contains a majority keeps working. A smaller group can't commit anything.")
+        .with_counterfactual(
+            "A group that contains a majority keeps working. A smaller group can't commit anything.",
+        )
 }
 
-fn link(from: Option<ServerName<'_>>, to: Option<ServerName<'_>>, settings: &LinkSettings) -> LineDraft {
+/// Returns e.g. the line `you set S1 → S2: 30 % of messages lost`. `None` means all servers.
+fn describe_link_settings(
+    from: Option<ServerName<'_>>,
+    to: Option<ServerName<'_>>,
+    settings: &LinkSettings,
+) -> LineDraft {
     let links = match (from, to) {
         (None, None) => "all links".to_owned(),
         (Some(from), None) => format!("{from} → all"),
         (None, Some(to)) => format!("all → {to}"),
         (Some(from), Some(to)) => format!("{from} → {to}"),
     };
-    let is_usual = settings.latency == LinkSettings::default().latency;
-    let mut parts: Vec<String> = shares(settings).collect();
-    if !is_usual {
-        parts.insert(0, latency(settings.latency));
-    }
-    if parts.is_empty() {
-        parts.push("no faults".to_owned());
-    }
 
-    LineDraft::act(from, format!("you set {links}: {}", parts.join(", ")))
-        .because(
+    let mut faults = Vec::new();
+    if settings.latency != LinkSettings::default().latency {
+        faults.push(format_latency_range(settings.latency));
+    }
+    faults.extend(format_fault_rates(settings));
+    let summary = if faults.is_empty() {
+        "no faults".to_owned()
+    } else {
+        faults.join(", ")
+    };
+
+    LineDraft::new_user_action(from, format!("you set {links}: {summary}"))
+        .with_reason(
             "Raft stays safe if messages are late, lost, duplicated or reordered",
             "§2",
         )
-        .value(format!("{links}: {}", parts.join(", ")))
+        .with_fact(format!("{links}: {summary}"))
 }
 
-fn disk(node: Option<ServerName<'_>>, settings: &DiskSettings) -> LineDraft {
-    let whose = node.map_or_else(|| "all disks".to_owned(), |node| format!("{node}'s disk"));
-    let takes = latency(settings.latency);
-    LineDraft::act(node, format!("you set {whose}: {takes}"))
-        .long(format!("you set {whose}: a sync takes {takes}"))
-        .because(
+/// Returns e.g. the line `you set S2's disk: 5–10 ms`. `None` means all servers.
+fn describe_disk_settings(node: Option<ServerName<'_>>, settings: &DiskSettings) -> LineDraft {
+    let disks = match node {
+        Some(node) => format!("{node}'s disk"),
+        None => "all disks".to_owned(),
+    };
+    let sync_time = format_latency_range(settings.latency);
+
+    LineDraft::new_user_action(node, format!("you set {disks}: {sync_time}"))
+        .with_long_form(format!("you set {disks}: a sync takes {sync_time}"))
+        .with_reason(
             "Answers wait for the disk, so a slow disk slows down the cluster",
             "thesis §10.2.1",
         )
 }
 
-fn latency(span: Span) -> String {
-    let (min, max) = (duration(span.min()), duration(span.max()));
-    match (min.split_once(' '), max.split_once(' ')) {
-        _ if min == max => min,
-        (Some((shortest, unit)), Some((_, same))) if unit == same => format!("{shortest}–{max}"),
-        _ => format!("{min} to {max}"),
+/// Returns e.g. `5 ms`, `5–10 ms` or `500 ms to 12 s`.
+fn format_latency_range(range: Span) -> String {
+    let (min, min_unit) = to_amount_and_unit(range.min());
+    let (max, max_unit) = to_amount_and_unit(range.max());
+
+    if min_unit != max_unit {
+        format!("{min} {min_unit} to {max} {max_unit}")
+    } else if min == max {
+        format!("{min} {min_unit}")
+    } else {
+        format!("{min}–{max} {max_unit}")
     }
 }
 
-fn shares(settings: &LinkSettings) -> impl Iterator<Item = String> {
-    let shares = [
+/// Returns a phrase for each fault rate above zero, e.g. `30 % of messages lost` or `5 % twice`.
+fn format_fault_rates(settings: &LinkSettings) -> impl Iterator<Item = String> {
+    let rates = [
         (settings.loss_ppm, "of messages lost"),
         (settings.duplication_ppm, "twice"),
         (settings.reordering_ppm, "late"),
         (settings.straggling_ppm, "very late"),
     ];
-    shares
+    rates
         .into_iter()
         .filter(|(ppm, _)| *ppm > 0)
-        .map(|(ppm, what)| format!("{} {what}", percent(ppm)))
+        .map(|(ppm, effect)| format!("{} {effect}", format_ppm_as_percent(ppm)))
 }

@@ -2,450 +2,615 @@
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use raft_consensus::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
 use raft_consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
 
 use super::line_draft::LineDraft;
-use super::protection::{briefly, reason_of, rule_of};
-use super::{duration, nodes, share};
+use super::protection::{explain_election_blocker, find_rule_behind_blocker, summarize_election_blocker};
+use super::{format_duration, format_servers_or_count, format_voter_count};
 use crate::explain::memory::{NarratorMemory, NarratorNodeMemory, RoleDetails};
 use crate::explain::story::Mark;
 use crate::playground::names::{ServerName, ServerNames};
 
-pub(crate) fn started(
+/// Describes the start of an election: `S2 timed out: candidate, term 3`.
+pub(crate) fn describe_election_start(
     memory: &NarratorMemory,
-    own: ServerName<'_>,
+    candidate: ServerName<'_>,
     term: Term,
     origin: ElectionOrigin,
-    last: LogPosition,
+    last_entry: LogPosition,
 ) -> LineDraft {
-    let node = memory.node(own.id);
+    let was_pre_candidate = memory.node(candidate.id).role() == RoleName::PreCandidate;
     match origin {
-        ElectionOrigin::Transfer => return asked_to_stand(own, term, last),
-        ElectionOrigin::Timeout if node.role() == RoleName::PreCandidate => {
-            return sure_to_win(own, term, last);
+        ElectionOrigin::Transfer => describe_election_after_transfer(candidate, term, last_entry),
+        ElectionOrigin::Timeout if was_pre_candidate => {
+            describe_election_after_pre_vote(candidate, term, last_entry)
         }
-        ElectionOrigin::Timeout => {}
+        ElectionOrigin::Timeout => describe_election_after_timeout(memory, candidate, term, last_entry),
     }
-    // The log of another implementation can tell one candidacy in two lines.
-    let again = node.role() == RoleName::Candidate && !memory.are_disks_unknown;
-    let short = if again {
-        format!("{own} tries again in term {term}")
-    } else {
-        format!("{own} timed out: candidate, term {term}")
-    };
-    let draft = LineDraft::turn(own, short)
-        .long(long_start(node, own, term, again))
-        .mark(Mark::Election)
-        .because(
-            "If a server's timer runs out before it hears from a leader, it starts an election in a new term",
-            "§5.2",
-        )
-        .value(format!("{own}'s term: {} before, {term} now", node.term))
-        .value(format!("{own}'s last entry: {last}"));
-    let draft = if memory.keeps(Rule::PersistVoteBeforeAnswering) {
-        draft.value(format!("{own}'s own vote counts once it is saved to disk"))
-    } else {
-        draft
-    };
-    if node.is_forced {
-        return draft
-            .value("its timer was made to expire".to_owned())
-            .otherwise("Without that command, its timer would still be running.");
-    }
-
-    let draft = match node.waited {
-        Some(waited) => draft.value(format!("its election timeout was {}", duration(waited))),
-        None => draft,
-    };
-    if again {
-        return draft
-            .otherwise("With the votes of a majority in that time, it would have become the leader.");
-    }
-    draft.otherwise("With a heartbeat in that time, it would have remained a follower.")
 }
 
-fn asked_to_stand(own: ServerName<'_>, term: Term, last: LogPosition) -> LineDraft {
-    LineDraft::turn(own, format!("{own} is asked to lead: term {term}"))
-        .long(format!(
-            "{own} starts an election for term {term}, as the leader asked"
+/// Returns e.g. the line `S2 timed out: candidate, term 3`, or `S2 tries again in term 4`.
+fn describe_election_after_timeout(
+    memory: &NarratorMemory,
+    candidate: ServerName<'_>,
+    term: Term,
+    last_entry: LogPosition,
+) -> LineDraft {
+    let state = memory.node(candidate.id);
+
+    // The log file of another implementation can report one candidacy twice, which is no retry.
+    let is_foreign_log = memory.are_disks_unknown;
+    let is_retry = state.role() == RoleName::Candidate && !is_foreign_log;
+    let short = if is_retry {
+        format!("{candidate} tries again in term {term}")
+    } else {
+        format!("{candidate} timed out: candidate, term {term}")
+    };
+
+    let mut draft = LineDraft::new_milestone(candidate, short)
+        .with_long_form(format_timeout_long_form(state, candidate, term, is_retry))
+        .with_timeline_mark(Mark::Election)
+        .with_reason(
+            "If a server's timer runs out before it hears from a leader, it starts an \
+             election in a new term",
+            "§5.2",
+        )
+        .with_fact(format!("{candidate}'s term: {} before, {term} now", state.term))
+        .with_fact(format!("{candidate}'s last entry: {last_entry}"));
+    if memory.keeps(Rule::PersistVoteBeforeAnswering) {
+        draft = draft.with_fact(format!("{candidate}'s own vote counts once it is saved to disk"));
+    }
+
+    // Explain why the timer expired.
+    if state.is_forced {
+        return draft
+            .with_fact("its timer was made to expire".to_owned())
+            .with_counterfactual("Without that command, its timer would still be running.");
+    }
+    if let Some(timeout) = state.waited {
+        draft = draft.with_fact(format!("its election timeout was {}", format_duration(timeout)));
+    }
+
+    if is_retry {
+        draft.with_counterfactual(
+            "With the votes of a majority in that time, it would have become the leader.",
+        )
+    } else {
+        draft.with_counterfactual("With a heartbeat in that time, it would have remained a follower.")
+    }
+}
+
+/// Describes an election that a leadership transfer started: `S2 is asked to lead: term 3`.
+fn describe_election_after_transfer(
+    candidate: ServerName<'_>,
+    term: Term,
+    last_entry: LogPosition,
+) -> LineDraft {
+    LineDraft::new_milestone(candidate, format!("{candidate} is asked to lead: term {term}"))
+        .with_long_form(format!(
+            "{candidate} starts an election for term {term}, as the leader asked"
         ))
-        .mark(Mark::Election)
-        .because(
+        .with_timeline_mark(Mark::Election)
+        .with_reason(
             "The target of a transfer starts an election at once",
             "thesis §3.10",
         )
-        .value(format!("{own}'s last entry: {last}"))
-        .otherwise("Without the leader's last entry, it would not have started an election.")
+        .with_fact(format!("{candidate}'s last entry: {last_entry}"))
+        .with_counterfactual("Without the leader's last entry, it would not have started an election.")
 }
 
-fn sure_to_win(own: ServerName<'_>, term: Term, last: LogPosition) -> LineDraft {
-    LineDraft::step(own, format!("{own} is a candidate, term {term}"))
-        .long(format!(
-            "{own} has a majority of pre-votes, and is now a candidate in term {term}"
+/// Describes an election that follows a successful pre-vote: `S2 is a candidate, term 3`.
+fn describe_election_after_pre_vote(
+    candidate: ServerName<'_>,
+    term: Term,
+    last_entry: LogPosition,
+) -> LineDraft {
+    LineDraft::new_step(candidate, format!("{candidate} is a candidate, term {term}"))
+        .with_long_form(format!(
+            "{candidate} has a majority of pre-votes, and is now a candidate in term {term}"
         ))
-        .because(
+        .with_reason(
             "After a majority of pre-votes, a server starts an election",
             "thesis §9.6",
         )
-        .value(format!("{own}'s last entry: {last}"))
-        .value(format!("{own}'s own vote counts once it is saved to disk"))
+        .with_fact(format!("{candidate}'s last entry: {last_entry}"))
+        .with_fact(format!("{candidate}'s own vote counts once it is saved to disk"))
 }
 
-fn long_start(node: &NarratorNodeMemory, own: ServerName<'_>, term: Term, again: bool) -> String {
-    match (node.waited, again) {
-        (_, _) if node.is_forced => {
-            format!("{own} was made to time out, and is now a candidate in term {term}")
-        }
-        (None, false) => format!("{own} timed out, and is now a candidate in term {term}"),
-        (None, true) => format!("{own} did not win, so it tries again in term {term}"),
-        (Some(waited), false) => format!(
-            "{own} timed out after {} of silence, and is now a candidate in term {term}",
-            duration(rounded(waited))
+/// Returns e.g. `S2 timed out after 187 ms of silence, and is now a candidate in term 3`.
+fn format_timeout_long_form(
+    state: &NarratorNodeMemory,
+    candidate: ServerName<'_>,
+    term: Term,
+    is_retry: bool,
+) -> String {
+    if state.is_forced {
+        return format!("{candidate} was made to time out, and is now a candidate in term {term}");
+    }
+
+    match (state.waited, is_retry) {
+        (None, false) => format!("{candidate} timed out, and is now a candidate in term {term}"),
+        (None, true) => format!("{candidate} did not win, so it tries again in term {term}"),
+        (Some(timeout), false) => format!(
+            "{candidate} timed out after {} of silence, and is now a candidate in term {term}",
+            format_duration(round_to_millis(timeout))
         ),
-        (Some(waited), true) => format!(
-            "{own} did not win within {}, so it tries again in term {term}",
-            duration(rounded(waited))
+        (Some(timeout), true) => format!(
+            "{candidate} did not win within {}, so it tries again in term {term}",
+            format_duration(round_to_millis(timeout))
         ),
     }
 }
 
-/// Rounds to whole milliseconds, which is exact enough for the story.
-fn rounded(exact: std::time::Duration) -> std::time::Duration {
+/// Rounds to the nearest millisecond, which is precise enough for the story.
+fn round_to_millis(exact: Duration) -> Duration {
     let millis = (exact.as_micros() + 500) / 1000;
-    std::time::Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX))
+    Duration::from_millis(u64::try_from(millis).unwrap_or(u64::MAX))
 }
 
-/// Describes a vote request. Only the first request of a candidate is reported, because it lists
-/// all voters.
+/// Describes a candidate's vote requests: `S2 asks S1 S3 for votes`.
+///
+/// That line lists all voters, so only the first request of an election gets one. Returns `None`
+/// for any other message.
 pub(crate) fn asks(memory: &NarratorMemory, names: &ServerNames, envelope: &Envelope) -> Option<LineDraft> {
-    let own = names.of(envelope.from);
-    let (
-        Message::RequestVote(request),
-        RoleDetails::Candidate {
-            asking: Some(asked), ..
-        },
-    ) = (&envelope.message, &memory.node(own.id).role)
-    else {
+    let candidate = names.of(envelope.from);
+    let Message::RequestVote(request) = &envelope.message else {
         return None;
     };
+    // `asking` is `None` once the first request was reported.
+    let RoleDetails::Candidate { asking: Some(voters) } = &memory.node(candidate.id).role else {
+        return None;
+    };
+
     let term = envelope.term;
-    let (disk, otherwise) = if memory.keeps(Rule::PersistVoteBeforeAnswering) {
+    let (disk_status, counterfactual) = if memory.keeps(Rule::PersistVoteBeforeAnswering) {
         (
             "on disk",
             format!(
-                "If it had not saved its vote first, it could vote twice in term {term} after a power failure."
+                "If it had not saved its vote first, it could vote twice in term {term} \
+                after a power failure."
             ),
         )
     } else {
         (
             "it did not wait for its disk",
             format!(
-                "The rule is broken on purpose. After a power failure now, it can vote twice in term {term}."
+                "The rule is broken on purpose. After a power failure now, it can vote \
+                twice in term {term}."
             ),
         )
     };
-    let mut draft = LineDraft::step(own, format!("{own} asks {} for votes", nodes(names, asked)))
-        .rule(Rule::PersistVoteBeforeAnswering)
-        .value(format!("{own}'s term {term} and its vote for itself: {disk}"))
-        .value(format!(
-            "{own}'s last entry, which voters compare with theirs: {}",
+
+    let short = format!(
+        "{candidate} asks {} for votes",
+        format_servers_or_count(names, voters)
+    );
+    let mut draft = LineDraft::new_step(candidate, short.clone())
+        .with_breakable_rule(Rule::PersistVoteBeforeAnswering)
+        .with_fact(format!(
+            "{candidate}'s term {term} and its vote for itself: {disk_status}"
+        ))
+        .with_fact(format!(
+            "{candidate}'s last entry, which voters compare with theirs: {}",
             request.last
         ))
-        .otherwise_in_any_case(otherwise);
+        .with_unconditional_counterfactual(counterfactual);
 
-    let down = memory.down_among(asked);
-    let cut: BTreeSet<NodeId> = &memory.unreachable_from(own.id, asked) - &down;
-    for (some, state) in [(&cut, "cut off"), (&down, "down")] {
-        if !some.is_empty() {
-            draft = draft.value(format!("{state}: {}", nodes(names, some)));
+    let down = memory.down_among(voters);
+    let cut_off = &memory.unreachable_from(candidate.id, voters) - &down;
+    for (servers, status) in [(&cut_off, "cut off"), (&down, "down")] {
+        if !servers.is_empty() {
+            draft = draft.with_fact(format!("{status}: {}", format_servers_or_count(names, servers)));
         }
     }
-    let out_of_reach = match (cut.is_empty(), down.is_empty()) {
-        (true, true) => String::new(),
-        (false, _) if asked.len() > 1 && cut.len() + down.len() == asked.len() => {
-            ", but can't reach any of them".to_owned()
-        }
-        (false, true) => format!(", but can't reach {}", nodes(names, &cut)),
-        (true, false) => format!(", but {} {} down", nodes(names, &down), is_or_are(&down)),
-        (false, false) => format!(", but can't reach {}", nodes(names, &(&cut | &down))),
-    };
-    Some(draft.long(format!(
-        "{own} asks {} for votes{out_of_reach}",
-        nodes(names, asked)
-    )))
+
+    let unreachable_clause = format_unreachable_clause(names, voters.len(), &cut_off, &down);
+
+    Some(draft.with_long_form(format!("{short}{unreachable_clause}")))
 }
 
-fn is_or_are(nodes: &BTreeSet<NodeId>) -> &'static str {
+/// Returns e.g. `, but can't reach S3` or `, but S3 is down`. Empty if all voters are reachable.
+///
+/// `cut_off` and `down` must be disjoint.
+fn format_unreachable_clause(
+    names: &ServerNames,
+    voter_count: usize,
+    cut_off: &BTreeSet<NodeId>,
+    down: &BTreeSet<NodeId>,
+) -> String {
+    let unreachable = cut_off | down;
+    if unreachable.is_empty() {
+        String::new()
+    } else if cut_off.is_empty() {
+        format!(
+            ", but {} {} down",
+            format_servers_or_count(names, down),
+            choose_is_or_are(down)
+        )
+    } else if voter_count > 1 && unreachable.len() == voter_count {
+        ", but can't reach any of them".to_owned()
+    } else {
+        format!(
+            ", but can't reach {}",
+            format_servers_or_count(names, &unreachable)
+        )
+    }
+}
+
+fn choose_is_or_are(nodes: &BTreeSet<NodeId>) -> &'static str {
     if nodes.len() == 1 { "is" } else { "are" }
 }
 
-pub(crate) fn own_vote(own: ServerName<'_>, tally: &Tally) -> LineDraft {
-    LineDraft::routine(own, format!("{own} has its own vote on disk"))
-        .counting(own.names, tally)
-        .rule(Rule::PersistVoteBeforeAnswering)
+/// Describes that a candidate's vote for itself now counts: `S2 has its own vote on disk`.
+pub(crate) fn describe_self_vote_saved(candidate: ServerName<'_>, tally: &Tally) -> LineDraft {
+    LineDraft::new_routine(candidate, format!("{candidate} has its own vote on disk"))
+        .with_vote_tally(candidate.names, tally)
+        .with_breakable_rule(Rule::PersistVoteBeforeAnswering)
 }
 
-pub(crate) fn vote_granted(
+/// Returns e.g. the line `S1 votes for S2: equal logs`, given the last entries of both logs.
+pub(crate) fn describe_vote_granted(
     memory: &NarratorMemory,
-    own: ServerName<'_>,
+    voter: ServerName<'_>,
     candidate: ServerName<'_>,
-    theirs: LogPosition,
-    its: LogPosition,
+    candidate_last: LogPosition,
+    voter_last: LogPosition,
 ) -> LineDraft {
-    let (short, long) = match theirs.cmp(&its) {
-        Ordering::Equal if its == LogPosition::GENESIS => ("empty logs", "both logs are empty".to_owned()),
-        Ordering::Equal => ("equal logs", format!("both logs end with entry {its}")),
-        Ordering::Greater if its == LogPosition::GENESIS => ("newer log", "its own log is empty".to_owned()),
+    // Positions compare by term, then by index (§5.4.1).
+    let (short_reason, long_reason) = match candidate_last.cmp(&voter_last) {
+        Ordering::Equal if voter_last == LogPosition::GENESIS => {
+            ("empty logs", "both logs are empty".to_owned())
+        }
+        Ordering::Equal => ("equal logs", format!("both logs end with entry {voter_last}")),
+        Ordering::Greater if voter_last == LogPosition::GENESIS => {
+            ("newer log", "its own log is empty".to_owned())
+        }
         Ordering::Greater => (
             "newer log",
-            format!("{candidate}'s last entry {theirs} is newer than {own}'s entry {its}"),
+            format!("{candidate}'s last entry {candidate_last} is newer than {voter}'s entry {voter_last}"),
         ),
         Ordering::Less => (
             "despite old log",
-            format!("{candidate}'s log is older than {own}'s, but the rule that checks this is off"),
+            format!("{candidate}'s log is older than {voter}'s, but the rule that checks this is off"),
         ),
     };
-    let voter = memory.node(own.id);
-    let earlier_vote = match voter.vote {
+
+    let voter_state = memory.node(voter.id);
+    let earlier_vote = match voter_state.vote {
         Some(vote) if vote != candidate.id && !memory.keeps(Rule::OneVotePerTerm) => {
             format!(
-                "{own} had already voted for {} in term {}",
-                own.names.of(vote),
-                voter.term
+                "{voter} had already voted for {} in term {}",
+                voter.names.of(vote),
+                voter_state.term
             )
         }
-        _ => format!("{own} had not voted for another server in term {}", voter.term),
+        _ => format!(
+            "{voter} had not voted for another server in term {}",
+            voter_state.term
+        ),
     };
 
-    let draft = LineDraft::step(own, format!("{own} votes for {candidate}: {short}"))
-        .long(format!("{own} votes for {candidate}: {long}"))
-        .rule(Rule::UpToDateCheck)
-        .value(format!("{candidate}'s last entry: {theirs}"))
-        .value(format!("{own}'s last entry: {its}"))
-        .value(earlier_vote)
-        .about(its.index);
-    if theirs < its {
-        return draft.otherwise_in_any_case(
+    let draft = LineDraft::new_step(voter, format!("{voter} votes for {candidate}: {short_reason}"))
+        .with_long_form(format!("{voter} votes for {candidate}: {long_reason}"))
+        .with_breakable_rule(Rule::UpToDateCheck)
+        .with_fact(format!("{candidate}'s last entry: {candidate_last}"))
+        .with_fact(format!("{voter}'s last entry: {voter_last}"))
+        .with_fact(earlier_vote)
+        .with_entry_index(voter_last.index);
+
+    if candidate_last < voter_last {
+        return draft.with_unconditional_counterfactual(
             "The rule is broken on purpose. Otherwise it would have denied the vote.",
         );
     }
-    draft.otherwise(
-        "If the voter's last entry had a later term, or the same term and a higher index, it would have \
-         denied the vote.",
+
+    draft.with_counterfactual(
+        "If the voter's last entry had a later term, or the same term and a higher index, it would \
+         have denied the vote.",
     )
 }
 
-pub(crate) fn vote_refused(own: ServerName<'_>, candidate: ServerName<'_>, reason: VoteRefusal) -> LineDraft {
+/// Returns e.g. the line `S1 denies S2: old log`.
+pub(crate) fn describe_vote_refused(
+    voter: ServerName<'_>,
+    candidate: ServerName<'_>,
+    reason: VoteRefusal,
+) -> LineDraft {
     match reason {
-        VoteRefusal::StaleTerm { theirs, own: its } => {
-            LineDraft::step(own, format!("{own} denies {candidate}: old term {theirs}"))
-                .long(format!(
-                    "{own} denies {candidate} its vote: term {theirs} is over, the current term is {its}"
-                ))
-                .because("A server rejects requests of earlier terms", "§5.1")
-                .value(format!("{candidate}'s term: {theirs}"))
-                .value(format!("{own}'s term: {its}"))
-                .otherwise(format!(
-                    "With term {its} or later, it would have considered the request."
-                ))
-        }
+        VoteRefusal::StaleTerm {
+            theirs: candidate_term,
+            own: voter_term,
+        } => describe_stale_term_denial(voter, candidate, candidate_term, voter_term),
         VoteRefusal::AlreadyVoted { vote } => {
-            let vote = own.names.of(vote);
-            LineDraft::step(own, format!("{own} denies {candidate}: voted for {vote}"))
-                .long(format!(
-                    "{own} denies {candidate} its vote: it already voted for {} in this term",
-                    if vote.id == own.id {
-                        "itself".to_owned()
-                    } else {
-                        vote.to_string()
-                    }
-                ))
-                .rule(Rule::OneVotePerTerm)
-                .value(format!("{own}'s vote in this term: {vote}"))
-                .value(format!("{candidate} now asks for that vote"))
-                .otherwise(format!(
-                    "If {candidate} had asked before {own} voted, it could have won that vote."
-                ))
+            describe_already_voted_denial(voter, candidate, voter.names.of(vote))
         }
-        VoteRefusal::Quiet(quiet) => {
-            LineDraft::step(own, format!("{own} denies {candidate}: {}", briefly(quiet)))
-                .long(format!(
-                    "{own} denies {candidate} its vote: {}",
-                    reason_of(own, quiet)
-                ))
-                .rule(rule_of(quiet))
-                .value(reason_of(own, quiet))
+        VoteRefusal::Quiet(blocker) => {
+            let explanation = explain_election_blocker(voter, blocker);
+            LineDraft::new_step(
+                voter,
+                format!(
+                    "{voter} denies {candidate}: {}",
+                    summarize_election_blocker(blocker)
+                ),
+            )
+            .with_long_form(format!("{voter} denies {candidate} its vote: {explanation}"))
+            .with_breakable_rule(find_rule_behind_blocker(blocker))
+            .with_fact(explanation)
         }
-        VoteRefusal::LogBehind { theirs, own: its } => {
-            LineDraft::step(own, format!("{own} denies {candidate}: old log"))
-                .long(format!(
-                    "{own} denies {candidate} its vote: {candidate}'s last entry {theirs} is older than {own}'s entry {its}"
-                ))
-                .rule(Rule::UpToDateCheck)
-                .value(format!("{candidate}'s last entry: {theirs}"))
-                .value(format!("{own}'s last entry: {its}"))
-                .otherwise(format!(
-                    "With {its} or a later last entry, {candidate} would have got the vote."
-                ))
-                .about(its.index)
-        }
+        VoteRefusal::LogBehind {
+            theirs: candidate_last,
+            own: voter_last,
+        } => describe_outdated_log_denial(voter, candidate, candidate_last, voter_last),
     }
 }
 
-/// Describes a counted vote. Granted votes are routine, because the line about the new leader lists
-/// them. A refusal is only reported if the candidate can't win any more.
-pub(crate) fn vote_counted(
-    own: ServerName<'_>,
-    from: ServerName<'_>,
+/// Returns e.g. the line `S1 denies S2: old term 3`.
+fn describe_stale_term_denial(
+    voter: ServerName<'_>,
+    candidate: ServerName<'_>,
+    candidate_term: Term,
+    voter_term: Term,
+) -> LineDraft {
+    let short = format!("{voter} denies {candidate}: old term {candidate_term}");
+    LineDraft::new_step(voter, short)
+        .with_long_form(format!(
+            "{voter} denies {candidate} its vote: term {candidate_term} is over, the current \
+             term is {voter_term}"
+        ))
+        .with_reason("A server rejects requests of earlier terms", "§5.1")
+        .with_fact(format!("{candidate}'s term: {candidate_term}"))
+        .with_fact(format!("{voter}'s term: {voter_term}"))
+        .with_counterfactual(format!(
+            "With term {voter_term} or later, it would have considered the request."
+        ))
+}
+
+/// Returns e.g. the line `S1 denies S2: voted for S3`.
+fn describe_already_voted_denial(
+    voter: ServerName<'_>,
+    candidate: ServerName<'_>,
+    voted_for: ServerName<'_>,
+) -> LineDraft {
+    let earlier_choice = if voted_for.id == voter.id {
+        "itself".to_owned()
+    } else {
+        voted_for.to_string()
+    };
+
+    let short = format!("{voter} denies {candidate}: voted for {voted_for}");
+    LineDraft::new_step(voter, short)
+        .with_long_form(format!(
+            "{voter} denies {candidate} its vote: it already voted for {earlier_choice} in this term"
+        ))
+        .with_breakable_rule(Rule::OneVotePerTerm)
+        .with_fact(format!("{voter}'s vote in this term: {voted_for}"))
+        .with_fact(format!("{candidate} now asks for that vote"))
+        .with_counterfactual(format!(
+            "If {candidate} had asked before {voter} voted, it could have won that vote."
+        ))
+}
+
+/// Returns e.g. the line `S1 denies S2: old log`, given the last entries of both logs.
+fn describe_outdated_log_denial(
+    voter: ServerName<'_>,
+    candidate: ServerName<'_>,
+    candidate_last: LogPosition,
+    voter_last: LogPosition,
+) -> LineDraft {
+    LineDraft::new_step(voter, format!("{voter} denies {candidate}: old log"))
+        .with_long_form(format!(
+            "{voter} denies {candidate} its vote: {candidate}'s last entry {candidate_last} is \
+             older than {voter}'s entry {voter_last}"
+        ))
+        .with_breakable_rule(Rule::UpToDateCheck)
+        .with_fact(format!("{candidate}'s last entry: {candidate_last}"))
+        .with_fact(format!("{voter}'s last entry: {voter_last}"))
+        .with_counterfactual(format!(
+            "With {voter_last} or a later last entry, {candidate} would have got the vote."
+        ))
+        .with_entry_index(voter_last.index)
+}
+
+/// Describes a response to a vote request: `S2 has S1's vote: 2 of 5`.
+///
+/// Granted votes are routine, because the line about the new leader lists them. A refusal is
+/// routine too, unless it is the one that loses the election.
+pub(crate) fn describe_vote_counted(
+    candidate: ServerName<'_>,
+    voter: ServerName<'_>,
     verdict: Verdict,
     tally: &Tally,
 ) -> LineDraft {
-    let has = share(&tally.configuration, &tally.granted);
+    let vote_count = format_voter_count(&tally.configuration, &tally.granted);
     let draft = match verdict {
-        Verdict::Granted => LineDraft::routine(own, format!("{own} has {from}'s vote: {has}")),
-        Verdict::Refused if tally.is_lost_by(from.id) => {
-            LineDraft::step(own, format!("{own} can't win term {} any more", tally.term)).long(format!(
-                "{own} can't win term {}: {} voters have refused it",
-                tally.term,
-                share(&tally.configuration, &tally.refused)
-            ))
+        Verdict::Granted => {
+            LineDraft::new_routine(candidate, format!("{candidate} has {voter}'s vote: {vote_count}"))
         }
-        Verdict::Refused => LineDraft::routine(own, format!("{from} denied {own} its vote: {own} has {has}")),
+        Verdict::Refused if tally.is_lost_by(voter.id) => LineDraft::new_step(
+            candidate,
+            format!("{candidate} can't win term {} any more", tally.term),
+        )
+        .with_long_form(format!(
+            "{candidate} can't win term {}: {} voters have refused it",
+            tally.term,
+            format_voter_count(&tally.configuration, &tally.refused)
+        )),
+        Verdict::Refused => LineDraft::new_routine(
+            candidate,
+            format!("{voter} denied {candidate} its vote: {candidate} has {vote_count}"),
+        ),
     };
+
     draft
-        .counting(own.names, tally)
-        .because("A candidate needs the votes of a majority", "§5.2")
+        .with_vote_tally(candidate.names, tally)
+        .with_reason("A candidate needs the votes of a majority", "§5.2")
 }
 
-pub(crate) fn leads(
+/// Describes a candidate's victory: `S2 leads term 3, elected by S1 S2`.
+pub(crate) fn describe_election_won(
     memory: &NarratorMemory,
-    own: ServerName<'_>,
+    leader: ServerName<'_>,
     tally: &Tally,
-    last: LogPosition,
+    last_entry: LogPosition,
 ) -> LineDraft {
     let term = tally.term;
     if tally.granted.is_empty() {
-        // The log of another implementation does not contain the votes.
-        // It can also lack the term.
-        let sentence = if term == Term::default() {
-            format!("{own} leads")
-        } else {
-            format!("{own} leads term {term}")
-        };
-        return LineDraft::turn(own, sentence).mark(Mark::Leader).because(
-            "A candidate with the votes of a majority becomes the leader of its term",
-            "§5.2",
-        );
+        return describe_win_with_unknown_votes(leader, term);
     }
+
     // Only list votes that count. A removed candidate votes for itself without effect.
-    let votes = nodes(
-        own.names,
-        tally.configuration.all_voters().intersection(&tally.granted),
-    );
-    let count = share(&tally.configuration, &tally.granted);
-    let draft =
-        LineDraft::turn(own, format!("{own} leads term {term}, elected by {votes}")).mark(Mark::Leader);
-    let rivals = if memory.keeps(Rule::OneVotePerTerm) && memory.keeps(Rule::PersistVoteBeforeAnswering) {
+    let all_voters = tally.configuration.all_voters();
+    let supporters = format_servers_or_count(leader.names, all_voters.intersection(&tally.granted));
+    let vote_count = format_voter_count(&tally.configuration, &tally.granted);
+    let short = format!("{leader} leads term {term}, elected by {supporters}");
+    let draft = LineDraft::new_milestone(leader, short)
+        .with_timeline_mark(Mark::Leader)
+        .with_vote_tally(leader.names, tally)
+        .with_fact(format!("{leader}'s last entry: {last_entry}"))
+        .with_entry_index(last_entry.index.next());
+
+    if tally.configuration.is_joint() {
+        return draft
+            .with_long_form(format!(
+                "{leader} leads term {term}, elected by {supporters} ({vote_count}, §6)"
+            ))
+            .with_reason(
+                "While the configuration is joint, a candidate needs the majority of the new \
+                 voters and of the old",
+                "§6",
+            )
+            .with_counterfactual("With only one of the two majorities, it would still be waiting.")
+            .with_counterfactual_premise(Rule::JointNeedsBothMajorities);
+    }
+
+    let is_double_voting_prevented =
+        memory.keeps(Rule::OneVotePerTerm) && memory.keeps(Rule::PersistVoteBeforeAnswering);
+    let note_on_rivals = if is_double_voting_prevented {
         format!(
-            "No other server can win term {term}: any two majorities share a server, and it votes only once."
+            "No other server can win term {term}: any two majorities share a server, and \
+            it votes only once."
         )
     } else {
         format!("A rule is off, so a server may vote twice, and another one may win term {term}, too.")
     };
-    let draft = if tally.configuration.is_joint() {
-        draft
-            .long(format!("{own} leads term {term}, elected by {votes} ({count}, §6)"))
-            .because(
-                "While the configuration is joint, a candidate needs the majority of the new voters and of the old",
-                "§6",
-            )
-            .otherwise("With only one of the two majorities, it would still be waiting.")
-            .assuming(Rule::JointNeedsBothMajorities)
-    } else {
-        draft
-            .long(format!("{own} leads term {term}, elected by {votes} ({count})"))
-            .because(
-                "A candidate with the votes of a majority becomes the leader of its term",
-                "§5.2",
-            )
-            .otherwise(format!(
-                "With fewer than {} votes, it would still be waiting. {rivals}",
-                tally.configuration.majority()
-            ))
-    };
-    draft
-        .counting(own.names, tally)
-        .value(format!("{own}'s last entry: {last}"))
-        .about(last.index.next())
-}
 
-pub(crate) fn adopted(
-    memory: &NarratorMemory,
-    own: ServerName<'_>,
-    before: Term,
-    role: RoleName,
-    from: ServerName<'_>,
-    kind: MessageKind,
-) -> LineDraft {
-    let node = memory.node(own.id);
-    let term = node
-        .received
-        .as_ref()
-        .map_or(before.next().max(node.term), |envelope| envelope.term);
-    // "S2's vote" would sound as if S2 had granted it.
-    let message = match kind {
-        MessageKind::RequestVoteResponse | MessageKind::RequestPreVoteResponse => "reply",
-        other => other.name(),
-    };
-    let draft = match role {
-        RoleName::Follower => LineDraft::routine(own, format!("{own} adopts term {term} from {from}")),
-        RoleName::PreCandidate | RoleName::Candidate => {
-            LineDraft::step(own, format!("{own} gives up: {from} is in term {term}")).long(format!(
-                "{own} is no longer a candidate: {from}'s {message} has a higher term ({term})"
-            ))
-        }
-        RoleName::Leader => {
-            LineDraft::turn(own, format!("{own} sees term {term}, and steps down")).long(format!(
-                "{own} steps down: {from}'s {message} has term {term}, and {own} was still in term {before}"
-            ))
-        }
-    };
     draft
-        .rule(Rule::StepDownOnHigherTerm)
-        .value(format!("{own}'s term: {before}, as {}", role_name(role)))
-        .value(format!("{from}'s term: {term}, in its {message}"))
-        .otherwise(format!(
-            "With term {before} or lower from {from}, nothing would have changed."
+        .with_long_form(format!(
+            "{leader} leads term {term}, elected by {supporters} ({vote_count})"
+        ))
+        .with_reason(
+            "A candidate with the votes of a majority becomes the leader of its term",
+            "§5.2",
+        )
+        .with_counterfactual(format!(
+            "With fewer than {} votes, it would still be waiting. {note_on_rivals}",
+            tally.configuration.majority()
         ))
 }
 
-pub(crate) fn recognised(
-    memory: &NarratorMemory,
-    own: ServerName<'_>,
-    leader: ServerName<'_>,
-    role: RoleName,
-) -> LineDraft {
-    let term = memory.node(own.id).term;
-    let draft = match role {
-        RoleName::Follower | RoleName::Leader => {
-            LineDraft::routine(own, format!("{own} follows {leader}, term {term}"))
-        }
-        RoleName::PreCandidate | RoleName::Candidate => {
-            LineDraft::step(own, format!("{own} gives up: {leader} leads term {term}")).long(format!(
-                "{own} is no longer a candidate: {leader} leads term {term}"
-            ))
-        }
+/// Describes a victory in the log file of another implementation: `S2 leads term 3`.
+///
+/// Such a log does not contain the votes. If it also lacks the term, `term` is 0.
+fn describe_win_with_unknown_votes(leader: ServerName<'_>, term: Term) -> LineDraft {
+    let text = if term == Term::default() {
+        format!("{leader} leads")
+    } else {
+        format!("{leader} leads term {term}")
     };
-    draft
-        .because("A server follows the leader of its term", "§5.2")
-        .value(format!("{own} was {}, term {term}", role_name(role)))
-        .value(format!("{leader} sends as the leader of term {term}"))
-        .otherwise("It would have rejected a message from the leader of an earlier term.")
+
+    LineDraft::new_milestone(leader, text)
+        .with_timeline_mark(Mark::Leader)
+        .with_reason(
+            "A candidate with the votes of a majority becomes the leader of its term",
+            "§5.2",
+        )
 }
 
-pub(crate) fn role_name(role: RoleName) -> &'static str {
+/// Describes that a message made a server adopt a higher term: `S1 sees term 3, and steps down`.
+pub(crate) fn describe_higher_term_adopted(
+    memory: &NarratorMemory,
+    server: ServerName<'_>,
+    old_term: Term,
+    old_role: RoleName,
+    sender: ServerName<'_>,
+    message_kind: MessageKind,
+) -> LineDraft {
+    // The event lacks the new term. Take it from the message, or else use the lowest possible one.
+    let state = memory.node(server.id);
+    let new_term = match &state.received {
+        Some(envelope) => envelope.term,
+        None => old_term.next().max(state.term),
+    };
+
+    // "S2's vote" would sound as if S2 had granted it.
+    let message_name = match message_kind {
+        MessageKind::RequestVoteResponse | MessageKind::RequestPreVoteResponse => "reply",
+        other => other.name(),
+    };
+
+    let draft = match old_role {
+        RoleName::Follower => {
+            LineDraft::new_routine(server, format!("{server} adopts term {new_term} from {sender}"))
+        }
+        RoleName::PreCandidate | RoleName::Candidate => LineDraft::new_step(
+            server,
+            format!("{server} gives up: {sender} is in term {new_term}"),
+        )
+        .with_long_form(format!(
+            "{server} is no longer a candidate: {sender}'s {message_name} has a higher term ({new_term})"
+        )),
+        RoleName::Leader => {
+            LineDraft::new_milestone(server, format!("{server} sees term {new_term}, and steps down"))
+                .with_long_form(format!(
+                    "{server} steps down: {sender}'s {message_name} has term {new_term}, and \
+                     {server} was still in term {old_term}"
+                ))
+        }
+    };
+
+    draft
+        .with_breakable_rule(Rule::StepDownOnHigherTerm)
+        .with_fact(format!(
+            "{server}'s term: {old_term}, as {}",
+            format_role(old_role)
+        ))
+        .with_fact(format!("{sender}'s term: {new_term}, in its {message_name}"))
+        .with_counterfactual(format!(
+            "With term {old_term} or lower from {sender}, nothing would have changed."
+        ))
+}
+
+/// Describes the first message that a server gets from its term's leader: `S1 follows S2, term 3`.
+pub(crate) fn describe_leader_recognised(
+    memory: &NarratorMemory,
+    server: ServerName<'_>,
+    leader: ServerName<'_>,
+    old_role: RoleName,
+) -> LineDraft {
+    let term = memory.node(server.id).term;
+    let draft = match old_role {
+        RoleName::Follower | RoleName::Leader => {
+            LineDraft::new_routine(server, format!("{server} follows {leader}, term {term}"))
+        }
+        RoleName::PreCandidate | RoleName::Candidate => {
+            LineDraft::new_step(server, format!("{server} gives up: {leader} leads term {term}"))
+                .with_long_form(format!(
+                    "{server} is no longer a candidate: {leader} leads term {term}"
+                ))
+        }
+    };
+
+    draft
+        .with_reason("A server follows the leader of its term", "§5.2")
+        .with_fact(format!("{server} was {}, term {term}", format_role(old_role)))
+        .with_fact(format!("{leader} sends as the leader of term {term}"))
+        .with_counterfactual("It would have rejected a message from the leader of an earlier term.")
+}
+
+pub(crate) fn format_role(role: RoleName) -> &'static str {
     match role {
         RoleName::Follower => "follower",
         RoleName::PreCandidate => "pre-candidate",

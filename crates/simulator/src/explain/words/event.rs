@@ -1,221 +1,292 @@
 //! Texts for the events of the consensus algorithm.
 
 use raft_consensus::Event;
-use raft_consensus::types::{LogIndex, NodeId};
+use raft_consensus::types::NodeId;
 
 use super::line_draft::LineDraft;
-use super::{election, forwarding, membership, naming, protection, reads, replication, session, snapshots};
+use super::{election, forwarding, membership, protection, reads, replication, session, snapshots};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
 
-/// Describes an event. Events that only concern a time stamp are routine, because the leader
-/// appends one every second.
+/// Describes an event of the consensus algorithm. Returns `None` if there is nothing new to report.
+///
+/// Events that only concern a timestamp entry are routine, because the leader appends one every
+/// second.
 pub(crate) fn line(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     event: &Event,
 ) -> Option<LineDraft> {
-    let draft = words(memory, wording, own, event)?;
-    let is_of_stamp =
-        |index: LogIndex| memory.is_stamp(own.id, index) || memory.is_received_stamp(own.id, index);
-    let is_routine = draft.index().is_some_and(is_of_stamp) && !is_about_several(memory, own, event);
-    Some(draft.folded_if(is_routine))
+    let draft = draft_event_line(memory, wording, server, event)?;
+
+    let Some(index) = draft.entry_index() else {
+        return Some(draft);
+    };
+    let is_timestamp = memory.is_stamp(server.id, index) || memory.is_received_stamp(server.id, index);
+    if is_timestamp && !affects_several_entries(memory, server, event) {
+        return Some(draft.demote_to_routine());
+    }
+
+    Some(draft)
 }
 
-/// Returns true if the event concerns more entries than the one that its line names.
-fn is_about_several(memory: &NarratorMemory, own: ServerName<'_>, event: &Event) -> bool {
-    if let Event::Stored { first, last, .. } = event {
-        first != last
-    } else if let Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } = event {
-        memory.node(own.id).commit.next() != *through
-    } else if let Event::Flushed { through, .. } = event {
-        memory.node(own.id).durable.next() != *through
-    } else {
-        false
+/// Returns true if the event stores, commits or flushes more than one entry.
+fn affects_several_entries(memory: &NarratorMemory, server: ServerName<'_>, event: &Event) -> bool {
+    // The memory still holds the server's state from before the event.
+    let before = memory.node(server.id);
+    match event {
+        Event::Stored { first, last, .. } => first != last,
+        Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } => {
+            before.commit.next() != *through
+        }
+        Event::Flushed { through, .. } => before.durable.next() != *through,
+        _ => false,
     }
 }
 
+/// Dispatches an event to the function that describes it.
 #[expect(clippy::too_many_lines, reason = "one arm for each event, and nothing else")]
-fn words(
+fn draft_event_line(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     event: &Event,
 ) -> Option<LineDraft> {
     let name = |id: &NodeId| wording.names.of(*id);
-    Some(match event {
+
+    let draft = match event {
         Event::ElectionStarted {
             term, origin, last, ..
-        } => election::started(memory, own, *term, *origin, *last),
+        } => election::describe_election_start(memory, server, *term, *origin, *last),
         Event::PreVoteStarted { asked, last, voters } => {
-            protection::pre_vote_started(own, *asked, *last, voters)
+            protection::describe_pre_vote_start(server, *asked, *last, voters)
         }
         Event::PreVoteGranted {
             candidate,
             asked,
-            theirs,
-            own: its,
-        } => protection::pre_vote_granted(own, name(candidate), *asked, *theirs, *its),
+            theirs: candidate_last,
+            own: voter_last,
+        } => protection::describe_pre_vote_granted(
+            server,
+            name(candidate),
+            *asked,
+            *candidate_last,
+            *voter_last,
+        ),
         Event::PreVoteRefused { candidate, reason } => {
-            protection::pre_vote_refused(own, name(candidate), *reason)
+            protection::describe_pre_vote_refused(server, name(candidate), *reason)
         }
         Event::PreVoteCounted { from, verdict, tally } => {
-            protection::pre_vote_counted(own, name(from), *verdict, tally)
+            protection::describe_pre_vote_counted(server, name(from), *verdict, tally)
         }
-        Event::Stayed { reason } => protection::stayed(memory, own, *reason),
-        Event::LostQuorum { heard } => protection::lost_quorum(own, heard),
+        Event::Stayed { reason } => protection::describe_timeout_without_election(memory, server, *reason),
+        Event::LostQuorum { heard } => protection::describe_quorum_lost(server, heard),
         Event::TransferStarted {
             target,
             matched,
             last,
-        } => protection::transfer_started(own, name(target), *matched, *last),
-        Event::TransferAsked { target } => protection::transfer_asked(own, name(target)),
-        Event::TransferAborted { target } => protection::transfer_aborted(own, name(target)),
-        Event::TransferRefused { reason } => protection::transfer_refused(memory, own, *reason),
-        Event::OwnVoteCounted { tally } => election::own_vote(own, tally),
+        } => protection::describe_transfer_start(server, name(target), *matched, *last),
+        Event::TransferAsked { target } => protection::describe_timeout_now_sent(server, name(target)),
+        Event::TransferAborted { target } => protection::describe_transfer_aborted(server, name(target)),
+        Event::TransferRefused { reason } => protection::describe_transfer_refused(memory, server, *reason),
+        Event::OwnVoteCounted { tally } => election::describe_self_vote_saved(server, tally),
         Event::VoteGranted {
             candidate,
-            theirs,
-            own: its,
-        } => election::vote_granted(memory, own, name(candidate), *theirs, *its),
-        Event::VoteRefused { candidate, reason } => election::vote_refused(own, name(candidate), *reason),
-        Event::VoteCounted { from, verdict, tally } => {
-            election::vote_counted(own, name(from), *verdict, tally)
+            theirs: candidate_last,
+            own: voter_last,
+        } => election::describe_vote_granted(memory, server, name(candidate), *candidate_last, *voter_last),
+        Event::VoteRefused { candidate, reason } => {
+            election::describe_vote_refused(server, name(candidate), *reason)
         }
-        Event::BecameLeader { tally, last } => election::leads(memory, own, tally, *last),
+        Event::VoteCounted { from, verdict, tally } => {
+            election::describe_vote_counted(server, name(from), *verdict, tally)
+        }
+        Event::BecameLeader { tally, last } => election::describe_election_won(memory, server, tally, *last),
         Event::AdoptedTerm {
             before,
             role,
             from,
             kind,
-        } => election::adopted(memory, own, *before, *role, name(from), *kind),
-        Event::RecognisedLeader { leader, role } => election::recognised(memory, own, name(leader), *role),
-        Event::Proposed { index, proposal } => replication::proposed(memory, wording, own, *index, *proposal),
-        Event::ProposalRefused { reason, .. } => replication::refused(memory, wording, own, *reason),
+        } => election::describe_higher_term_adopted(memory, server, *before, *role, name(from), *kind),
+        Event::RecognisedLeader { leader, role } => {
+            election::describe_leader_recognised(memory, server, name(leader), *role)
+        }
+        Event::Proposed { index, proposal } => {
+            replication::describe_leader_append(memory, wording, server, *index, *proposal)
+        }
+        Event::ProposalRefused { reason, .. } => {
+            replication::describe_proposal_refused(memory, wording, server, *reason)
+        }
         Event::Stored { leader, first, last } => {
-            replication::stored(memory, wording, own, name(leader), *first, *last)
+            replication::describe_follower_append(memory, wording, server, name(leader), *first, *last)
         }
         Event::Truncated {
             leader,
             from,
             through,
-            own: its,
-            theirs,
+            own: follower_term,
+            theirs: leader_term,
         } => {
-            let what = naming::contents(memory, wording, own.id, *from, *through);
-            let short = naming::briefly(wording, *from, *through, memory.entry(own.id, *from));
-            replication::truncated(own, name(leader), (&short, &what), *from, (*its, *theirs))
+            let deleted_range = (*from, *through);
+            let terms = (*follower_term, *leader_term);
+            replication::describe_log_truncation(memory, wording, server, name(leader), deleted_range, terms)
         }
         Event::CheckFailed {
             leader,
             previous,
-            own: its,
+            own: follower_term,
             hint,
-        } => replication::check_failed(own, name(leader), *previous, *its, *hint),
+        } => replication::describe_failed_consistency_check(
+            server,
+            name(leader),
+            *previous,
+            *follower_term,
+            *hint,
+        ),
         Event::MatchAdvanced { follower, matched } => {
-            replication::match_advanced(memory, own, name(follower), *matched)
+            replication::describe_match_index_advanced(memory, server, name(follower), *matched)
         }
         Event::Backed {
             follower,
             rejected,
             next,
-        } => replication::backed(own, name(follower), *rejected, *next),
+        } => replication::describe_next_index_decreased(server, name(follower), *rejected, *next),
         Event::DataLost {
             follower,
             acknowledged,
             rejected,
-        } => replication::data_lost(own, name(follower), *acknowledged, *rejected),
+        } => replication::describe_follower_data_loss(server, name(follower), *acknowledged, *rejected),
         Event::CommittedByCounting {
             through,
             copies,
             voters,
             outgoing,
-        } => replication::committed(memory, wording, own, *through, (*copies, *voters), *outgoing),
+        } => replication::describe_leader_commit(
+            memory,
+            wording,
+            server,
+            *through,
+            (*copies, *voters),
+            *outgoing,
+        ),
         Event::ConfigurationAppended {
             index,
             before,
             after,
             cause,
-        } => membership::appended(wording, own, *index, before, after, *cause),
-        Event::PassedOn { leader, request, .. } => forwarding::passed_on(wording, own, name(leader), request),
-        Event::AnswerCame { leader, outcome, .. } => forwarding::answer_came(own, name(leader), *outcome),
-        Event::AnswerLost { leader, .. } => forwarding::answer_lost(own, name(leader)),
+        } => membership::describe_configuration_appended(wording, server, *index, before, after, *cause),
+        Event::PassedOn { leader, request, .. } => {
+            forwarding::describe_forwarded_request(wording, server, name(leader), request)
+        }
+        Event::AnswerCame { leader, outcome, .. } => {
+            forwarding::describe_leader_response(server, name(leader), *outcome)
+        }
+        Event::AnswerLost { leader, .. } => {
+            forwarding::describe_missing_leader_response(server, name(leader))
+        }
         Event::WaitsEnded {
             requests,
             commit,
             is_removed,
-        } => forwarding::waits_ended(own, *requests, *commit, *is_removed),
-        Event::Stamped { index, time } => session::stamped(own, *index, *time),
-        Event::ReadAppended { index } => reads::appended(own, *index),
-        Event::ReadWaits { round, index } => reads::waits(memory, wording, own, *round, *index),
-        Event::RoundConfirmed { round, by } => reads::round_confirmed(wording, own, *round, by),
-        Event::ReadConfirmed { index } => reads::confirmed(own, *index),
-        Event::ReadByLease { index, left_nanos } => reads::by_lease(own, *index, *left_nanos),
-        Event::NoLease => reads::no_lease(own),
-        Event::ReadRefused { reason } => reads::refused(own, *reason),
-        Event::WaitingReadsRefused { count } => reads::waiting_refused(own, *count),
-        Event::ChangeRefused { reason } => membership::refused(own, *reason),
-        Event::ConfigurationChanged { before, after } => membership::changed(wording, own, before, after),
-        Event::RemovedItself { index } => membership::removed_itself(own, *index),
+        } => forwarding::describe_abandoned_requests(server, *requests, *commit, *is_removed),
+        Event::Stamped { index, time } => session::describe_timestamp_appended(server, *index, *time),
+        Event::ReadAppended { index } => reads::describe_read_entry_appended(server, *index),
+        Event::ReadWaits { round, index } => {
+            reads::describe_waiting_read(memory, wording, server, *round, *index)
+        }
+        Event::RoundConfirmed { round, by } => {
+            reads::describe_leadership_confirmed(wording, server, *round, by)
+        }
+        Event::ReadConfirmed { index } => reads::describe_read_index_confirmed(server, *index),
+        Event::ReadByLease { index, left_nanos } => reads::describe_lease_read(server, *index, *left_nanos),
+        Event::NoLease => reads::describe_missing_lease(server),
+        Event::ReadRefused { reason } => reads::describe_read_refused(server, *reason),
+        Event::WaitingReadsRefused { count } => reads::describe_waiting_reads_refused(server, *count),
+        Event::ChangeRefused { reason } => membership::describe_change_refused(server, *reason),
+        Event::ConfigurationChanged { before, after } => {
+            membership::describe_configuration_changed(wording, server, before, after)
+        }
+        Event::RemovedItself { index } => membership::describe_step_down_as_non_voter(server, *index),
         Event::CaughtUp {
             learner,
             round,
             took_nanos,
             verdict,
         } => {
+            let draft =
+                membership::describe_catch_up_round(server, name(learner), *round, *took_nanos, *verdict);
             // Without automatic promotion, the duration of later rounds has no effect.
             let is_routine = *round > 1 && !memory.auto_promote();
-            membership::caught_up(own, name(learner), *round, *took_nanos, *verdict).folded_if(is_routine)
+            if is_routine {
+                draft.demote_to_routine()
+            } else {
+                draft
+            }
         }
-        Event::SnapshotTaken { last, bytes, dropped } => snapshots::taken(own, *last, *bytes, *dropped),
-        Event::SnapshotOutdated { index } => snapshots::outdated(own, *index),
+        Event::SnapshotTaken { last, bytes, dropped } => {
+            snapshots::describe_snapshot_taken(server, *last, *bytes, *dropped)
+        }
+        Event::SnapshotOutdated { index } => snapshots::describe_outdated_snapshot(server, *index),
         Event::SnapshotNeeded {
             follower,
             next,
             base,
             last,
             bytes,
-        } => snapshots::needed(own, name(follower), *next, *base, (*last, *bytes)),
+        } => snapshots::describe_snapshot_needed(server, name(follower), *next, *base, *last, *bytes),
         Event::SnapshotProgressed {
             follower,
             bytes,
             total,
             ..
-        } => snapshots::progressed(own, name(follower), *bytes, *total),
+        } => snapshots::describe_chunk_acknowledged(server, name(follower), *bytes, *total),
         Event::SnapshotResumed {
             follower,
             bytes,
             total,
             ..
-        } => snapshots::resumed(own, name(follower), *bytes, *total),
+        } => snapshots::describe_snapshot_transfer_resumed(server, name(follower), *bytes, *total),
         Event::PieceReceived {
             leader,
             last,
             bytes,
             total,
-        } => snapshots::piece(own, name(leader), *last, (*bytes, *total)),
+        } => snapshots::describe_chunk_received(server, name(leader), *last, *bytes, *total),
         Event::SnapshotInstalled {
             leader,
             last,
             bytes,
             kept,
             discarded,
-        } => snapshots::installed(own, name(leader), (*last, *bytes), *kept, *discarded),
+        } => snapshots::describe_snapshot_installed(server, name(leader), *last, *bytes, *kept, *discarded),
         Event::SnapshotNotNeeded { leader, last, commit } => {
-            snapshots::not_needed(own, name(leader), *last, *commit)
+            snapshots::describe_snapshot_not_needed(server, name(leader), *last, *commit)
         }
-        Event::CommitWithheld { position } => return replication::withheld(memory, wording, own, *position),
+        Event::CommitWithheld { position } => {
+            return replication::describe_withheld_commit(memory, wording, server, *position);
+        }
         Event::CommitLearned {
             leader,
             through,
-            leaders,
-        } => replication::commit_learned(memory, wording, own, name(leader), (*through, *leaders)),
-        Event::Flushed { through, .. } => return replication::flushed(memory, wording, own, *through),
-        Event::Ignored { from, what, reason } => {
-            let received = memory.node(own.id).received.as_ref();
-            replication::ignored(own, from.as_ref().map(name), (*what, received), *reason)
+            leaders: leader_commit,
+        } => replication::describe_follower_commit(
+            memory,
+            wording,
+            server,
+            name(leader),
+            *through,
+            *leader_commit,
+        ),
+        Event::Flushed { through, .. } => {
+            return replication::describe_flush(memory, wording, server, *through);
         }
-    })
+        Event::Ignored { from, what, reason } => {
+            let received = memory.node(server.id).received.as_ref();
+            replication::describe_ignored_input(server, from.as_ref().map(name), *what, received, *reason)
+        }
+    };
+
+    Some(draft)
 }

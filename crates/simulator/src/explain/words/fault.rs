@@ -6,7 +6,7 @@ use raft_consensus::types::{
 use raft_server::machine::{plain, readable};
 
 use super::line_draft::LineDraft;
-use super::naming::{self, briefly, contents};
+use super::naming::{self, format_log_range, format_range_briefly};
 use super::{gossip, manual_delivery};
 use crate::check::Property;
 use crate::explain::memory::NarratorMemory;
@@ -14,104 +14,127 @@ use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
 use crate::playground::names::released_texts::detail_with_names;
-use crate::playground::{Loss, Stop};
+use crate::playground::{Loss, RecordedPrint, Stop};
 
+/// Describes a server's first start or a restart: `S2 restarts: term 3, last entry 7`.
+///
+/// `torn_bytes` is the size of an incomplete write that the server removed from its log.
 pub(crate) fn started(
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     term: Term,
-    last: LogPosition,
-    snapshot: LogIndex,
+    last_entry: LogPosition,
+    snapshot_index: LogIndex,
     torn_bytes: u64,
 ) -> LineDraft {
-    let is_new = term == Term::default() && last == LogPosition::GENESIS && torn_bytes == 0;
+    let is_new = term == Term::default() && last_entry == LogPosition::GENESIS && torn_bytes == 0;
     let draft = if is_new {
-        LineDraft::routine(own, format!("{own} starts with an empty disk"))
+        LineDraft::new_routine(server, format!("{server} starts with an empty disk"))
     } else {
-        // The log of another implementation can leave out the entries.
-        let entry = if last == LogPosition::GENESIS {
+        // The log file of another implementation can omit the entries.
+        let entry_suffix = if last_entry == LogPosition::GENESIS {
             String::new()
         } else {
-            format!(", last entry {}", last.index)
+            format!(", last entry {}", last_entry.index)
         };
-        let short = format!("{own} restarts: term {term}{entry}");
-        let torn = match torn_bytes {
+        let torn_write_suffix = match torn_bytes {
             0 => String::new(),
             bytes => format!(". It removes {bytes} bytes of an incomplete write"),
         };
-        LineDraft::turn(own, short.clone()).long(format!("{short}{torn}"))
+        let short = format!("{server} restarts: term {term}{entry_suffix}");
+        LineDraft::new_milestone(server, short.clone()).with_long_form(format!("{short}{torn_write_suffix}"))
     };
+
     draft
-        .because(
+        .with_reason(
             "A server starts with the term, vote and log on its disk, and as a follower",
             "Figure 2",
         )
-        .value(format!("term on its disk: {term}"))
-        .value(format!("last entry on its disk: {last}"))
-        .value(format!("committed, according to its snapshot: up to {snapshot}"))
-        .value(format!("removed from an incomplete write: {torn_bytes} bytes"))
-        .otherwise("Without its vote on disk, it could vote twice in a term.")
+        .with_fact(format!("term on its disk: {term}"))
+        .with_fact(format!("last entry on its disk: {last_entry}"))
+        .with_fact(format!(
+            "committed, according to its snapshot: up to {snapshot_index}"
+        ))
+        .with_fact(format!("removed from an incomplete write: {torn_bytes} bytes"))
+        .with_counterfactual("Without its vote on disk, it could vote twice in a term.")
 }
 
-/// Describes how a server stopped, and what it lost. Returns `None` if the line about the command
-/// already says everything.
+/// Describes how a server stopped, and what it lost: `S2 loses x=4: not synced`.
+///
+/// Returns `None` if the line about the command already says everything.
 pub(crate) fn stopped(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
-    how: &Stop,
+    server: ServerName<'_>,
+    stop: &Stop,
 ) -> Option<LineDraft> {
-    match how {
+    match stop {
         Stop::Crash { unsynced_from: None } | Stop::PowerCut { lost: None } => None,
         Stop::Crash {
             unsynced_from: Some(first),
-        } => Some(
-            LineDraft::step(own, format!("{own} keeps {first}, not synced yet"))
-                .long(format!(
-                    "{own} keeps its entries from {first} on, but they are not synced. A power failure would lose them"
-                ))
-                .because(
-                    "Written data survives a crash of the process, but not a power failure",
-                    "",
-                )
-                .value(format!("{own}'s disk: synced up to {}", first.previous()))
-                .about(*first),
-        ),
+        } => Some(describe_unsynced_entries_after_crash(server, *first)),
         Stop::PowerCut {
             lost: Some((first, last)),
-        } => Some(lost(memory, wording, own, *first, *last)),
-        Stop::Failed { reason } => Some(
-            LineDraft::turn(own, format!("{own} fails: {}", readable(reason.as_bytes())))
-                .mark(Mark::Crash)
-                .because("A server with a failed disk stops", "")
-                .value(readable(reason.as_bytes())),
-        ),
+        } => Some(describe_entries_lost_in_power_cut(
+            memory, wording, server, *first, *last,
+        )),
+        Stop::Failed { reason } => {
+            let reason = readable(reason.as_bytes());
+            let draft = LineDraft::new_milestone(server, format!("{server} fails: {reason}"))
+                .with_timeline_mark(Mark::Crash)
+                .with_reason("A server with a failed disk stops", "")
+                .with_fact(reason);
+            Some(draft)
+        }
     }
 }
 
-fn lost(
+/// Describes entries that survive a crash without being synced: `S2 keeps 5, not synced yet`.
+fn describe_unsynced_entries_after_crash(server: ServerName<'_>, first_unsynced: LogIndex) -> LineDraft {
+    LineDraft::new_step(server, format!("{server} keeps {first_unsynced}, not synced yet"))
+        .with_long_form(format!(
+            "{server} keeps its entries from {first_unsynced} on, but they are not synced. A power \
+             failure would lose them"
+        ))
+        .with_reason(
+            "Written data survives a crash of the process, but not a power failure",
+            "",
+        )
+        .with_fact(format!(
+            "{server}'s disk: synced up to {}",
+            first_unsynced.previous()
+        ))
+        .with_entry_index(first_unsynced)
+}
+
+/// Returns e.g. the line `S2 loses 3 entries: not synced`.
+fn describe_entries_lost_in_power_cut(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     first: LogIndex,
     last: LogIndex,
 ) -> LineDraft {
-    let what = contents(memory, wording, own.id, first, last);
-    let short = briefly(wording, first, last, memory.entry(own.id, last));
-    let was = if first == last { "it was" } else { "they were" };
-    LineDraft::turn(own, format!("{own} loses {short}: not synced"))
-        .long(format!("{own} loses {what}: {was} not synced"))
-        .because("A power failure erases data that is not synced yet", "")
-        .value(format!(
-            "{own}'s disk: synced up to {}",
-            memory.node(own.id).durable
+    let long_range = format_log_range(memory, wording, server.id, first, last);
+    let short_range = format_range_briefly(wording, first, last, memory.entry(server.id, last));
+    let it_was_or_they_were = if first == last { "it was" } else { "they were" };
+
+    LineDraft::new_milestone(server, format!("{server} loses {short_range}: not synced"))
+        .with_long_form(format!(
+            "{server} loses {long_range}: {it_was_or_they_were} not synced"
         ))
-        .value(format!("{own} has not acknowledged it"))
-        .otherwise("After the sync, it would have survived.")
-        .about(first)
+        .with_reason("A power failure erases data that is not synced yet", "")
+        .with_fact(format!(
+            "{server}'s disk: synced up to {}",
+            memory.node(server.id).durable
+        ))
+        .with_fact(format!("{server} has not acknowledged it"))
+        .with_counterfactual("After the sync, it would have survived.")
+        .with_entry_index(first)
 }
 
-/// Describes a lost message. If a link delivers nothing, only the first important message is
-/// reported.
+/// Describes a lost message: `S1's x=5 to S2 is lost`.
+///
+/// If a link delivers nothing, only the first important message is shown. The others are routine.
 pub(crate) fn message_lost(
     memory: &NarratorMemory,
     wording: Wording<'_>,
@@ -119,55 +142,59 @@ pub(crate) fn message_lost(
     reason: Loss,
 ) -> LineDraft {
     let (from, to) = wording.ends(envelope);
-    let what = named(wording, envelope);
-    let (cause, is_known) = match reason {
-        Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
+    let (cause, is_redundant) = match reason {
+        Loss::Cut => ("the link is cut", is_loss_already_reported(memory, envelope)),
         Loss::ReceiverDown => (
             "the receiver is down",
-            is_known_lost(memory, envelope) || is_repeated(&envelope.message),
+            is_loss_already_reported(memory, envelope) || is_resent_until_answered(&envelope.message),
         ),
         Loss::Chance => ("the network lost it", false),
         Loss::NoRoute => ("the address is unknown", memory.is_told(from.id, to.id)),
         Loss::NobodyThere => ("the address is outdated", memory.is_told(from.id, to.id)),
-        Loss::ByHand => return manual_delivery::dropped(wording, envelope),
+        Loss::ByHand => return manual_delivery::describe_dropped_message(wording, envelope),
     };
-    let short = format!("{what} to {to} is lost");
+
     // If the sender has no valid address, heartbeats are reported too. They can be the only
     // messages that show the problem.
-    let is_want_of_route = matches!(reason, Loss::NoRoute | Loss::NobodyThere);
-    let is_routine = memory.is_idle(envelope) || confirms_committed(memory, envelope);
-    let draft = if is_known || (is_routine && !is_want_of_route) {
-        LineDraft::routine(from, short)
+    let is_address_problem = matches!(reason, Loss::NoRoute | Loss::NobodyThere);
+    let carries_nothing_new =
+        memory.is_idle(envelope) || acknowledges_only_committed_entries(memory, envelope);
+    let is_routine = is_redundant || (carries_nothing_new && !is_address_problem);
+
+    let short = format!("{} to {to} is lost", format_message_briefly(wording, envelope));
+    let draft = if is_routine {
+        LineDraft::new_routine(from, short)
     } else {
-        LineDraft::step(from, short)
+        LineDraft::new_step(from, short)
     };
+
     let draft = draft
-        .long(format!(
+        .with_long_form(format!(
             "{} does not reach {to}: {cause}",
-            named_in_full(memory, wording, envelope)
+            format_message_in_full(memory, wording, envelope)
         ))
-        .because(
+        .with_reason(
             "Messages can be lost. Raft sends important ones again",
             "§5.3, §5.5",
         )
-        .value(format!("{from} to {to}, term {}: {cause}", envelope.term));
-    gossip::want_of_route(draft, from, to, reason, memory.gossip())
+        .with_fact(format!("{from} to {to}, term {}: {cause}", envelope.term));
+    gossip::add_address_problem_hint(draft, from, to, reason, memory.gossip())
 }
 
-/// Returns true if the leader sends the message again until there is an answer.
-fn is_repeated(message: &Message) -> bool {
+/// Returns true if the leader keeps sending such messages until the follower answers.
+fn is_resent_until_answered(message: &Message) -> bool {
     matches!(message, Message::AppendEntries(_) | Message::InstallSnapshot(_))
 }
 
 /// Returns true if an earlier line already says that the message can't arrive. For vote requests,
 /// this is the line about the start of the election.
-fn is_known_lost(memory: &NarratorMemory, envelope: &Envelope) -> bool {
-    let is_request = envelope.message.kind() == MessageKind::RequestVote;
-    is_request || memory.is_told(envelope.from, envelope.to)
+fn is_loss_already_reported(memory: &NarratorMemory, envelope: &Envelope) -> bool {
+    let is_vote_request = envelope.message.kind() == MessageKind::RequestVote;
+    is_vote_request || memory.is_told(envelope.from, envelope.to)
 }
 
 /// Returns true for an acknowledgement of entries that the follower already knows to be committed.
-fn confirms_committed(memory: &NarratorMemory, envelope: &Envelope) -> bool {
+fn acknowledges_only_committed_entries(memory: &NarratorMemory, envelope: &Envelope) -> bool {
     if let Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) = &envelope.message
     {
         *through <= memory.node(envelope.from).commit
@@ -176,109 +203,144 @@ fn confirms_committed(memory: &NarratorMemory, envelope: &Envelope) -> bool {
     }
 }
 
-fn named_in_full(memory: &NarratorMemory, wording: Wording<'_>, envelope: &Envelope) -> String {
+/// Names a message for a long form: `S1's entry 6 (x=5)`, `S2's acknowledgement of entry 6 (x=5)`.
+fn format_message_in_full(memory: &NarratorMemory, wording: Wording<'_>, envelope: &Envelope) -> String {
     let from = wording.names.of(envelope.from);
     match &envelope.message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            let entry = contents(memory, wording, from.id, *through, *through);
-            format!("{from}'s acknowledgement of {entry}")
+            let entry_name = format_log_range(memory, wording, from.id, *through, *through);
+            format!("{from}'s acknowledgement of {entry_name}")
         }
         Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
             let range = (entries.first_index(), entries.last_index());
-            let entries = naming::named(wording, range, |index| entries.entry(index));
-            format!("{from}'s {entries}")
+            let entry_names =
+                naming::format_range_with_commands(wording, range, |index| entries.entry(index));
+            format!("{from}'s {entry_names}")
         }
-        _ => named(wording, envelope),
+        _ => format_message_briefly(wording, envelope),
     }
 }
 
-/// Names a message by its sender and its content: `S1's x=5`.
-pub(crate) fn named(wording: Wording<'_>, envelope: &Envelope) -> String {
+/// Names a message by its sender and its content: `S1's x=5`, `S1's heartbeat`.
+pub(crate) fn format_message_briefly(wording: Wording<'_>, envelope: &Envelope) -> String {
     let from = wording.names.of(envelope.from);
     match &envelope.message {
         Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
-            let (first, last) = (entries.first_index(), entries.last_index());
-            format!("{from}'s {}", briefly(wording, first, last, entries.entry(last)))
+            let first = entries.first_index();
+            let last = entries.last_index();
+            format!(
+                "{from}'s {}",
+                format_range_briefly(wording, first, last, entries.entry(last))
+            )
         }
-        message => format!("{from}'s {}", noun_for(message)),
+        message => format!("{from}'s {}", choose_message_noun(message)),
     }
 }
 
-/// Names a message by what it says. The name of its kind would call a refusal a "vote".
-fn noun_for(message: &Message) -> &'static str {
-    match message {
-        _ if message.result() == Some(false) => "refusal",
-        Message::AppendEntriesResponse(_) => "acceptance",
-        _ => message.kind().name(),
+/// Returns a noun for a message, e.g. `heartbeat`, `acceptance` or `refusal`.
+///
+/// The name of the message's kind is not enough, because it would call a denied vote a "vote".
+fn choose_message_noun(message: &Message) -> &'static str {
+    let is_negative_response = message.result() == Some(false);
+    if is_negative_response {
+        "refusal"
+    } else if matches!(message, Message::AppendEntriesResponse(_)) {
+        "acceptance"
+    } else {
+        message.kind().name()
     }
 }
 
-/// Names the message that a server is handling. The log of another implementation may tell only its kind.
-pub(super) fn noun_for_received(kind: MessageKind, received: Option<&Envelope>) -> &'static str {
-    match received.map(|envelope| &envelope.message) {
-        Some(message) if message.kind() == kind => noun_for(message),
-        _ if matches!(
-            kind,
-            MessageKind::RequestVoteResponse | MessageKind::RequestPreVoteResponse
-        ) =>
-        {
-            "reply"
-        }
+/// Returns a noun for the message of this `kind` that a server is handling, e.g. `refusal`.
+///
+/// `last_received` may not be that message: the log file of another implementation may give only
+/// the kind.
+pub(super) fn choose_received_message_noun(
+    kind: MessageKind,
+    last_received: Option<&Envelope>,
+) -> &'static str {
+    if let Some(envelope) = last_received
+        && envelope.message.kind() == kind
+    {
+        return choose_message_noun(&envelope.message);
+    }
+
+    match kind {
+        // "vote" would sound as if the sender had granted it.
+        MessageKind::RequestVoteResponse | MessageKind::RequestPreVoteResponse => "reply",
         _ => kind.name(),
     }
 }
 
-/// A line of a program's standard error.
+/// Describes a line that a user's program wrote to standard error: `S2 prints: hello`.
+///
+/// A line that belongs to no server is shown without a prefix.
 pub(crate) fn printed(node: ServerName<'_>, text: &str) -> LineDraft {
-    if node.id == crate::playground::RecordedPrint::NOBODY {
-        return LineDraft::act(None, plain(text));
+    if node.id == RecordedPrint::NOBODY {
+        return LineDraft::new_user_action(None, plain(text));
     }
-    LineDraft::step(node, format!("{node} prints: {}", plain(text)))
+
+    LineDraft::new_step(node, format!("{node} prints: {}", plain(text)))
 }
 
-pub(crate) fn violated(wording: Wording<'_>, property: &str, detail: &str) -> LineDraft {
-    let detail = plain(detail);
-    let known = Property::of_name(property);
-    let title = known.map_or_else(|| readable(property.as_bytes()), |known| known.title().to_owned());
-    let (sentence, section) = known.map_or(("This holds at every moment", "Figure 3"), |known| {
-        (known.sentence(), known.section())
-    });
-    let is_about_states = matches!(
-        known,
+/// Describes a violated guarantee: `Violated: `, followed by the property's title.
+pub(crate) fn violated(wording: Wording<'_>, property_name: &str, detail: &str) -> LineDraft {
+    let property = Property::of_name(property_name);
+    let title = match property {
+        Some(property) => property.title().to_owned(),
+        None => readable(property_name.as_bytes()),
+    };
+
+    let mut detail = strip_property_prefix(&plain(detail), property_name).to_owned();
+    if let Some(property) = property {
+        detail = detail_with_names(property, &detail, wording.names);
+    }
+
+    let draft = LineDraft::new_violation(format!("Violated: {title}"))
+        .with_long_form(format!("Violated: {title}. {detail}"))
+        .with_fact(detail);
+
+    // A bug in a custom state machine can violate these properties even if Raft works correctly.
+    let depends_on_state_machine = matches!(
+        property,
         Some(Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog)
     );
-    let is_own = is_about_states && wording.machine_vtable.is_custom_machine();
-    let (sentence, section) = if is_own {
-        (
-            "The same commands must lead to the same valid state and answers on every server",
-            "§2",
-        )
-    } else {
-        (sentence, section)
-    };
+    if depends_on_state_machine && wording.machine_vtable.is_custom_machine() {
+        return draft
+            .with_reason(
+                "The same commands must lead to the same valid state and answers on every server",
+                "§2",
+            )
+            .with_counterfactual(
+                "Unless you have broken a rule of Raft, the mistake is in your state machine.",
+            );
+    }
 
-    // The detail can start with the name of the property.
-    let detail = match detail.split_once("): ") {
-        Some((named, rest)) if named.starts_with(property) => rest.to_owned(),
+    let draft = draft.with_counterfactual(choose_violation_hint(property));
+    match property {
+        Some(property) => draft.with_reason(property.sentence(), property.section()),
+        None => draft.with_reason("This holds at every moment", "Figure 3"),
+    }
+}
+
+/// Removes a leading `<property name> (<section>): ` from the detail of a violation, if it has one.
+fn strip_property_prefix<'a>(detail: &'a str, property_name: &str) -> &'a str {
+    match detail.split_once("): ") {
+        Some((prefix, remainder)) if prefix.starts_with(property_name) => remainder,
         Some(_) | None => detail,
-    };
-    let detail = match known {
-        Some(known) => detail_with_names(known, &detail, wording.names),
-        None => detail,
-    };
+    }
+}
 
-    let otherwise = if is_own {
-        "Unless you have broken a rule of Raft, the mistake is in your state machine."
-    } else if known == Some(Property::ProgramAnswers) {
-        "Time stops here, so that you can see what the program had received."
-    } else if known == Some(Property::ReadsSeeAcknowledged) {
-        "This can't happen if every rule of Raft is kept. With leases, no clock may be much slower than the others, either."
-    } else {
-        "This can't happen if every rule of Raft is kept."
-    };
-    LineDraft::violation(format!("Violated: {title}"))
-        .because(sentence, section)
-        .long(format!("Violated: {title}. {detail}"))
-        .value(detail)
-        .otherwise(otherwise)
+/// Returns the sentence that tells the user where to look for the cause of a violation.
+fn choose_violation_hint(property: Option<Property>) -> &'static str {
+    match property {
+        Some(Property::ProgramAnswers) => {
+            "Time stops here, so that you can see what the program had received."
+        }
+        Some(Property::ReadsSeeAcknowledged) => {
+            "This can't happen if every rule of Raft is kept. With leases, no clock may be much \
+             slower than the others, either."
+        }
+        _ => "This can't happen if every rule of Raft is kept.",
+    }
 }

@@ -4,27 +4,31 @@ use raft_consensus::types::{
     ClientRequest, LogIndex, LogPosition, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
 };
 
+use super::format_servers_or_count;
 use super::line_draft::LineDraft;
-use super::nodes;
 use crate::explain::narrator::Wording;
 use crate::playground::names::{ServerName, ServerNames};
 
-pub(crate) fn passed_on(
+/// Returns e.g. the line `S2 forwards x=1 to S1`.
+pub(crate) fn describe_forwarded_request(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     leader: ServerName<'_>,
     request: &ClientRequest,
 ) -> LineDraft {
-    let what = request_name(wording, request);
-    LineDraft::step(own, format!("{own} forwards {what} to {leader}"))
-        .long(format!("{own} forwards {what} to the leader, {leader}"))
-        .because("A follower can forward a request to the leader", "thesis §6.2")
-        .value(format!("the leader, as far as {own} knows: {leader}"))
-        .value("it is forwarded at most once, and executed at most once".to_owned())
-        .otherwise("Without rerouting, it would refuse and name the leader.")
+    let request_label = format_client_request(wording, request);
+    LineDraft::new_step(server, format!("{server} forwards {request_label} to {leader}"))
+        .with_long_form(format!(
+            "{server} forwards {request_label} to the leader, {leader}"
+        ))
+        .with_reason("A follower can forward a request to the leader", "thesis §6.2")
+        .with_fact(format!("the leader, as far as {server} knows: {leader}"))
+        .with_fact("it is forwarded at most once, and executed at most once".to_owned())
+        .with_counterfactual("Without rerouting, it would refuse and name the leader.")
 }
 
-fn request_name(wording: Wording<'_>, request: &ClientRequest) -> String {
+/// Returns e.g. `x=1`, `a read` or `a transfer to S3`.
+fn format_client_request(wording: Wording<'_>, request: &ClientRequest) -> String {
     let names = wording.names;
     match request {
         ClientRequest::Propose(_)
@@ -45,62 +49,72 @@ fn request_name(wording: Wording<'_>, request: &ClientRequest) -> String {
         ClientRequest::Reconfigure(
             MembershipChange::Replace { voters, .. } | MembershipChange::ForceReplace { voters, .. },
         ) => {
-            format!("a change to {}", nodes(names, voters))
+            format!("a change to {}", format_servers_or_count(names, voters))
         }
         ClientRequest::Transfer(target) => format!("a transfer to {}", names.of(*target)),
     }
 }
 
-pub(crate) fn answer_came(
-    own: ServerName<'_>,
+/// Describes the leader's response to a forwarded request: `S2 hears: its request is entry 5`.
+pub(crate) fn describe_leader_response(
+    server: ServerName<'_>,
     leader: ServerName<'_>,
     outcome: ProposalOutcome,
 ) -> LineDraft {
-    let names = own.names;
-    let refused = |why: String| {
+    let names = server.names;
+    let format_refusal_forms = |reason: String| {
         (
-            format!("{own} hears: refused"),
-            format!("{own} hears from {leader}: refused, {why}"),
+            format!("{server} hears: refused"),
+            format!("{server} hears from {leader}: refused, {reason}"),
         )
     };
 
     let (short, long) = match outcome {
         ProposalOutcome::Appended(LogPosition { index, term }) => (
-            format!("{own} hears: its request is entry {index}"),
-            format!("{own} hears from {leader} that its request is entry {index} of term {term}"),
+            format!("{server} hears: its request is entry {index}"),
+            format!("{server} hears from {leader} that its request is entry {index} of term {term}"),
         ),
         ProposalOutcome::ReadAt(index) => (
-            format!("{own} hears: read after entry {index}"),
-            format!("{own} hears from {leader} that it can answer the read after entry {index}"),
+            format!("{server} hears: read after entry {index}"),
+            format!("{server} hears from {leader} that it can answer the read after entry {index}"),
         ),
         ProposalOutcome::Joined(id) => (
-            format!("{own} hears: that is {}", names.of(id)),
+            format!("{server} hears: that is {}", names.of(id)),
             format!(
-                "{own} hears from {leader}: that server joined as {}",
+                "{server} hears from {leader}: that server joined as {}",
                 names.of(id)
             ),
         ),
         ProposalOutcome::TransferStarted => (
-            format!("{own} hears: {leader} transfers"),
-            format!("{own} hears from {leader}: the transfer has begun"),
+            format!("{server} hears: {leader} transfers"),
+            format!("{server} hears from {leader}: the transfer has begun"),
         ),
-        ProposalOutcome::Refused(reason) => refused(refusal(names, reason)),
-        ProposalOutcome::ChangeRefused(reason) => refused(names.replace_usual_names(&reason.to_string())),
-        ProposalOutcome::TransferRefused(reason) => refused(names.replace_usual_names(&reason.to_string())),
+        ProposalOutcome::Refused(reason) => format_refusal_forms(refusal(names, reason)),
+        ProposalOutcome::ChangeRefused(reason) => {
+            format_refusal_forms(names.replace_usual_names(&reason.to_string()))
+        }
+        ProposalOutcome::TransferRefused(reason) => {
+            format_refusal_forms(names.replace_usual_names(&reason.to_string()))
+        }
         ProposalOutcome::Unknown => (
-            format!("{own} hears: outcome unknown"),
-            format!("{own} hears from {leader}: the outcome is unknown"),
+            format!("{server} hears: outcome unknown"),
+            format!("{server} hears from {leader}: the outcome is unknown"),
         ),
     };
-    LineDraft::step(own, short)
-        .long(long)
-        .because(
-            "The leader answers with a log index. The follower applies that entry itself, and then has the result",
+
+    LineDraft::new_step(server, short)
+        .with_long_form(long)
+        .with_reason(
+            "The leader answers with a log index. The follower applies that entry itself, and \
+             then has the result",
             "thesis §6.2",
         )
-        .otherwise(format!("If the answer were lost, {own} would report an unknown outcome."))
+        .with_counterfactual(format!(
+            "If the answer were lost, {server} would report an unknown outcome."
+        ))
 }
 
+/// Says why a server refused a proposal, e.g. `S1 leads` or `too many uncommitted entries`.
 pub(crate) fn refusal(names: &ServerNames, reason: ProposalRefusal) -> String {
     match reason {
         ProposalRefusal::NotLeader { leader: Some(leader) } => format!("{} leads", names.of(leader)),
@@ -114,44 +128,50 @@ pub(crate) fn refusal(names: &ServerNames, reason: ProposalRefusal) -> String {
     }
 }
 
-pub(crate) fn answer_lost(own: ServerName<'_>, leader: ServerName<'_>) -> LineDraft {
-    LineDraft::turn(own, format!("{own} gives up on {leader}'s answer"))
-        .long(format!(
-            "{own} no longer waits for {leader}'s answer: the outcome is unknown"
+/// Describes a forwarded request that got no response: `S2 gives up on S1's answer`.
+pub(crate) fn describe_missing_leader_response(server: ServerName<'_>, leader: ServerName<'_>) -> LineDraft {
+    LineDraft::new_milestone(server, format!("{server} gives up on {leader}'s answer"))
+        .with_long_form(format!(
+            "{server} no longer waits for {leader}'s answer: the outcome is unknown"
         ))
-        .because(
+        .with_reason(
             "A lost request and a lost answer look the same",
             "§8, thesis §6.3",
         )
-        .value(format!("{leader} may have executed it, or can still do so"))
-        .otherwise("A retry could execute it twice. Only a session makes that safe.")
+        .with_fact(format!("{leader} may have executed it, or can still do so"))
+        .with_counterfactual("A retry could execute it twice. Only a session makes that safe.")
 }
 
-pub(crate) fn waits_ended(
-    own: ServerName<'_>,
-    requests: usize,
-    commit: LogIndex,
+/// Describes that a server stopped waiting for entries that it may never receive:
+/// `S2 gives up on 3 pending requests`.
+pub(crate) fn describe_abandoned_requests(
+    server: ServerName<'_>,
+    request_count: usize,
+    commit_index: LogIndex,
     is_removed: bool,
 ) -> LineDraft {
-    let requests = if requests == 1 {
+    let requests = if request_count == 1 {
         "a pending request".to_owned()
     } else {
-        format!("{requests} pending requests")
+        format!("{request_count} pending requests")
     };
-    let why = if is_removed {
+    let reason = if is_removed {
         "it is not a member"
     } else {
         "nothing was committed in time"
     };
-    LineDraft::turn(own, format!("{own} gives up on {requests}"))
-        .long(format!("{own} gives up on {requests}: {why}"))
-        .because(
+
+    LineDraft::new_milestone(server, format!("{server} gives up on {requests}"))
+        .with_long_form(format!("{server} gives up on {requests}: {reason}"))
+        .with_reason(
             "Every client gets an answer, even if the outcome is unknown",
             "§8",
         )
-        .value(format!(
-            "the last entry that {own} knows to be committed: {commit}"
+        .with_fact(format!(
+            "the last entry that {server} knows to be committed: {commit_index}"
         ))
-        .value("the requests wait for a later entry".to_owned())
-        .otherwise("The clients would wait until their server learns of a commit, which may be never.")
+        .with_fact("the requests wait for a later entry".to_owned())
+        .with_counterfactual(
+            "The clients would wait until their server learns of a commit, which may be never.",
+        )
 }

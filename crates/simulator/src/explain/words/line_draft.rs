@@ -3,12 +3,17 @@
 use raft_consensus::types::{LogIndex, NodeId, majority_of};
 use raft_consensus::{Rule, Tally};
 
-use super::{LONG_WIDTH, SHORT_WIDTH, fit, nodes};
+use super::state_change::find_state_change;
+use super::{LONG_WIDTH, SHORT_WIDTH, fit, format_servers_or_count};
 use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
 use crate::playground::Record;
 use crate::playground::names::{ServerName, ServerNames};
 
 /// A line of the story, without its time and its position in the trace.
+///
+/// Besides its short and long form, a line has an explanation in three parts: the reason (a rule of
+/// Raft), the facts that decided, and a counterfactual that says what would have changed the
+/// result.
 #[derive(Clone, Debug)]
 pub(crate) struct LineDraft {
     node: Option<NodeId>,
@@ -17,10 +22,11 @@ pub(crate) struct LineDraft {
     long: String,
     mark: Option<Mark>,
     why: Why,
-    rule: Option<Rule>,
-    /// The rule without which the prediction in `why.otherwise` is false.
-    premise: Option<Rule>,
-    made: Option<Made>,
+    /// The rule that `why` quotes, if it is one that the user can switch off.
+    quoted_rule: Option<Rule>,
+    /// The rule that must be on for the counterfactual in `why.otherwise` to be true.
+    counterfactual_premise: Option<Rule>,
+    state_change: Option<Made>,
 }
 
 impl LineDraft {
@@ -32,35 +38,35 @@ impl LineDraft {
             short,
             mark: None,
             why: Why::default(),
-            rule: None,
-            premise: None,
-            made: None,
+            quoted_rule: None,
+            counterfactual_premise: None,
+            state_change: None,
         }
     }
 
-    /// Creates a line about a heartbeat or its direct consequences.
-    pub(crate) fn routine(node: ServerName<'_>, short: String) -> Self {
+    /// Creates a line that is hidden by default, e.g. about a heartbeat or its direct consequences.
+    pub(crate) fn new_routine(node: ServerName<'_>, short: String) -> Self {
         Self::new(Some(node.id), Weight::Routine, short)
     }
 
     /// Creates a line about a step of the algorithm.
-    pub(crate) fn step(node: ServerName<'_>, short: String) -> Self {
+    pub(crate) fn new_step(node: ServerName<'_>, short: String) -> Self {
         Self::new(Some(node.id), Weight::Step, short)
     }
 
-    /// Creates a line about an important event.
-    pub(crate) fn turn(node: ServerName<'_>, short: String) -> Self {
+    /// Creates a line about an important event, such as an election, a commit or a crash.
+    pub(crate) fn new_milestone(node: ServerName<'_>, short: String) -> Self {
         Self::new(Some(node.id), Weight::Turn, short)
     }
 
     /// Creates a line about a user's action.
-    pub(crate) fn act(node: Option<ServerName<'_>>, short: String) -> Self {
+    pub(crate) fn new_user_action(node: Option<ServerName<'_>>, short: String) -> Self {
         Self::new(node.map(|node| node.id), Weight::Act, short)
     }
 
-    /// Creates a line about a violation.
-    pub(crate) fn violation(short: String) -> Self {
-        Self::new(None, Weight::Turn, short).mark(Mark::Violation)
+    /// Creates a line about a violated guarantee.
+    pub(crate) fn new_violation(short: String) -> Self {
+        Self::new(None, Weight::Turn, short).with_timeline_mark(Mark::Violation)
     }
 
     pub(crate) fn is_routine(&self) -> bool {
@@ -68,16 +74,17 @@ impl LineDraft {
     }
 
     /// Returns the index of the entry that the line is about.
-    pub(crate) fn index(&self) -> Option<LogIndex> {
+    pub(crate) fn entry_index(&self) -> Option<LogIndex> {
         self.why.index
     }
 
-    /// If `is_routine` is true, hides a step or a commitment by default. Other lines don't change.
-    pub(crate) fn folded_if(self, is_routine: bool) -> Self {
-        let is_ordinary = self.weight == Weight::Step || self.mark == Some(Mark::Commit);
-        if !(is_routine && is_ordinary) {
+    /// Makes a step or a commit routine, which hides it by default. Other lines don't change.
+    pub(crate) fn demote_to_routine(self) -> Self {
+        let can_be_hidden = self.weight == Weight::Step || self.mark == Some(Mark::Commit);
+        if !can_be_hidden {
             return self;
         }
+
         Self {
             weight: Weight::Routine,
             mark: None,
@@ -85,7 +92,7 @@ impl LineDraft {
         }
     }
 
-    /// Shows a routine line as a step.
+    /// Makes a routine line a step, so that it is shown by default. Other lines don't change.
     pub(crate) fn shown(self) -> Self {
         Self {
             weight: self.weight.max(Weight::Step),
@@ -94,122 +101,122 @@ impl LineDraft {
     }
 
     /// Sets the long form. By default it is the same as the short form.
-    pub(crate) fn long(self, long: String) -> Self {
+    pub(crate) fn with_long_form(self, long: String) -> Self {
         Self { long, ..self }
     }
 
-    /// Adds the server that received the request.
-    pub(crate) fn at(self, node: ServerName<'_>) -> Self {
-        let asked = |text: String| format!("{text}, via {node}");
+    /// Attributes the line to the server that received the request, and appends e.g. `, via S2`.
+    pub(crate) fn via_server(self, node: ServerName<'_>) -> Self {
         Self {
             node: Some(node.id),
-            short: asked(self.short),
-            long: asked(self.long),
+            short: format!("{}, via {node}", self.short),
+            long: format!("{}, via {node}", self.long),
             ..self
         }
     }
 
     /// Sets the mark on the timeline.
-    pub(crate) fn mark(self, mark: Mark) -> Self {
-        let mark = Some(mark);
-        Self { mark, ..self }
+    pub(crate) fn with_timeline_mark(mut self, mark: Mark) -> Self {
+        self.mark = Some(mark);
+        self
     }
 
-    /// Sets the rule, from the list of rules that can be broken. It is also the premise of the
-    /// [prediction](Self::otherwise).
-    pub(crate) fn rule(self, rule: Rule) -> Self {
-        Self {
-            rule: Some(rule),
-            premise: Some(rule),
-            ..self.because(rule.sentence(), rule.section())
-        }
+    /// Quotes a rule that the user can switch off as the line's reason.
+    ///
+    /// The rule also becomes the counterfactual's premise: while it is off, that sentence is
+    /// dropped.
+    pub(crate) fn with_breakable_rule(mut self, rule: Rule) -> Self {
+        self.quoted_rule = Some(rule);
+        self.counterfactual_premise = Some(rule);
+        self.with_reason(rule.sentence(), rule.section())
     }
 
+    /// Returns the rule that [`Self::with_breakable_rule`] set.
     pub(crate) fn quoted_rule(&self) -> Option<Rule> {
-        self.rule
+        self.quoted_rule
     }
 
-    /// Sets the rule, as a sentence without a full stop, and its section.
-    pub(crate) fn because(mut self, sentence: &str, section: &str) -> Self {
+    /// Sets the event's reason: a `sentence` without a full stop, and its source, e.g. `§5.2`.
+    pub(crate) fn with_reason(mut self, sentence: &str, section: &str) -> Self {
         self.why.rule = format!("{sentence}.");
         section.clone_into(&mut self.why.section);
         self
     }
 
-    /// Adds a value that decided.
-    pub(crate) fn value(mut self, value: String) -> Self {
-        self.why.values.push(value);
+    /// Adds a fact that decided the result, e.g. `S2's term: 3`.
+    pub(crate) fn with_fact(mut self, fact: String) -> Self {
+        self.why.values.push(fact);
         self
     }
 
-    /// Adds the votes that decided.
-    pub(crate) fn counting(self, names: &ServerNames, tally: &Tally) -> Self {
+    /// Adds the votes of an election as facts: `granted: S1 S2`, `denied: S3`, `needed: 2 of 3`.
+    pub(crate) fn with_vote_tally(self, names: &ServerNames, tally: &Tally) -> Self {
+        let granted = format_servers_or_count(names, &tally.granted);
+        let denied = format_servers_or_count(names, &tally.refused);
+        let majority = tally.configuration.majority();
+        let voter_count = tally.configuration.voters.len();
         let draft = self
-            .value(format!("granted: {}", nodes(names, &tally.granted)))
-            .value(format!("denied: {}", nodes(names, &tally.refused)))
-            .value(format!(
-                "needed: {} of {}",
-                tally.configuration.majority(),
-                tally.configuration.voters.len()
-            ));
+            .with_fact(format!("granted: {granted}"))
+            .with_fact(format!("denied: {denied}"))
+            .with_fact(format!("needed: {majority} of {voter_count}"));
+
+        // During joint consensus, the candidate also needs a majority of the old voters (§6).
         match &tally.configuration.outgoing {
             None => draft,
-            Some(old) => draft.value(format!(
+            Some(old_voters) => draft.with_fact(format!(
                 "needed of the old voters: {} of {}",
-                majority_of(old),
-                nodes(names, old)
+                majority_of(old_voters),
+                format_servers_or_count(names, old_voters)
             )),
         }
     }
 
-    /// Sets what would have changed the result.
-    pub(crate) fn otherwise(mut self, otherwise: impl Into<String>) -> Self {
-        self.why.otherwise = otherwise.into();
+    /// Sets the sentence that says what would have changed the result.
+    pub(crate) fn with_counterfactual(mut self, sentence: impl Into<String>) -> Self {
+        self.why.otherwise = sentence.into();
         self
     }
 
-    /// Makes the prediction depend on a rule that the line does not quote.
-    pub(crate) fn assuming(self, rule: Rule) -> Self {
-        Self {
-            premise: Some(rule),
-            ..self
-        }
+    /// Drops the counterfactual while `rule` is off, although the line does not quote that rule.
+    pub(crate) fn with_counterfactual_premise(mut self, rule: Rule) -> Self {
+        self.counterfactual_premise = Some(rule);
+        self
     }
 
-    /// Sets a prediction that holds whether the quoted rule is on or off. Must be called after
-    /// [`rule`](Self::rule).
-    pub(crate) fn otherwise_in_any_case(self, otherwise: impl Into<String>) -> Self {
-        Self {
-            premise: None,
-            ..self.otherwise(otherwise)
-        }
+    /// Sets a counterfactual that is shown whether the quoted rule is on or off.
+    ///
+    /// Must be called after [`Self::with_breakable_rule`], which would set a premise again.
+    pub(crate) fn with_unconditional_counterfactual(mut self, sentence: impl Into<String>) -> Self {
+        self.counterfactual_premise = None;
+        self.with_counterfactual(sentence)
     }
 
-    /// Marks the quoted rule if it is off, and drops a prediction that needs such a rule.
-    pub(crate) fn under_rules(mut self, is_kept: impl Fn(Rule) -> bool) -> Self {
-        if self.rule.is_some_and(|rule| !is_kept(rule)) {
+    /// Adapts the explanation to the rules that the user switched off: flags the quoted rule if it
+    /// is off, and drops a counterfactual whose premise is off.
+    pub(crate) fn under_rules(mut self, is_enabled: impl Fn(Rule) -> bool) -> Self {
+        if self.quoted_rule.is_some_and(|rule| !is_enabled(rule)) {
             self.why.rule = format!("This rule is off: {}", self.why.rule);
         }
-        if self.premise.is_some_and(|rule| !is_kept(rule)) {
+        if self.counterfactual_premise.is_some_and(|rule| !is_enabled(rule)) {
             self.why.otherwise.clear();
         }
         self
     }
 
-    /// Sets the visible state that the event changed. Only needed if it doesn't follow from the
-    /// record.
-    pub(crate) fn makes(self, made: Made) -> Self {
-        let made = Some(made);
-        Self { made, ..self }
+    /// Sets the visible state that the event changed. Only needed if `find_state_change` can't
+    /// derive it from the record.
+    pub(crate) fn with_state_change(mut self, state_change: Made) -> Self {
+        self.state_change = Some(state_change);
+        self
     }
 
     /// Sets the index of the entry that the line is about.
-    pub(crate) fn about(mut self, index: LogIndex) -> Self {
+    pub(crate) fn with_entry_index(mut self, index: LogIndex) -> Self {
         self.why.index = Some(index);
         self
     }
 
-    /// Completes the line with the time and the position of its record.
+    /// Completes the line with the time and position of its record, and truncates both forms.
     pub(crate) fn of(self, record: &Record) -> StoryLine {
         StoryLine {
             at: record.at,
@@ -220,7 +227,7 @@ impl LineDraft {
             mark: self.mark,
             weight: self.weight,
             why: self.why,
-            made: self.made.or_else(|| super::state_change::by(&record.what)),
+            made: self.state_change.or_else(|| find_state_change(&record.what)),
         }
     }
 }

@@ -1,25 +1,24 @@
 //! Texts for membership changes (§6, thesis chapter 4).
 
-use std::time::Duration;
-
-use raft_consensus::types::{Configuration, LogIndex};
+use raft_consensus::types::{Configuration, LogIndex, majority_of};
 use raft_consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
 
 use super::line_draft::LineDraft;
-use super::{duration, nodes};
+use super::{format_nanos, format_servers_or_count};
 use crate::explain::narrator::Wording;
 use crate::playground::names::released_texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
 
-pub(crate) fn appended(
+/// Describes that a leader appended a configuration entry: `S1 appends entry 5: add S6`.
+pub(crate) fn describe_configuration_appended(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    leader: ServerName<'_>,
     index: LogIndex,
     before: &Configuration,
     after: &Configuration,
     cause: ChangeCause,
 ) -> LineDraft {
-    let (brief, why) = match cause {
+    let (long_form_suffix, justification) = match cause {
         ChangeCause::Proposal(_) if after.is_joint() => (
             ": joint consensus",
             "every decision needs both majorities for now".to_owned(),
@@ -31,115 +30,137 @@ pub(crate) fn appended(
         ),
         ChangeCause::CaughtUp(id) => (
             ": the learner has caught up",
-            format!("{} has caught up", own.names.of(id)),
+            format!("{} has caught up", leader.names.of(id)),
         ),
     };
 
-    let needed = needed(own.names, after);
-    let members = in_words(own.names, after);
+    let required_majorities = format_required_majorities(leader.names, after);
+    let members = format_members_with_roles(leader.names, after);
     let change = wording.change(Some(before), after);
-    let before = listed(wording, before);
-    let after = listed(wording, after);
-    LineDraft::turn(own, format!("{own} appends entry {index}: {change}"))
-        .long(format!(
-            "{own} appends entry {index}, a new configuration with {members}{brief}"
+    let before = format_configuration(wording, before);
+    let after = format_configuration(wording, after);
+
+    LineDraft::new_milestone(leader, format!("{leader} appends entry {index}: {change}"))
+        .with_long_form(format!(
+            "{leader} appends entry {index}, a new configuration with {members}{long_form_suffix}"
         ))
-        .rule(Rule::ConfigurationAtAppend)
-        .value(format!("before: {before}"))
-        .value(format!("from now on: {after}"))
-        .value(why)
-        .value(format!("needed: {needed}"))
-        .otherwise("If it is truncated before it is committed, the previous configuration is valid again.")
-        .about(index)
+        .with_breakable_rule(Rule::ConfigurationAtAppend)
+        .with_fact(format!("before: {before}"))
+        .with_fact(format!("from now on: {after}"))
+        .with_fact(justification)
+        .with_fact(format!("needed: {required_majorities}"))
+        .with_counterfactual(
+            "If it is truncated before it is committed, the previous configuration is valid again.",
+        )
+        .with_entry_index(index)
 }
 
-fn listed(wording: Wording<'_>, configuration: &Configuration) -> String {
+/// Formats a configuration in the style of `wording`: `voters S1 S2 S3` or `{1 2 3}`.
+fn format_configuration(wording: Wording<'_>, configuration: &Configuration) -> String {
     if wording.has_words {
-        in_words(wording.names, configuration)
+        format_members_with_roles(wording.names, configuration)
     } else {
         configuration_with_names(configuration, wording.names)
     }
 }
 
-/// Names the members with their roles: `voters S1 S2, and non-voting S3`.
-fn in_words(names: &ServerNames, configuration: &Configuration) -> String {
-    let voters: Vec<String> = configuration
-        .electorates()
-        .map(|voters| nodes(names, voters))
-        .collect();
-    let voters = match &voters[..] {
-        [new, old] => format!("old voters {old} and new voters {new}"),
-        all => format!("voters {}", all.concat()),
+/// Returns e.g. `voters S1 S2, and non-voting S3`, or `old voters S1 S2 and new voters S2 S3`.
+fn format_members_with_roles(names: &ServerNames, configuration: &Configuration) -> String {
+    let current_voters = format_servers_or_count(names, &configuration.voters);
+    let voters = match &configuration.outgoing {
+        Some(old_voters) => format!(
+            "old voters {} and new voters {current_voters}",
+            format_servers_or_count(names, old_voters)
+        ),
+        None => format!("voters {current_voters}"),
     };
 
     let learners = &configuration.members() - &configuration.all_voters();
     if learners.is_empty() {
         return voters;
     }
-    format!("{voters}, and non-voting {}", nodes(names, &learners))
+    format!(
+        "{voters}, and non-voting {}",
+        format_servers_or_count(names, &learners)
+    )
 }
 
-/// Formats the required majorities: `2 of S1 S2 S3`, or `2 of S2 S3 S4 and 2 of S1 S2 S3`.
-pub(crate) fn needed(names: &ServerNames, configuration: &Configuration) -> String {
-    let shares: Vec<String> = configuration
+/// Returns e.g. `2 of S1 S2 S3`, or `2 of S2 S3 S4 and 2 of S1 S2 S3` during joint consensus.
+pub(crate) fn format_required_majorities(names: &ServerNames, configuration: &Configuration) -> String {
+    let majorities: Vec<String> = configuration
         .electorates()
         .map(|voters| {
             format!(
                 "{} of {}",
-                raft_consensus::types::majority_of(voters),
-                nodes(names, voters)
+                majority_of(voters),
+                format_servers_or_count(names, voters)
             )
         })
         .collect();
-    shares.join(" and ")
+    majorities.join(" and ")
 }
 
-pub(crate) fn changed(
+/// Describes that a follower switched to another configuration: `S2 changes its list of members`.
+pub(crate) fn describe_configuration_changed(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     before: &Configuration,
     after: &Configuration,
 ) -> LineDraft {
-    let place = if after.is_voter(own.id) {
+    let new_status = if after.is_voter(server.id) {
         "a voter"
-    } else if after.is_member(own.id) {
+    } else if after.is_member(server.id) {
         "a learner"
     } else {
         "not a member"
     };
 
-    let needed = needed(own.names, after);
-    let members = in_words(own.names, after);
-    let before = listed(wording, before);
+    let required_majorities = format_required_majorities(server.names, after);
+    let members = format_members_with_roles(server.names, after);
+    let before = format_configuration(wording, before);
     let short = if wording.has_words {
-        format!("{own} changes its list of members")
+        format!("{server} changes its list of members")
     } else {
-        format!("{own} uses {} now", listed(wording, after))
+        format!("{server} uses {} now", format_configuration(wording, after))
     };
-    LineDraft::step(own, short)
-        .long(format!("{own} now uses the configuration with {members}. It is {place}"))
-        .rule(Rule::ConfigurationAtAppend)
-        .value(format!("before: {before}"))
-        .value(format!("needed: {needed}"))
-        .otherwise("It does not wait until the entry is committed. Otherwise two majorities could decide independently.")
+
+    LineDraft::new_step(server, short)
+        .with_long_form(format!(
+            "{server} now uses the configuration with {members}. It is {new_status}"
+        ))
+        .with_breakable_rule(Rule::ConfigurationAtAppend)
+        .with_fact(format!("before: {before}"))
+        .with_fact(format!("needed: {required_majorities}"))
+        .with_counterfactual(
+            "It does not wait until the entry is committed. Otherwise two majorities could \
+             decide independently.",
+        )
 }
 
-pub(crate) fn refused(own: ServerName<'_>, reason: ChangeRefusal) -> LineDraft {
-    let why = own.names.replace_usual_names(&reason.to_string());
-    let draft = LineDraft::step(own, format!("{own} refuses the change: {why}")).value(why.clone());
+/// Describes a refused membership change: `S1 refuses the change: `, followed by the reason.
+pub(crate) fn describe_change_refused(server: ServerName<'_>, reason: ChangeRefusal) -> LineDraft {
+    let explanation = server.names.replace_usual_names(&reason.to_string());
+    let draft = LineDraft::new_step(server, format!("{server} refuses the change: {explanation}"))
+        .with_fact(explanation.clone());
+
     match reason {
-        ChangeRefusal::NothingCommitted { .. } => draft.rule(Rule::OwnTermCommitBeforeChange).otherwise(
-            "Without this rule, a leader that was cut off could return and win with its own change.",
-        ),
+        ChangeRefusal::NothingCommitted { .. } => draft
+            .with_breakable_rule(Rule::OwnTermCommitBeforeChange)
+            .with_counterfactual(
+                "Without this rule, a leader that was cut off could return and win with its own change.",
+            ),
         ChangeRefusal::NotAnswering { .. } | ChangeRefusal::LagsBehind { .. } => draft
-            .long(format!(
-                "{own} refuses the change: {why}. Add `force` to do it anyway"
+            .with_long_form(format!(
+                "{server} refuses the change: {explanation}. Add `force` to do it anyway"
             ))
-            .because(
-                "A server becomes a voter once it has caught up. Before that it would raise the majority, but could not help to reach it",
+            .with_reason(
+                "A server becomes a voter once it has caught up. Before that it would raise the \
+                 majority, but could not help to reach it",
                 "thesis §4.2.1",
             )
-            .otherwise("With `force`, the change is made, but the cluster may be unable to commit anything."),
+            .with_counterfactual(
+                "With `force`, the change is made, but the cluster may be unable to commit anything.",
+            ),
         ChangeRefusal::NotLeader { .. }
         | ChangeRefusal::Transferring { .. }
         | ChangeRefusal::UnderWay { .. }
@@ -147,45 +168,54 @@ pub(crate) fn refused(own: ServerName<'_>, reason: ChangeRefusal) -> LineDraft {
         | ChangeRefusal::NothingToChange
         | ChangeRefusal::NoVoters
         | ChangeRefusal::TwoPlaces(_)
-        | ChangeRefusal::NoMoreIds => draft.because(
+        | ChangeRefusal::NoMoreIds => draft.with_reason(
             "Only a leader changes the configuration, one change at a time",
             "§6, thesis §4.1",
         ),
     }
 }
 
-pub(crate) fn removed_itself(own: ServerName<'_>, index: LogIndex) -> LineDraft {
-    LineDraft::turn(own, format!("{own} steps down: no longer a voter"))
-        .long(format!(
-            "{own} steps down: it is no longer a voter, now that entry {index} is committed"
+/// Describes that a leader committed a configuration, at `index`, in which it has no vote:
+/// `S1 steps down: no longer a voter`.
+pub(crate) fn describe_step_down_as_non_voter(leader: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::new_milestone(leader, format!("{leader} steps down: no longer a voter"))
+        .with_long_form(format!(
+            "{leader} steps down: it is no longer a voter, now that entry {index} is committed"
         ))
-        .because(
+        .with_reason(
             "A leader that is not a voter in the new configuration steps down once that is committed",
             "§6",
         )
-        .value(format!("the configuration without {own}'s vote: entry {index}"))
-        .otherwise("Until then it was still the leader, but did not count its own copy.")
-        .about(index)
+        .with_fact(format!(
+            "the configuration without {leader}'s vote: entry {index}"
+        ))
+        .with_counterfactual("Until then it was still the leader, but did not count its own copy.")
+        .with_entry_index(index)
 }
 
-pub(crate) fn caught_up(
-    own: ServerName<'_>,
+/// Describes that a learner finished a round of catching up: `S6 catches up, round 1: 20 ms`.
+pub(crate) fn describe_catch_up_round(
+    leader: ServerName<'_>,
     learner: ServerName<'_>,
     round: u32,
-    took_nanos: u64,
+    elapsed_nanos: u64,
     verdict: CatchUpVerdict,
 ) -> LineDraft {
-    let took = duration(Duration::from_millis(took_nanos / 1_000_000));
-    let judged = match verdict {
+    let elapsed = format_nanos(elapsed_nanos);
+    let assessment = match verdict {
         CatchUpVerdict::Quick => "fast enough to become a voter",
         CatchUpVerdict::Slow => "too slow to become a voter yet",
     };
-    LineDraft::step(own, format!("{learner} catches up, round {round}: {took}"))
-        .long(format!("{learner} caught up with {own}'s log in {took}. That is {judged}"))
-        .because(
-            "A new server receives the log in rounds. It can vote once a round takes less than an election timeout",
+
+    LineDraft::new_step(leader, format!("{learner} catches up, round {round}: {elapsed}"))
+        .with_long_form(format!(
+            "{learner} caught up with {leader}'s log in {elapsed}. That is {assessment}"
+        ))
+        .with_reason(
+            "A new server receives the log in rounds. It can vote once a round takes less than \
+             an election timeout",
             "thesis §4.2.1",
         )
-        .value(format!("round {round} took {took}"))
-        .otherwise("A new voter with an empty log could block commits for a long time.")
+        .with_fact(format!("round {round} took {elapsed}"))
+        .with_counterfactual("A new voter with an empty log could block commits for a long time.")
 }

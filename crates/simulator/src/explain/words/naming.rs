@@ -1,8 +1,11 @@
-//! The names of entries. An index alone is ambiguous, because entries of different terms can share it.
+//! Names for log entries in sentences.
+//!
+//! An index alone is ambiguous, because entries of different terms can share it. So a name includes
+//! the entry's command or its term, if they are known.
 
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
-use super::entries;
+use super::format_entry_range;
 use crate::explain::line_facts::LabelledLogEntry;
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
@@ -11,21 +14,22 @@ use crate::playground::names::released_texts::configuration_with_names;
 /// Maximum number of entries of a range that are all named.
 pub(crate) const NAMED_MAX: usize = 3;
 
-/// Describes the content of an entry in a few characters.
-fn payload(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> String {
+/// Describes the content of an entry in a few characters, e.g. `x=4` or `add S6`.
+fn format_payload(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> String {
     match &entry.payload {
         Payload::Configuration(after) => wording.change_at(LogPosition::new(index, entry.term), after),
         _ => wording.entry(&entry.payload),
     }
 }
 
+/// Returns true if `entry` is a no-op that `wording` calls e.g. `entry 3 (term 4)`, not `no-op`.
 pub(crate) fn is_named_by_term(wording: Wording<'_>, entry: &Entry) -> bool {
     wording.names_terms && entry.payload == Payload::Noop
 }
 
-/// Names entries without commands: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.
+/// Names a range of entries by index and term: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.
 pub fn by_position(first: LogPosition, last: LogPosition) -> String {
-    let range = entries(first.index, last.index);
+    let range = format_entry_range(first.index, last.index);
     if first.term == last.term {
         format!("{range} (term {})", last.term)
     } else {
@@ -33,15 +37,16 @@ pub fn by_position(first: LogPosition, last: LogPosition) -> String {
     }
 }
 
-/// Names one entry for the rows of the Story.
+/// Labels an entry for the rows of the Story, e.g. with `x=4`, or `entry 3 (term 4)` for a no-op.
 pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> LabelledLogEntry {
     let position = LogPosition::new(index, entry.term);
     let is_empty = is_named_by_term(wording, entry);
     let name = if is_empty {
         by_position(position, position)
     } else {
-        payload(wording, index, entry)
+        format_payload(wording, index, entry)
     };
+
     LabelledLogEntry {
         position,
         name,
@@ -50,76 +55,102 @@ pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) 
 }
 
 /// Formats a range of entries with their commands: `entry 6 (x=4)`, `entries 5–6 (x=3, x=4)`.
-pub(crate) fn named<'e>(
+///
+/// A long range shows only its ends: `entries 1–9 (x=1 … x=9)`. If `find_entry` lacks an entry that
+/// would be shown, returns just the range: `entries 5–6`.
+pub(crate) fn format_range_with_commands<'e>(
     wording: Wording<'_>,
     (first, last): (LogIndex, LogIndex),
-    entry: impl Fn(LogIndex) -> Option<&'e Entry>,
+    find_entry: impl Fn(LogIndex) -> Option<&'e Entry>,
 ) -> String {
     let first = first.min(last);
-    let range = entries(first, last);
-    let are_few = last.number() - first.number() < NAMED_MAX as u64;
-    let indices: Vec<LogIndex> = if are_few {
+    let range = format_entry_range(first, last);
+
+    let shows_every_entry = last.number() - first.number() < NAMED_MAX as u64;
+    let shown_indices: Vec<LogIndex> = if shows_every_entry {
         (first.number()..=last.number()).map(LogIndex::new).collect()
     } else {
         vec![first, last]
     };
-    let shown: Option<Vec<&Entry>> = indices.iter().copied().map(entry).collect();
-    let Some(shown) = shown else {
+    let shown_entries: Option<Vec<&Entry>> = shown_indices.iter().copied().map(find_entry).collect();
+    let Some(shown_entries) = shown_entries else {
         return range;
     };
 
-    let is_empty = |entry: &&Entry| is_named_by_term(wording, entry);
-    if shown.iter().all(is_empty) {
-        let (first_term, last_term) = (shown[0].term, shown[shown.len() - 1].term);
+    // No-ops have no command to show, so name their terms.
+    if shown_entries.iter().all(|entry| is_named_by_term(wording, entry)) {
+        let first_term = shown_entries[0].term;
+        let last_term = shown_entries[shown_entries.len() - 1].term;
         return by_position(
             LogPosition::new(first, first_term),
             LogPosition::new(last, last_term),
         );
     }
 
-    // Beside commands, an entry without one is left out like those in the middle of a long range.
-    let mut names: Vec<Option<String>> = shown
-        .iter()
-        .zip(indices)
-        .map(|(entry, index)| (!is_empty(entry)).then(|| payload(wording, index, entry)))
-        .collect();
-    if !are_few {
-        names.insert(1, None);
+    // `None` marks a gap: a no-op next to commands, or the middle of a long range.
+    let mut commands: Vec<Option<String>> = Vec::new();
+    for (entry, index) in shown_entries.into_iter().zip(shown_indices) {
+        if is_named_by_term(wording, entry) {
+            commands.push(None);
+        } else {
+            commands.push(Some(format_payload(wording, index, entry)));
+        }
     }
-    names.dedup_by(|one, other| one.is_none() && other.is_none());
-
-    let gap = if names.contains(&None) { " " } else { ", " };
-    let names: Vec<&str> = names.iter().map(|name| name.as_deref().unwrap_or("…")).collect();
-    format!("{range} ({})", names.join(gap))
+    if !shows_every_entry {
+        commands.insert(1, None);
+    }
+    format!("{range} ({})", join_with_gaps(commands))
 }
 
-/// Like [`named`], for the log of a server.
-pub(super) fn contents(
+/// Joins commands, with one `…` for each run of `None`s. Returns e.g. `x=1, x=2` or `x=1 … x=9`.
+fn join_with_gaps(mut commands: Vec<Option<String>>) -> String {
+    commands.dedup_by(|current, previous| current.is_none() && previous.is_none());
+
+    let has_gap = commands.contains(&None);
+    let separator = if has_gap { " " } else { ", " };
+    let parts: Vec<&str> = commands
+        .iter()
+        .map(|command| command.as_deref().unwrap_or("…"))
+        .collect();
+    parts.join(separator)
+}
+
+/// Formats a range of `server`'s log with its commands: `entries 5–6 (x=3, x=4)`.
+pub(super) fn format_log_range(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: NodeId,
+    server: NodeId,
     first: LogIndex,
     last: LogIndex,
 ) -> String {
-    named(wording, (first, last), |index| memory.entry(own, index))
+    format_range_with_commands(wording, (first, last), |index| memory.entry(server, index))
 }
 
 /// Formats a range of entries for a short form: `x=4`, `3 entries`, `entry 3 (t4)`.
-pub(crate) fn briefly(
+///
+/// `entry` is only used if the range is a single entry.
+pub(crate) fn format_range_briefly(
     wording: Wording<'_>,
     first: LogIndex,
     last: LogIndex,
     entry: Option<&Entry>,
 ) -> String {
+    if first < last {
+        let count = (last.number() - first.number()).saturating_add(1);
+        return format!("{count} entries");
+    }
+
     match entry {
-        _ if first < last => format!("{} entries", (last.number() - first.number()).saturating_add(1)),
         Some(entry) if is_named_by_term(wording, entry) => format!("entry {last} (t{})", entry.term),
-        Some(entry) => payload(wording, last, entry),
-        None => entries(last, last),
+        Some(entry) => format_payload(wording, last, entry),
+        None => format_entry_range(last, last),
     }
 }
 
-/// Words a server's answer for an entry. A server answers a change of members with their numbers.
+/// Formats the answer that a client gets for `entry`.
+///
+/// A server answers a membership change with the IDs of the members. That answer becomes `ok` if
+/// `wording` avoids notation, and otherwise gets the custom server names, if there are any.
 pub(crate) fn answer_for(wording: Wording<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
     match entry.map(|entry| &entry.payload) {
         Some(Payload::Configuration(_)) if wording.has_words => "ok".to_owned(),

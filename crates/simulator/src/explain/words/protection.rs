@@ -1,121 +1,155 @@
 //! Texts for pre-votes, CheckQuorum and leadership transfers (thesis §3.10, §4.2.3, §6.2, §9.6).
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 use raft_consensus::{Quiet, Rule, Tally, TransferRefusal, Verdict, VoteRefusal};
 
 use super::line_draft::LineDraft;
-use super::membership::needed;
-use super::{duration, nodes, share};
+use super::membership::format_required_majorities;
+use super::{format_nanos, format_servers_or_count, format_voter_count};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::story::Mark;
 use crate::playground::names::ServerName;
 
-pub(crate) fn pre_vote_started(
-    own: ServerName<'_>,
-    asked: Term,
-    last: LogPosition,
+/// Returns e.g. the line `S2 asks for pre-votes, term 3`.
+pub(crate) fn describe_pre_vote_start(
+    candidate: ServerName<'_>,
+    proposed_term: Term,
+    last_entry: LogPosition,
     voters: &BTreeSet<NodeId>,
 ) -> LineDraft {
-    LineDraft::turn(own, format!("{own} asks for pre-votes, term {asked}"))
-        .long(format!(
-            "{own} timed out, and asks {} if they would vote for it in term {asked} (pre-votes)",
-            nodes(own.names, voters)
+    let short = format!("{candidate} asks for pre-votes, term {proposed_term}");
+    LineDraft::new_milestone(candidate, short)
+        .with_long_form(format!(
+            "{candidate} timed out, and asks {} if they would vote for it in term \
+             {proposed_term} (pre-votes)",
+            format_servers_or_count(candidate.names, voters)
         ))
-        .mark(Mark::Election)
-        .because(
+        .with_timeline_mark(Mark::Election)
+        .with_reason(
             "With PreVote, a server asks if it would win before it increases its term",
             "thesis §9.6",
         )
-        .value(format!(
-            "the term of the election: {asked}; its own term is still {}",
-            asked.previous()
+        .with_fact(format!(
+            "the term of the election: {proposed_term}; its own term is still {}",
+            proposed_term.previous()
         ))
-        .value(format!("{own}'s last entry: {last}"))
-        .otherwise(
-            "Without PreVote it would be a candidate now, and its term could depose a leader that it can't hear.",
+        .with_fact(format!("{candidate}'s last entry: {last_entry}"))
+        .with_counterfactual(
+            "Without PreVote it would be a candidate now, and its term could depose a leader \
+             that it can't hear.",
         )
 }
 
-pub(crate) fn pre_vote_granted(
-    own: ServerName<'_>,
+/// Returns e.g. the line `S1 would vote for S2`, given the last entries of both logs.
+pub(crate) fn describe_pre_vote_granted(
+    voter: ServerName<'_>,
     candidate: ServerName<'_>,
-    asked: Term,
-    theirs: LogPosition,
-    its: LogPosition,
+    proposed_term: Term,
+    candidate_last: LogPosition,
+    voter_last: LogPosition,
 ) -> LineDraft {
-    LineDraft::step(own, format!("{own} would vote for {candidate}"))
-        .long(format!("{own} would vote for {candidate} in term {asked}"))
-        .because(
+    LineDraft::new_step(voter, format!("{voter} would vote for {candidate}"))
+        .with_long_form(format!(
+            "{voter} would vote for {candidate} in term {proposed_term}"
+        ))
+        .with_reason(
             "A pre-vote follows the rules of a vote, but is not binding",
             "thesis §9.6",
         )
-        .value(format!("{candidate}'s last entry: {theirs}"))
-        .value(format!("{own}'s last entry: {its}"))
-        .value(format!("{own} has not heard from a leader lately"))
-        .otherwise(
+        .with_fact(format!("{candidate}'s last entry: {candidate_last}"))
+        .with_fact(format!("{voter}'s last entry: {voter_last}"))
+        .with_fact(format!("{voter} has not heard from a leader lately"))
+        .with_counterfactual(
             "If it had heard from a leader recently, or had a newer log, it would have denied the pre-vote.",
         )
 }
 
-pub(crate) fn pre_vote_refused(
-    own: ServerName<'_>,
+/// Returns e.g. the line `S1 denies: it hears a leader`.
+pub(crate) fn describe_pre_vote_refused(
+    voter: ServerName<'_>,
     candidate: ServerName<'_>,
     reason: VoteRefusal,
 ) -> LineDraft {
-    let (short, why) = match reason {
-        VoteRefusal::StaleTerm { theirs, own: its } => (
-            format!("{own} denies a pre-vote: term {its}"),
-            format!("{candidate} wants to start term {theirs}, but {own} has already seen term {its} begin"),
+    let (short, explanation) = match reason {
+        VoteRefusal::StaleTerm {
+            theirs: proposed_term,
+            own: voter_term,
+        } => (
+            format!("{voter} denies a pre-vote: term {voter_term}"),
+            format!(
+                "{candidate} wants to start term {proposed_term}, but {voter} has already seen \
+                term {voter_term} begin"
+            ),
         ),
         VoteRefusal::AlreadyVoted { vote } => {
-            let vote = own.names.of(vote);
+            let voted_for = voter.names.of(vote);
             (
-                format!("{own} denies: voted for {vote}"),
-                format!("{own} already voted for {vote} in that term"),
+                format!("{voter} denies: voted for {voted_for}"),
+                format!("{voter} already voted for {voted_for} in that term"),
             )
         }
-        VoteRefusal::Quiet(quiet) => (format!("{own} denies: {}", briefly(quiet)), reason_of(own, quiet)),
-        VoteRefusal::LogBehind { theirs, own: its } => (
-            format!("{own} denies {candidate}: old log"),
-            format!("{candidate}'s last entry {theirs} is older than {own}'s entry {its}"),
+        VoteRefusal::Quiet(blocker) => (
+            format!("{voter} denies: {}", summarize_election_blocker(blocker)),
+            explain_election_blocker(voter, blocker),
+        ),
+        VoteRefusal::LogBehind {
+            theirs: candidate_last,
+            own: voter_last,
+        } => (
+            format!("{voter} denies {candidate}: old log"),
+            format!("{candidate}'s last entry {candidate_last} is older than {voter}'s entry {voter_last}"),
         ),
     };
-    LineDraft::step(own, short)
-        .long(format!("{own} denies {candidate} its pre-vote: {why}"))
-        .because(
-            "A pre-vote is denied for the same reasons as a vote, and also by servers that hear from a leader",
+
+    LineDraft::new_step(voter, short)
+        .with_long_form(format!("{voter} denies {candidate} its pre-vote: {explanation}"))
+        .with_reason(
+            "A pre-vote is denied for the same reasons as a vote, and also by servers that \
+             hear from a leader",
             "thesis §9.6",
         )
-        .value(why)
-        .otherwise(format!(
-            "After an election timeout without a leader, and with an up-to-date log at {candidate}, it would have granted the pre-vote."
+        .with_fact(explanation)
+        .with_counterfactual(format!(
+            "After an election timeout without a leader, and with an up-to-date log at \
+             {candidate}, it would have granted the pre-vote."
         ))
 }
 
-pub(crate) fn pre_vote_counted(
-    own: ServerName<'_>,
-    from: ServerName<'_>,
+/// Describes a response to a pre-vote request: `S2 has pre-votes from 3 of 5`.
+///
+/// The line is routine unless the pre-candidate has a majority.
+pub(crate) fn describe_pre_vote_counted(
+    candidate: ServerName<'_>,
+    voter: ServerName<'_>,
     verdict: Verdict,
     tally: &Tally,
 ) -> LineDraft {
-    let has = share(&tally.configuration, &tally.granted);
+    let vote_count = format_voter_count(&tally.configuration, &tally.granted);
     let draft = match verdict {
-        Verdict::Granted if tally.is_won() => LineDraft::step(own, format!("{own} has pre-votes from {has}")),
-        Verdict::Granted => LineDraft::routine(own, format!("{own} has {from}'s pre-vote: {has}")),
-        Verdict::Refused => LineDraft::routine(own, format!("{from} denied {own}: it has {has}")),
+        Verdict::Granted if tally.is_won() => {
+            LineDraft::new_step(candidate, format!("{candidate} has pre-votes from {vote_count}"))
+        }
+        Verdict::Granted => LineDraft::new_routine(
+            candidate,
+            format!("{candidate} has {voter}'s pre-vote: {vote_count}"),
+        ),
+        Verdict::Refused => LineDraft::new_routine(
+            candidate,
+            format!("{voter} denied {candidate}: it has {vote_count}"),
+        ),
     };
-    draft.counting(own.names, tally).because(
+
+    draft.with_vote_tally(candidate.names, tally).with_reason(
         "A pre-candidate starts an election once a majority would vote for it",
         "thesis §9.6",
     )
 }
 
-/// Describes the reason in a few words.
-pub(crate) fn briefly(quiet: Quiet) -> String {
-    match quiet {
+/// Says in a few words why a server won't vote or campaign, e.g. `it hears a leader`.
+pub(crate) fn summarize_election_blocker(blocker: Quiet) -> String {
+    match blocker {
         Quiet::HeardLeader { .. } => "it hears a leader".to_owned(),
         Quiet::Leads => "it leads".to_owned(),
         Quiet::NoVoter => "it is not a voter".to_owned(),
@@ -125,37 +159,37 @@ pub(crate) fn briefly(quiet: Quiet) -> String {
     }
 }
 
-pub(crate) fn reason_of(own: ServerName<'_>, quiet: Quiet) -> String {
-    match quiet {
+/// Says why a server won't vote or campaign.
+///
+/// Returns e.g. `S2 heard from a leader 40 ms ago, and ignores candidates for 150 ms`.
+pub(crate) fn explain_election_blocker(server: ServerName<'_>, blocker: Quiet) -> String {
+    match blocker {
         Quiet::HeardLeader {
             ago_nanos,
             promise_nanos,
         } => format!(
-            "{own} heard from a leader {} ago, and ignores candidates for {}",
-            time(ago_nanos),
-            time(promise_nanos)
+            "{server} heard from a leader {} ago, and ignores candidates for {}",
+            format_nanos(ago_nanos),
+            format_nanos(promise_nanos)
         ),
-        Quiet::Leads => format!("{own} is the leader, and has recently heard from a majority"),
-        Quiet::NoVoter => format!("{own} is not a voter in its configuration"),
-        Quiet::NoTermLeft => format!("{own} is in the highest possible term"),
-        Quiet::Installing => format!("{own}'s snapshot is not on its disk yet"),
+        Quiet::Leads => format!("{server} is the leader, and has recently heard from a majority"),
+        Quiet::NoVoter => format!("{server} is not a voter in its configuration"),
+        Quiet::NoTermLeft => format!("{server} is in the highest possible term"),
+        Quiet::Installing => format!("{server}'s snapshot is not on its disk yet"),
         Quiet::Restarted {
             ago_nanos,
             promise_nanos,
         } => format!(
-            "{own} restarted {} ago, and ignores candidates for {}",
-            time(ago_nanos),
-            time(promise_nanos)
+            "{server} restarted {} ago, and ignores candidates for {}",
+            format_nanos(ago_nanos),
+            format_nanos(promise_nanos)
         ),
     }
 }
 
-fn time(nanos: u64) -> String {
-    duration(Duration::from_millis(nanos / 1_000_000))
-}
-
-pub(crate) fn rule_of(quiet: Quiet) -> Rule {
-    match quiet {
+/// Returns the rule that keeps a server from voting or campaigning in this situation.
+pub(crate) fn find_rule_behind_blocker(blocker: Quiet) -> Rule {
+    match blocker {
         Quiet::HeardLeader { .. } | Quiet::Leads => Rule::PromiseRunOut,
         Quiet::Restarted { .. } => Rule::RestartedVoterQuiet,
         Quiet::NoVoter => Rule::LearnersDoNotCount,
@@ -164,121 +198,145 @@ pub(crate) fn rule_of(quiet: Quiet) -> Rule {
     }
 }
 
-/// Describes the expired election timer of a server without a vote. Without messages, the timer
-/// expires again and again, so only the first time is reported.
-fn stayed_without_vote(memory: &NarratorMemory, own: ServerName<'_>) -> LineDraft {
-    let node = memory.node(own.id);
-    let line = if node.has_stayed && !node.is_forced {
-        LineDraft::routine
+/// Describes the expired election timer of a non-voter: `S6 is not a voter: no election`.
+///
+/// Without messages, the timer expires again and again. The repetitions are routine, unless the
+/// user fired the timer.
+fn describe_non_voter_timeout(memory: &NarratorMemory, server: ServerName<'_>) -> LineDraft {
+    let state = memory.node(server.id);
+    let is_repetition = state.has_stayed && !state.is_forced;
+
+    let short = format!("{server} is not a voter: no election");
+    let draft = if is_repetition {
+        LineDraft::new_routine(server, short)
     } else {
-        LineDraft::step
+        LineDraft::new_step(server, short)
     };
-    line(own, format!("{own} is not a voter: no election"))
-        .long(format!(
-            "{own} timed out, but starts no election: it is not a voter"
+
+    draft
+        .with_long_form(format!(
+            "{server} timed out, but starts no election: it is not a voter"
         ))
-        .rule(Rule::LearnersDoNotCount)
-        .value(format!(
-            "{own} is not a voter in the latest configuration of its log"
+        .with_breakable_rule(Rule::LearnersDoNotCount)
+        .with_fact(format!(
+            "{server} is not a voter in the latest configuration of its log"
         ))
-        .otherwise("A voter would start an election.")
+        .with_counterfactual("A voter would start an election.")
 }
 
-pub(crate) fn stayed(memory: &NarratorMemory, own: ServerName<'_>, quiet: Quiet) -> LineDraft {
-    let line = match quiet {
-        Quiet::NoVoter => return stayed_without_vote(memory, own),
-        Quiet::HeardLeader { .. }
-        | Quiet::Leads
-        | Quiet::NoTermLeft
-        | Quiet::Installing
-        | Quiet::Restarted { .. } => LineDraft::step,
-    };
-    let otherwise = match quiet {
-        Quiet::NoVoter => "As a voter, it would start an election.",
+/// Describes an expired election timer that starts no election: `S2 waits: it hears a leader`.
+pub(crate) fn describe_timeout_without_election(
+    memory: &NarratorMemory,
+    server: ServerName<'_>,
+    blocker: Quiet,
+) -> LineDraft {
+    let counterfactual = match blocker {
+        Quiet::NoVoter => return describe_non_voter_timeout(memory, server),
         Quiet::NoTermLeft => "It can't start an election without a new term.",
         Quiet::Installing => "It starts an election once the snapshot is on its disk.",
         Quiet::HeardLeader { .. } | Quiet::Leads | Quiet::Restarted { .. } => {
             "It starts an election after that time."
         }
     };
-    line(own, format!("{own} waits: {}", briefly(quiet)))
-        .long(format!(
-            "{own} does not start an election: {}",
-            reason_of(own, quiet)
+    let explanation = explain_election_blocker(server, blocker);
+    let short = format!("{server} waits: {}", summarize_election_blocker(blocker));
+    LineDraft::new_step(server, short)
+        .with_long_form(format!("{server} does not start an election: {explanation}"))
+        .with_breakable_rule(find_rule_behind_blocker(blocker))
+        .with_fact(explanation)
+        .with_counterfactual(counterfactual)
+}
+
+/// Describes a leader that fails CheckQuorum: `S1 steps down: it hears 2 of 5`.
+///
+/// `tally` lists the servers that the leader has heard from as granted votes.
+pub(crate) fn describe_quorum_lost(leader: ServerName<'_>, tally: &Tally) -> LineDraft {
+    let responders = format_servers_or_count(leader.names, &tally.granted);
+    let responder_count = format_voter_count(&tally.configuration, &tally.granted);
+
+    LineDraft::new_milestone(leader, format!("{leader} steps down: it hears {responder_count}"))
+        .with_long_form(format!(
+            "{leader} steps down: it has not heard from a majority recently"
         ))
-        .rule(rule_of(quiet))
-        .value(reason_of(own, quiet))
-        .otherwise(otherwise)
+        .with_reason(
+            "With CheckQuorum, a leader steps down if it does not hear from a majority, so that \
+             clients look for another one",
+            "thesis §6.2",
+        )
+        .with_fact(format!("heard from recently, including itself: {responders}"))
+        .with_fact(format!(
+            "voters heard from within an election timeout: {responder_count}"
+        ))
+        .with_fact(format!(
+            "needed: {}",
+            format_required_majorities(leader.names, &tally.configuration)
+        ))
+        .with_counterfactual("Without CheckQuorum, it would remain the leader until it sees a higher term.")
 }
 
-pub(crate) fn lost_quorum(own: ServerName<'_>, tally: &Tally) -> LineDraft {
-    let (heard, share) = (&tally.granted, share(&tally.configuration, &tally.granted));
-    LineDraft::turn(own, format!("{own} steps down: it hears {share}"))
-    .long(format!(
-        "{own} steps down: it has not heard from a majority recently"
-    ))
-    .because(
-        "With CheckQuorum, a leader steps down if it does not hear from a majority, so that clients look for another one",
-        "thesis §6.2",
-    )
-    .value(format!("heard from recently, including itself: {}", nodes(own.names, heard)))
-    .value(format!("voters heard from within an election timeout: {share}"))
-    .value(format!("needed: {}", needed(own.names, &tally.configuration)))
-    .otherwise("Without CheckQuorum, it would remain the leader until it sees a higher term.")
-}
-
-pub(crate) fn transfer_started(
-    own: ServerName<'_>,
+/// Describes the start of a leadership transfer: `S1 transfers to S2`.
+pub(crate) fn describe_transfer_start(
+    leader: ServerName<'_>,
     target: ServerName<'_>,
-    matched: LogIndex,
-    last: LogIndex,
+    target_match_index: LogIndex,
+    leader_last_index: LogIndex,
 ) -> LineDraft {
-    let missing = last.since(matched);
-    LineDraft::turn(own, format!("{own} transfers to {target}"))
-        .long(match missing {
-            0 => format!("{own} starts to transfer its leadership to {target}, which has all of its entries"),
-            missing => {
-                let entries = if missing == 1 { "entry" } else { "entries" };
-                format!("{own} prepares to make {target} the leader, but {target} might still lack {missing} {entries}")
-            }
-        })
-        .because(
-            "For a transfer, a leader stops accepting proposals, brings the target up to date, and asks it to start an election",
+    let missing_count = leader_last_index.since(target_match_index);
+    let long = if missing_count == 0 {
+        format!("{leader} starts to transfer its leadership to {target}, which has all of its entries")
+    } else {
+        let noun = if missing_count == 1 { "entry" } else { "entries" };
+        format!(
+            "{leader} prepares to make {target} the leader, but {target} might still lack \
+            {missing_count} {noun}"
+        )
+    };
+
+    LineDraft::new_milestone(leader, format!("{leader} transfers to {target}"))
+        .with_long_form(long)
+        .with_reason(
+            "For a transfer, a leader stops accepting proposals, brings the target up to date, and \
+             asks it to start an election",
             "thesis §3.10",
         )
-        .value(format!("{own}'s last entry: {last}"))
-        .value(format!("{target}'s match index: {matched}"))
-        .otherwise("If the target does not become leader within an election timeout, the old leader continues.")
+        .with_fact(format!("{leader}'s last entry: {leader_last_index}"))
+        .with_fact(format!("{target}'s match index: {target_match_index}"))
+        .with_counterfactual(
+            "If the target does not become leader within an election timeout, the old leader continues.",
+        )
 }
 
-pub(crate) fn transfer_asked(own: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
-    LineDraft::step(own, format!("{own} asks {target} to start an election now"))
-        .because(
+/// Describes the leader's last step in a transfer: `S1 asks S2 to start an election now`.
+pub(crate) fn describe_timeout_now_sent(leader: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
+    LineDraft::new_step(leader, format!("{leader} asks {target} to start an election now"))
+        .with_reason(
             "The target starts an election at once, so that the cluster is without a leader only briefly",
             "thesis §3.10",
         )
-        .value(format!("{target} has every entry of {own}"))
-        .otherwise("Without a transfer, the cluster would have waited for an election timeout.")
+        .with_fact(format!("{target} has every entry of {leader}"))
+        .with_counterfactual("Without a transfer, the cluster would have waited for an election timeout.")
 }
 
-pub(crate) fn transfer_aborted(own: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
-    LineDraft::turn(own, format!("{own} still leads, not {target}"))
-        .long(format!(
-            "{own} is still the leader: {target} did not take over in time"
+/// Describes a leadership transfer that timed out: `S1 still leads, not S2`.
+pub(crate) fn describe_transfer_aborted(leader: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
+    LineDraft::new_milestone(leader, format!("{leader} still leads, not {target}"))
+        .with_long_form(format!(
+            "{leader} is still the leader: {target} did not take over in time"
         ))
-        .because("A transfer fails after an election timeout", "thesis §3.10")
+        .with_reason("A transfer fails after an election timeout", "thesis §3.10")
 }
 
-pub(crate) fn transfer_refused(
+/// Returns e.g. the line `S1 refuses the transfer: `, followed by the reason.
+pub(crate) fn describe_transfer_refused(
     memory: &NarratorMemory,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     reason: TransferRefusal,
 ) -> LineDraft {
-    let reason = own.names.replace_usual_names(&reason.to_string());
-    LineDraft::step(own, format!("{own} refuses the transfer: {reason}"))
-        .because(
+    let reason = server.names.replace_usual_names(&reason.to_string());
+    LineDraft::new_step(server, format!("{server} refuses the transfer: {reason}"))
+        .with_reason(
             "Only a leader can transfer its leadership, to one voter at a time",
             "thesis §3.10",
         )
-        .value(format!("{own}'s term: {}", memory.node(own.id).term))
+        .with_fact(format!("{server}'s term: {}", memory.node(server.id).term))
 }

@@ -1,192 +1,230 @@
 //! Texts for reads (§8, thesis §6.4).
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Round};
 use raft_consensus::{ProposalRefusal, Rule};
 
 use super::forwarding::refusal;
 use super::line_draft::LineDraft;
-use super::replication::refused_by_outsider;
-use super::{duration, label, last_label, nodes};
+use super::replication::describe_non_member_refusal;
+use super::{format_nanos, format_servers_or_count, label, last_label};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
 
-pub(crate) fn appended(own: ServerName<'_>, index: LogIndex) -> LineDraft {
-    LineDraft::step(own, format!("{own} appends entry {index} for a read"))
-        .long(format!(
-            "{own} appends entry {index} for a read, and answers when it is applied"
+/// Describes a read through the log: `S1 appends entry 5 for a read`.
+pub(crate) fn describe_read_entry_appended(leader: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::new_step(leader, format!("{leader} appends entry {index} for a read"))
+        .with_long_form(format!(
+            "{leader} appends entry {index} for a read, and answers when it is applied"
         ))
-        .because("A read through the log sees all earlier entries", "§8")
-        .value(format!("entry {index} changes nothing"))
-        .otherwise("With ReadIndex, nothing is written, and one round of heartbeats is enough.")
-        .about(index)
+        .with_reason("A read through the log sees all earlier entries", "§8")
+        .with_fact(format!("entry {index} changes nothing"))
+        .with_counterfactual("With ReadIndex, nothing is written, and one round of heartbeats is enough.")
+        .with_entry_index(index)
 }
 
-pub(crate) fn waits(
+/// Describes a read that waits for a `round` of heartbeats: `S1 checks that it still leads`.
+///
+/// `read_index` is `None` if the leader has not committed an entry of its term yet.
+pub(crate) fn describe_waiting_read(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    leader: ServerName<'_>,
     round: Round,
-    index: Option<LogIndex>,
+    read_index: Option<LogIndex>,
 ) -> LineDraft {
-    let asks_others = memory.keeps(Rule::ReadIndexQuorum);
-    if let Some(index) = index
-        && !asks_others
-    {
-        return LineDraft::step(own, format!("{own} assumes that it still leads"))
-            .long(format!(
-                "{own} assumes that it still leads, and waits for no other server"
+    let checks_quorum = memory.keeps(Rule::ReadIndexQuorum);
+    let draft = match read_index {
+        None => LineDraft::new_step(leader, format!("{leader} delays a read: no commit yet"))
+            .with_long_form(format!(
+                "{leader} delays a read until it has committed an entry of its own term"
             ))
-            .rule(Rule::ReadIndexQuorum)
-            .value(format!("the commit index when the read arrived: {index}"))
-            .otherwise_in_any_case(
-                "With the rule, it would answer only after a majority has confirmed that.",
-            );
-    }
-
-    let (asks, awaited) = if wording.has_words {
-        (
-            format!("{own} asks the others if it still leads, before it answers the read"),
-            "the next round".to_owned(),
-        )
-    } else {
-        (
-            format!(
-                "{own} asks if it still leads, to answer a read ({round}): it sends a round of heartbeats"
-            ),
-            round.to_string(),
-        )
+            .with_breakable_rule(Rule::NoopBeforeReads),
+        Some(read_index) if checks_quorum => describe_leadership_check(wording, leader, round, read_index),
+        Some(read_index) => describe_skipped_leadership_check(leader, read_index),
     };
-
-    let draft = match index {
-        Some(index) => LineDraft::step(own, format!("{own} checks that it still leads"))
-            .long(asks)
-            .rule(Rule::ReadIndexQuorum)
-            .value(format!("the commit index when the read arrived: {index}")),
-        None => LineDraft::step(own, format!("{own} delays a read: no commit yet"))
-            .long(format!(
-                "{own} delays a read until it has committed an entry of its own term"
-            ))
-            .rule(Rule::NoopBeforeReads),
-    };
-    if !asks_others {
+    if !checks_quorum {
         return draft;
     }
+
+    let awaited_round = if wording.has_words {
+        "the next round".to_owned()
+    } else {
+        round.to_string()
+    };
+
     draft
-        .value(format!("the read waits for {awaited} of heartbeats"))
-        .otherwise("Without this, a leader that was deposed without noticing would return old data.")
+        .with_fact(format!("the read waits for {awaited_round} of heartbeats"))
+        .with_counterfactual(
+            "Without this, a leader that was deposed without noticing would return old data.",
+        )
 }
 
-pub(crate) fn round_confirmed(
+/// Describes the heartbeats that a leader sends for a read: `S1 checks that it still leads`.
+fn describe_leadership_check(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    leader: ServerName<'_>,
     round: Round,
-    by: &BTreeSet<NodeId>,
+    read_index: LogIndex,
 ) -> LineDraft {
-    let by = nodes(own.names, by);
-    let (long, asked) = if wording.has_words {
+    let long = if wording.has_words {
+        format!("{leader} asks the others if it still leads, before it answers the read")
+    } else {
+        format!(
+            "{leader} asks if it still leads, to answer a read ({round}): it sends a \
+            round of heartbeats"
+        )
+    };
+
+    LineDraft::new_step(leader, format!("{leader} checks that it still leads"))
+        .with_long_form(long)
+        .with_breakable_rule(Rule::ReadIndexQuorum)
+        .with_fact(format!("the commit index when the read arrived: {read_index}"))
+}
+
+/// Describes a read while the rule `ReadIndexQuorum` is off: `S1 assumes that it still leads`.
+fn describe_skipped_leadership_check(leader: ServerName<'_>, read_index: LogIndex) -> LineDraft {
+    LineDraft::new_step(leader, format!("{leader} assumes that it still leads"))
+        .with_long_form(format!(
+            "{leader} assumes that it still leads, and waits for no other server"
+        ))
+        .with_breakable_rule(Rule::ReadIndexQuorum)
+        .with_fact(format!("the commit index when the read arrived: {read_index}"))
+        .with_unconditional_counterfactual(
+            "With the rule, it would answer only after a majority has confirmed that.",
+        )
+}
+
+/// Describes that a majority answered the heartbeats for a read: `S1 confirms that it still leads`.
+pub(crate) fn describe_leadership_confirmed(
+    wording: Wording<'_>,
+    leader: ServerName<'_>,
+    round: Round,
+    responders: &BTreeSet<NodeId>,
+) -> LineDraft {
+    let responders = format_servers_or_count(leader.names, responders);
+    let (long, heartbeats_phrase) = if wording.has_words {
         (
-            format!("{by} confirm that {own} was still the leader when the read arrived"),
+            format!("{responders} confirm that {leader} was still the leader when the read arrived"),
             "the heartbeats were".to_owned(),
         )
     } else {
         (
             format!(
-                "{own} was still the leader when {round} began, which is when it sent heartbeats for a read: {by} confirm it"
+                "{leader} was still the leader when {round} began, which is when it sent \
+                heartbeats for a read: {responders} confirm it"
             ),
             round.to_string(),
         )
     };
 
-    LineDraft::step(own, format!("{own} confirms that it still leads"))
-        .long(long)
-        .rule(Rule::ReadIndexQuorum)
-        .value(format!("{asked} answered by: {by}"))
-        .otherwise("If a newer leader existed, one of these servers would have replied with a higher term.")
+    LineDraft::new_step(leader, format!("{leader} confirms that it still leads"))
+        .with_long_form(long)
+        .with_breakable_rule(Rule::ReadIndexQuorum)
+        .with_fact(format!("{heartbeats_phrase} answered by: {responders}"))
+        .with_counterfactual(
+            "If a newer leader existed, one of these servers would have replied with a higher term.",
+        )
 }
 
-pub(crate) fn confirmed(own: ServerName<'_>, index: LogIndex) -> LineDraft {
-    LineDraft::routine(own, format!("{own} can answer a read after entry {index}"))
-        .because(
+/// Returns e.g. the line `S1 can answer a read after entry 5`.
+pub(crate) fn describe_read_index_confirmed(server: ServerName<'_>, read_index: LogIndex) -> LineDraft {
+    let short = format!("{server} can answer a read after entry {read_index}");
+    LineDraft::new_routine(server, short)
+        .with_reason(
             "A read waits until everything that was committed before is applied",
             "thesis §6.4",
         )
-        .value(format!("the index it waits for: {index}"))
-        .otherwise("Otherwise the answer could miss acknowledged writes.")
-        .about(index)
+        .with_fact(format!("the index it waits for: {read_index}"))
+        .with_counterfactual("Otherwise the answer could miss acknowledged writes.")
+        .with_entry_index(read_index)
 }
 
-pub(crate) fn by_lease(own: ServerName<'_>, index: LogIndex, left_nanos: u64) -> LineDraft {
-    let left = duration(Duration::from_millis(left_nanos / 1_000_000));
-    LineDraft::step(own, format!("{own} reads by lease: {left} left"))
-        .long(format!(
-            "{own} answers by its lease, which has {left} left by its own clock"
+/// Returns e.g. the line `S1 reads by lease: 80 ms left`.
+pub(crate) fn describe_lease_read(
+    leader: ServerName<'_>,
+    commit_index: LogIndex,
+    time_left_nanos: u64,
+) -> LineDraft {
+    let time_left = format_nanos(time_left_nanos);
+    LineDraft::new_step(leader, format!("{leader} reads by lease: {time_left} left"))
+        .with_long_form(format!(
+            "{leader} answers by its lease, which has {time_left} left by its own clock"
         ))
-        .rule(Rule::LeaseNeedsCheckQuorum)
-        .value(format!("left of the lease, by {own}'s own clock: {left}"))
-        .value(format!("the commit index: {index}"))
-        .otherwise("Without a lease, it would have to ask a majority first.")
+        .with_breakable_rule(Rule::LeaseNeedsCheckQuorum)
+        .with_fact(format!("left of the lease, by {leader}'s own clock: {time_left}"))
+        .with_fact(format!("the commit index: {commit_index}"))
+        .with_counterfactual("Without a lease, it would have to ask a majority first.")
 }
 
-pub(crate) fn no_lease(own: ServerName<'_>) -> LineDraft {
-    LineDraft::step(own, format!("{own} has no lease: uses ReadIndex"))
-        .long(format!("{own} has no lease now, so it uses ReadIndex for the read"))
-        .because(
-            "A lease begins when the heartbeats were sent, and ends when the leader asks another server to take over",
+/// Returns e.g. the line `S1 has no lease: uses ReadIndex`.
+pub(crate) fn describe_missing_lease(leader: ServerName<'_>) -> LineDraft {
+    LineDraft::new_step(leader, format!("{leader} has no lease: uses ReadIndex"))
+        .with_long_form(format!(
+            "{leader} has no lease now, so it uses ReadIndex for the read"
+        ))
+        .with_reason(
+            "A lease begins when the heartbeats were sent, and ends when the leader asks another \
+             server to take over",
             "thesis §6.4.1",
         )
-        .otherwise("With a valid lease, it would have answered at once.")
+        .with_counterfactual("With a valid lease, it would have answered at once.")
 }
 
-pub(crate) fn refused(own: ServerName<'_>, reason: ProposalRefusal) -> LineDraft {
-    let why = match reason {
+/// Returns e.g. the line `S2 refuses the read: S1 leads`.
+pub(crate) fn describe_read_refused(server: ServerName<'_>, reason: ProposalRefusal) -> LineDraft {
+    let explanation = match reason {
         ProposalRefusal::NotLeader { leader: None } => "it knows of no leader".to_owned(),
-        ProposalRefusal::NotAMember => return refused_by_outsider(own, "the read"),
-        other => refusal(own.names, other),
+        ProposalRefusal::NotAMember => return describe_non_member_refusal(server, "the read"),
+        other => refusal(server.names, other),
     };
-    LineDraft::step(own, format!("{own} refuses the read: {why}"))
-        .long(format!(
-            "{own} refuses the read, because it is not the leader: {why}"
+
+    LineDraft::new_step(server, format!("{server} refuses the read: {explanation}"))
+        .with_long_form(format!(
+            "{server} refuses the read, because it is not the leader: {explanation}"
         ))
-        .because("A server that does not lead may not know the latest commit", "§8")
-        .value(why)
-        .otherwise("Its own state can lack acknowledged writes.")
+        .with_reason("A server that does not lead may not know the latest commit", "§8")
+        .with_fact(explanation)
+        .with_counterfactual("Its own state can lack acknowledged writes.")
 }
 
-pub(crate) fn waiting_refused(own: ServerName<'_>, count: usize) -> LineDraft {
-    let reads = if count == 1 { "read" } else { "reads" };
-    LineDraft::step(own, format!("{own} refuses {count} waiting {reads}"))
-        .long(format!(
-            "{own} refuses {count} waiting {reads}: it is no longer the leader"
+/// Describes the reads that a leader fails when it steps down: `S1 refuses 2 waiting reads`.
+pub(crate) fn describe_waiting_reads_refused(server: ServerName<'_>, count: usize) -> LineDraft {
+    let noun = if count == 1 { "read" } else { "reads" };
+    LineDraft::new_step(server, format!("{server} refuses {count} waiting {noun}"))
+        .with_long_form(format!(
+            "{server} refuses {count} waiting {noun}: it is no longer the leader"
         ))
-        .because("A server that does not lead may not know the latest commit", "§8")
-        .value("no majority had confirmed that it still led".to_owned())
-        .otherwise("Another leader can have committed writes that it does not have.")
+        .with_reason("A server that does not lead may not know the latest commit", "§8")
+        .with_fact("no majority had confirmed that it still led".to_owned())
+        .with_counterfactual("Another leader can have committed writes that it does not have.")
 }
 
-pub(crate) fn answered(
+/// Returns e.g. the line `S1 answers the read: 5`.
+pub(crate) fn describe_read_answer(
     wording: Wording<'_>,
-    own: ServerName<'_>,
-    applied: LogIndex,
+    server: ServerName<'_>,
+    applied_index: LogIndex,
     answer: &[u8],
 ) -> LineDraft {
-    let (brief, answer) = (
-        label(&wording.machine_vtable.answer_text(answer)),
-        last_label(&wording.machine_vtable.answer_text(answer)),
-    );
-    LineDraft::step(own, format!("{own} answers the read: {brief}"))
-        .long(format!(
-            "{own} answers the read with “{answer}”, its value as of entry {applied}"
+    let answer_text = wording.machine_vtable.answer_text(answer);
+    let short_answer = label(&answer_text);
+    let long_answer = last_label(&answer_text);
+
+    LineDraft::new_step(server, format!("{server} answers the read: {short_answer}"))
+        .with_long_form(format!(
+            "{server} answers the read with “{long_answer}”, its value as of entry {applied_index}"
         ))
-        .because(
+        .with_reason(
             "A read must see every write that was acknowledged before it began",
             "§8",
         )
-        .value(format!("applied: up to {applied}"))
-        .value(format!("the state machine's answer: {answer}"))
-        .otherwise("If it answered from an older state, it could miss a write that the client has seen.")
-        .about(applied)
+        .with_fact(format!("applied: up to {applied_index}"))
+        .with_fact(format!("the state machine's answer: {long_answer}"))
+        .with_counterfactual(
+            "If it answered from an older state, it could miss a write that the client has seen.",
+        )
+        .with_entry_index(applied_index)
 }

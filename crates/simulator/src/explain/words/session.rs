@@ -6,275 +6,330 @@ use raft_consensus::types::{ClusterTime, LogIndex, Payload, SerialNumber, Sessio
 use raft_consensus::{RoleName, Rule};
 use raft_server::machine::SessionRefusal;
 
-use super::duration;
 use super::line_draft::LineDraft;
+use super::{format_duration, format_nanos};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::ServerName;
 
-pub(crate) fn you_open(to: Option<ServerName<'_>>, timeout_ms: u64) -> LineDraft {
-    let timeout = duration(Duration::from_millis(timeout_ms));
-    LineDraft::act(to, format!("you open a session {}", place(to)))
-        .long(format!(
+/// Returns e.g. the line `you open a session at S1`.
+pub(crate) fn describe_open_request(target: Option<ServerName<'_>>, timeout_ms: u64) -> LineDraft {
+    let timeout = format_duration(Duration::from_millis(timeout_ms));
+    let short = format!("you open a session {}", format_destination(target));
+    LineDraft::new_user_action(target, short)
+        .with_long_form(format!(
             "you open a session {}. It expires after {timeout} without use",
-            place(to)
+            format_destination(target)
         ))
-        .because(
+        .with_reason(
             "In a session, a client can repeat a command, and it is executed once",
             "§8, thesis §6.3",
         )
-        .value("the session's ID will be the index of its entry".to_owned())
+        .with_fact("the session's ID will be the index of its entry".to_owned())
 }
 
-pub(crate) fn you_close(wording: Wording<'_>, to: Option<ServerName<'_>>, session: SessionId) -> LineDraft {
+/// Returns e.g. the line `you close session 4 at S1`.
+pub(crate) fn describe_close_request(
+    wording: Wording<'_>,
+    target: Option<ServerName<'_>>,
+    session: SessionId,
+) -> LineDraft {
     let session = wording.session(session);
-    LineDraft::act(to, format!("you close session {session} {}", place(to)))
-        .because(
+    let short = format!("you close session {session} {}", format_destination(target));
+    LineDraft::new_user_action(target, short)
+        .with_reason(
             "A client closes its session at the end. Unused sessions expire",
             "thesis §6.3",
         )
-        .value("every server deletes the session's answers, at the same entry".to_owned())
-        .otherwise(
+        .with_fact("every server deletes the session's answers, at the same entry".to_owned())
+        .with_counterfactual(
             "An open session needs memory, and a log entry with the time every second, until it expires.",
         )
 }
 
-pub(crate) fn you_propose_in(
+/// Returns e.g. the line `you send x=1 in session 4`, or in notation `you propose s4#1 x=1 at S1`.
+pub(crate) fn describe_session_proposal(
     wording: Wording<'_>,
-    to: Option<ServerName<'_>>,
-    (session, serial): (SessionId, Option<SerialNumber>),
+    target: Option<ServerName<'_>>,
+    session: SessionId,
+    serial: Option<SerialNumber>,
     command: &str,
 ) -> LineDraft {
-    let what = wording.typed(command);
+    let command_label = wording.typed(command);
     let serial = serial.map_or_else(String::new, |serial| serial.to_string());
     let session = wording.session(session);
+
     let draft = if wording.has_words {
-        LineDraft::act(to, format!("you send {what} in session {session}")).long(format!(
-            "you send {what} as command {serial} of session {session}, {}",
-            place(to)
-        ))
+        LineDraft::new_user_action(target, format!("you send {command_label} in session {session}"))
+            .with_long_form(format!(
+                "you send {command_label} as command {serial} of session {session}, {}",
+                format_destination(target)
+            ))
     } else {
-        LineDraft::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
+        LineDraft::new_user_action(
+            target,
+            format!(
+                "you propose {session}{serial} {command_label} {}",
+                format_destination(target)
+            ),
+        )
     };
 
     draft
-        .because(
-            "Clients assign unique serial numbers to every command; the state machine tracks the latest of each client",
+        .with_reason(
+            "Clients assign unique serial numbers to every command; the state machine tracks the \
+             latest of each client",
             "§8",
         )
-        .value(format!("the session: {session}, and the command's number in it: {serial}"))
-        .otherwise("Sent without a session, a retry would be executed again.")
+        .with_fact(format!(
+            "the session: {session}, and the command's number in it: {serial}"
+        ))
+        .with_counterfactual("Sent without a session, a retry would be executed again.")
 }
 
-pub(crate) fn you_retry(
+/// Describes that the user sends the last proposal again: `you repeat x=1 at S1`.
+pub(crate) fn describe_retry(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    to: Option<ServerName<'_>>,
+    target: Option<ServerName<'_>>,
 ) -> LineDraft {
-    let last = memory.last_proposed();
-    let what = last.map_or_else(|| "it".to_owned(), |payload| wording.entry(payload));
-    let draft = LineDraft::act(to, format!("you repeat {what} {}", place(to)))
-        .because("A client without an answer repeats its command", "§8");
-    match last {
-        Some(Payload::SessionCommand(_)) => {
-            draft.value("it has the same session and serial number as before".to_owned())
-        }
-        Some(_) | None => {
-            draft.value("it is not a command of a session, so it can be executed twice".to_owned())
-        }
+    let last_proposal = memory.last_proposed();
+    let command_label = last_proposal.map_or_else(|| "it".to_owned(), |payload| wording.entry(payload));
+    let duplicate_risk = match last_proposal {
+        Some(Payload::SessionCommand(_)) => "it has the same session and serial number as before",
+        Some(_) | None => "it is not a command of a session, so it can be executed twice",
+    };
+    let short = format!("you repeat {command_label} {}", format_destination(target));
+    LineDraft::new_user_action(target, short)
+        .with_reason("A client without an answer repeats its command", "§8")
+        .with_fact(duplicate_risk.to_owned())
+}
+
+/// Returns e.g. `at S2`, or `at the leader` if the request names no server.
+fn format_destination(target: Option<ServerName<'_>>) -> String {
+    match target {
+        Some(server) => format!("at {server}"),
+        None => "at the leader".to_owned(),
     }
 }
 
-fn place(to: Option<ServerName<'_>>) -> String {
-    to.map_or_else(|| "at the leader".to_owned(), |to| format!("at {to}"))
-}
-
-pub(crate) fn stamped(own: ServerName<'_>, index: LogIndex, time: ClusterTime) -> LineDraft {
-    let seconds = duration(Duration::from_millis(time.nanos() / 1_000_000));
-    LineDraft::routine(own, format!("{own} appends the time: entry {index}"))
-        .long(format!(
-            "{own} appends the cluster's time as entry {index}: {seconds}"
+/// Returns e.g. the line `S1 appends the time: entry 7`.
+pub(crate) fn describe_timestamp_appended(
+    leader: ServerName<'_>,
+    index: LogIndex,
+    time: ClusterTime,
+) -> LineDraft {
+    let timestamp = format_nanos(time.nanos());
+    LineDraft::new_routine(leader, format!("{leader} appends the time: entry {index}"))
+        .with_long_form(format!(
+            "{leader} appends the cluster's time as entry {index}: {timestamp}"
         ))
-        .because(
+        .with_reason(
             "Sessions expire by the time in the log, so all servers expire them at the same entry",
             "thesis §6.3",
         )
-        .value(format!("the cluster's time: {seconds}"))
-        .otherwise("By their own clocks, one server could expire a session that another still has.")
-        .about(index)
+        .with_fact(format!("the cluster's time: {timestamp}"))
+        .with_counterfactual("By their own clocks, one server could expire a session that another still has.")
+        .with_entry_index(index)
 }
 
-pub(crate) fn opened(
+/// Returns e.g. the line `S1 applies entry 4: session 4 is open`.
+pub(crate) fn describe_session_opened(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
     let session = wording.session(session);
-    LineDraft::routine(
-        own,
-        format!("{own} applies entry {index}: session {session} is open"),
-    )
-    .because("A session is part of the replicated state", "thesis §6.3")
-    .value(format!("its ID is the index of its entry: {session}"))
-    .about(index)
+    let short = format!("{server} applies entry {index}: session {session} is open");
+    LineDraft::new_routine(server, short)
+        .with_reason("A session is part of the replicated state", "thesis §6.3")
+        .with_fact(format!("its ID is the index of its entry: {session}"))
+        .with_entry_index(index)
 }
 
-pub(crate) fn closed(
+/// Returns e.g. the line `S1 applies entry 9: session 4 is closed`.
+pub(crate) fn describe_session_closed(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
     let session = wording.session(session);
-    LineDraft::routine(
-        own,
-        format!("{own} applies entry {index}: session {session} is closed"),
-    )
-    .because("A session is part of the replicated state", "thesis §6.3")
-    .value("its answers are deleted".to_owned())
-    .otherwise("A later command of this session is refused, because it might have been executed before.")
-    .about(index)
+    let short = format!("{server} applies entry {index}: session {session} is closed");
+    LineDraft::new_routine(server, short)
+        .with_reason("A session is part of the replicated state", "thesis §6.3")
+        .with_fact("its answers are deleted".to_owned())
+        .with_counterfactual(
+            "A later command of this session is refused, because it might have been executed before.",
+        )
+        .with_entry_index(index)
 }
 
-/// Describes expired sessions. All servers expire a session at the same entry, so only the leader's
-/// line is not routine.
-pub(crate) fn expired(
+/// Describes the sessions that expire at the entry `index`: `session 4 has expired`.
+///
+/// All servers expire a session at the same entry, so the line is routine except on the leader.
+pub(crate) fn describe_sessions_expired(
     wording: Wording<'_>,
     memory: &NarratorMemory,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     index: LogIndex,
     sessions: &[SessionId],
 ) -> LineDraft {
-    let names: Vec<String> = sessions.iter().map(|id| wording.session(*id)).collect();
-    let (what, verb) = if sessions.len() == 1 {
-        ("session", "has")
+    let session_ids: Vec<String> = sessions.iter().map(|id| wording.session(*id)).collect();
+    let id_list = session_ids.join(" ");
+    let short = if sessions.len() == 1 {
+        format!("session {id_list} has expired")
     } else {
-        ("sessions", "have")
+        format!("sessions {id_list} have expired")
     };
-    let names = names.join(" ");
-    let line = match memory.node(own.id).role() {
-        RoleName::Leader => LineDraft::step,
-        RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => LineDraft::routine,
+    let long = format!("{short}, because no command came within the timeout");
+
+    let draft = match memory.node(server.id).role() {
+        RoleName::Leader => LineDraft::new_step(server, short),
+        RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
+            LineDraft::new_routine(server, short)
+        }
     };
-    line(own, format!("{what} {names} {verb} expired"))
-        .long(format!(
-            "{what} {names} {verb} expired, because no command came within the timeout"
-        ))
-        .because(
+
+    draft
+        .with_long_form(long)
+        .with_reason(
             "Sessions expire by the time in the log, so all servers expire them at the same entry",
             "thesis §6.3",
         )
-        .value(format!("the time is that of entry {index}"))
-        .otherwise("A command in the session would have kept it open.")
-        .about(index)
+        .with_fact(format!("the time is that of entry {index}"))
+        .with_counterfactual("A command in the session would have kept it open.")
+        .with_entry_index(index)
 }
 
-pub(crate) fn was_closed(
+/// Returns e.g. the line `S1 applies entry 9: session 4 was not open`.
+pub(crate) fn describe_close_of_unknown_session(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
 ) -> LineDraft {
     let session = wording.session(session);
-    LineDraft::routine(
-        own,
-        format!("{own} applies entry {index}: session {session} was not open"),
-    )
-    .because("A session is part of the replicated state", "thesis §6.3")
-    .value("it was closed before, has expired, or never existed".to_owned())
-    .about(index)
+    let short = format!("{server} applies entry {index}: session {session} was not open");
+    LineDraft::new_routine(server, short)
+        .with_reason("A session is part of the replicated state", "thesis §6.3")
+        .with_fact("it was closed before, has expired, or never existed".to_owned())
+        .with_entry_index(index)
 }
 
-pub(crate) fn repeated(
+/// Describes a retried command that is not executed again: `S1 already executed command #2`.
+pub(crate) fn describe_duplicate_command(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     index: LogIndex,
-    guarded: &SessionCommand,
-    answer: &[u8],
+    request: &SessionCommand,
+    stored_answer: &[u8],
 ) -> LineDraft {
-    let name = name(wording, guarded);
-    let what = wording.entry(&Payload::Command(guarded.command.clone()));
-    LineDraft::step(own, format!("{own} already executed {name}"))
-        .long(format!(
-            "{own} already executed {name} ({what}): entry {index} returns the stored answer"
+    let command_id = format_command_id(wording, request);
+    let command_label = wording.entry(&Payload::Command(request.command.clone()));
+
+    LineDraft::new_step(server, format!("{server} already executed {command_id}"))
+        .with_long_form(format!(
+            "{server} already executed {command_id} ({command_label}): entry {index} returns \
+             the stored answer"
         ))
-        .rule(Rule::SessionSerialCheck)
-        .value(format!(
+        .with_breakable_rule(Rule::SessionSerialCheck)
+        .with_fact(format!(
             "the serial number: {} of session {}",
-            guarded.serial,
-            wording.session(guarded.session)
+            request.serial,
+            wording.session(request.session)
         ))
-        .value(format!(
+        .with_fact(format!(
             "the stored answer: {}",
-            wording.machine_vtable.answer_text(answer)
+            wording.machine_vtable.answer_text(stored_answer)
         ))
-        .otherwise("Without the serial number, it would have been executed twice.")
-        .about(index)
+        .with_counterfactual("Without the serial number, it would have been executed twice.")
+        .with_entry_index(index)
 }
 
-pub(crate) fn not_executed(
+/// Describes a committed command that its session refuses: `S1 does not execute command #2`.
+pub(crate) fn describe_refused_command(
     wording: Wording<'_>,
-    own: ServerName<'_>,
+    server: ServerName<'_>,
     index: LogIndex,
-    guarded: &SessionCommand,
+    request: &SessionCommand,
     reason: SessionRefusal,
 ) -> LineDraft {
-    let name = name(wording, guarded);
-    let why = match reason {
+    let command_id = format_command_id(wording, request);
+    let explanation = match reason {
         SessionRefusal::NoSession => "its session is not open",
         SessionRefusal::Acknowledged => "its answer was already acknowledged",
         SessionRefusal::WindowFull => "too many answers are not acknowledged",
     };
-    LineDraft::step(own, format!("{own} does not execute {name}"))
-        .long(format!("{own} does not execute entry {index} ({name}): {why}"))
-        .because(
+
+    LineDraft::new_step(server, format!("{server} does not execute {command_id}"))
+        .with_long_form(format!(
+            "{server} does not execute entry {index} ({command_id}): {explanation}"
+        ))
+        .with_reason(
             "A command of a closed session is not executed, because it might have been executed before",
             "thesis §6.3",
         )
-        .value(reason.to_string())
-        .about(index)
+        .with_fact(reason.to_string())
+        .with_entry_index(index)
 }
 
-fn name(wording: Wording<'_>, guarded: &SessionCommand) -> String {
+/// Returns e.g. `command #2`, or in notation `s4#2`.
+fn format_command_id(wording: Wording<'_>, request: &SessionCommand) -> String {
     if wording.has_words {
-        format!("command {}", guarded.serial)
+        format!("command {}", request.serial)
     } else {
-        format!("{}{}", guarded.session, guarded.serial)
+        format!("{}{}", request.session, request.serial)
     }
 }
 
-pub(crate) fn told_opened(wording: Wording<'_>, own: ServerName<'_>, session: SessionId) -> LineDraft {
+/// Returns e.g. the line `S1 answers: session 4 is open`.
+pub(crate) fn describe_session_opened_answer(
+    wording: Wording<'_>,
+    server: ServerName<'_>,
+    session: SessionId,
+) -> LineDraft {
     let session = wording.session(session);
-    LineDraft::step(own, format!("{own} answers: session {session} is open"))
-        .because(
+    LineDraft::new_step(server, format!("{server} answers: session {session} is open"))
+        .with_reason(
             "A session's ID is the index of the entry that opened it",
             "thesis §6.3",
         )
-        .otherwise("If this answer were lost, the session would expire without use.")
+        .with_counterfactual("If this answer were lost, the session would expire without use.")
 }
 
-pub(crate) fn told_closed(wording: Wording<'_>, own: ServerName<'_>, session: SessionId) -> LineDraft {
+/// Returns e.g. the line `S1 answers: session 4 is closed`.
+pub(crate) fn describe_session_closed_answer(
+    wording: Wording<'_>,
+    server: ServerName<'_>,
+    session: SessionId,
+) -> LineDraft {
     let session = wording.session(session);
-    LineDraft::step(own, format!("{own} answers: session {session} is closed"))
-        .because(
+    LineDraft::new_step(server, format!("{server} answers: session {session} is closed"))
+        .with_reason(
             "A client is answered when its request is applied",
             "§5.3, thesis §6.3",
         )
-        .otherwise(
+        .with_counterfactual(
             "If this answer were lost, the client would ask again, and hear that the session is not open.",
         )
 }
 
-pub(crate) fn told_refused(own: ServerName<'_>, index: LogIndex, reason: SessionRefusal) -> LineDraft {
-    LineDraft::turn(own, format!("{own} tells its client: not executed"))
-        .long(format!(
-            "{own} tells its client: entry {index} is in the log, but was not executed"
+/// Returns e.g. the line `S1 tells its client: not executed`.
+pub(crate) fn describe_session_refusal_answer(
+    server: ServerName<'_>,
+    index: LogIndex,
+    reason: SessionRefusal,
+) -> LineDraft {
+    LineDraft::new_milestone(server, format!("{server} tells its client: not executed"))
+        .with_long_form(format!(
+            "{server} tells its client: entry {index} is in the log, but was not executed"
         ))
-        .because(
+        .with_reason(
             "The client must know that its command was not executed",
             "thesis §6.3",
         )
-        .value(reason.to_string())
-        .about(index)
+        .with_fact(reason.to_string())
+        .with_entry_index(index)
 }

@@ -3,208 +3,275 @@
 use raft_consensus::Rule;
 use raft_consensus::types::{InstallSnapshot, LogIndex, LogPosition};
 
-use super::entries;
+use super::format_entry_range;
 use super::line_draft::LineDraft;
 use crate::playground::names::ServerName;
 
-pub(crate) fn begun(own: ServerName<'_>, index: LogIndex) -> LineDraft {
-    LineDraft::routine(own, format!("{own} begins a snapshot up to {index}"))
-        .because("Each server takes snapshots of its own applied state", "§7")
-        .value(format!("applied: up to {index}"))
-        .otherwise("It does not include entries that are applied meanwhile.")
-        .about(index)
+/// Returns e.g. the line `S1 begins a snapshot up to 10`.
+pub(crate) fn begun(server: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::new_routine(server, format!("{server} begins a snapshot up to {index}"))
+        .with_reason("Each server takes snapshots of its own applied state", "§7")
+        .with_fact(format!("applied: up to {index}"))
+        .with_counterfactual("It does not include entries that are applied meanwhile.")
+        .with_entry_index(index)
 }
 
-pub(crate) fn taken(
-    own: ServerName<'_>,
-    last: LogPosition,
+/// Describes a finished snapshot, and the entries that it replaces: `S1 has a snapshot up to 10`.
+pub(crate) fn describe_snapshot_taken(
+    server: ServerName<'_>,
+    last_included: LogPosition,
     bytes: u64,
-    dropped: Option<(LogIndex, LogIndex)>,
+    discarded_range: Option<(LogIndex, LogIndex)>,
 ) -> LineDraft {
-    let short = format!("{own} has a snapshot up to {}", last.index);
-    let gone = dropped.map_or_else(
-        || "the log stays as it is".to_owned(),
-        |(first, through)| format!("it discards {}", entries(first, through)),
-    );
-    LineDraft::step(own, short.clone())
-        .long(format!("{own} takes a snapshot up to entry {} ({bytes} bytes): {gone}", last.index))
-        .because(
+    let log_effect = match discarded_range {
+        Some((first, through)) => format!("it discards {}", format_entry_range(first, through)),
+        None => "the log stays as it is".to_owned(),
+    };
+    let short = format!("{server} has a snapshot up to {}", last_included.index);
+    LineDraft::new_step(server, short)
+        .with_long_form(format!(
+            "{server} takes a snapshot up to entry {} ({bytes} bytes): {log_effect}",
+            last_included.index
+        ))
+        .with_reason(
             "After a snapshot, a server can discard the entries that it covers",
             "§7",
         )
-        .value(format!("last included: index {}, term {}", last.index, last.term))
-        .value(format!("the state: {bytes} bytes"))
-        .value(gone)
-        .otherwise("Without snapshots, the log would grow without limit, and a new server would have to replay all of it.")
-        .about(last.index)
-}
-
-pub(crate) fn outdated(own: ServerName<'_>, index: LogIndex) -> LineDraft {
-    LineDraft::routine(own, format!("{own} discards an old snapshot"))
-        .because("A newer snapshot replaces an older one", "§7")
-        .value(format!("it covered the entries up to {index}"))
-}
-
-pub(crate) fn failed(own: ServerName<'_>, reason: &str) -> LineDraft {
-    LineDraft::step(own, format!("{own} can't take a snapshot"))
-        .long(format!("{own} can't take a snapshot: {reason}"))
-        .because("A server without a snapshot keeps its log", "§7")
-        .value(reason.to_owned())
-        .otherwise("It tries again at the next opportunity.")
-}
-
-pub(crate) fn needed(
-    own: ServerName<'_>,
-    follower: ServerName<'_>,
-    next: LogIndex,
-    base: LogIndex,
-    (last, bytes): (LogPosition, u64),
-) -> LineDraft {
-    LineDraft::step(own, format!("{own} sends {follower} its snapshot"))
-        .long(format!(
-            "{follower} needs entry {next}, which {own} has discarded, so {own} sends its snapshot"
+        .with_fact(format!(
+            "last included: index {}, term {}",
+            last_included.index, last_included.term
         ))
-        .because(
+        .with_fact(format!("the state: {bytes} bytes"))
+        .with_fact(log_effect)
+        .with_counterfactual(
+            "Without snapshots, the log would grow without limit, and a new server would have to \
+             replay all of it.",
+        )
+        .with_entry_index(last_included.index)
+}
+
+/// Describes a snapshot that was finished after a newer one: `S1 discards an old snapshot`.
+pub(crate) fn describe_outdated_snapshot(server: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::new_routine(server, format!("{server} discards an old snapshot"))
+        .with_reason("A newer snapshot replaces an older one", "§7")
+        .with_fact(format!("it covered the entries up to {index}"))
+}
+
+/// Returns e.g. the line `S1 can't take a snapshot`.
+pub(crate) fn failed(server: ServerName<'_>, reason: &str) -> LineDraft {
+    LineDraft::new_step(server, format!("{server} can't take a snapshot"))
+        .with_long_form(format!("{server} can't take a snapshot: {reason}"))
+        .with_reason("A server without a snapshot keeps its log", "§7")
+        .with_fact(reason.to_owned())
+        .with_counterfactual("It tries again at the next opportunity.")
+}
+
+/// Describes that a follower needs an entry that was compacted: `S1 sends S2 its snapshot`.
+pub(crate) fn describe_snapshot_needed(
+    leader: ServerName<'_>,
+    follower: ServerName<'_>,
+    next_index: LogIndex,
+    last_discarded: LogIndex,
+    last_included: LogPosition,
+    bytes: u64,
+) -> LineDraft {
+    LineDraft::new_step(leader, format!("{leader} sends {follower} its snapshot"))
+        .with_long_form(format!(
+            "{follower} needs entry {next_index}, which {leader} has discarded, so {leader} \
+             sends its snapshot"
+        ))
+        .with_reason(
             "A leader sends its snapshot if it has discarded the next entry that the follower needs",
             "§7",
         )
-        .value(format!("{follower} needs entry {next}"))
-        .value(format!("{own} has discarded the entries up to {base}"))
-        .value(format!("the snapshot: up to {}, {bytes} bytes", last.index))
-        .otherwise("If the leader kept more entries, a slow follower would not need a snapshot.")
-        .about(next)
+        .with_fact(format!("{follower} needs entry {next_index}"))
+        .with_fact(format!(
+            "{leader} has discarded the entries up to {last_discarded}"
+        ))
+        .with_fact(format!(
+            "the snapshot: up to {}, {bytes} bytes",
+            last_included.index
+        ))
+        .with_counterfactual("If the leader kept more entries, a slow follower would not need a snapshot.")
+        .with_entry_index(next_index)
 }
 
 /// Formats the progress of a transfer: `32 of 80 bytes`.
-fn share(bytes: u64, total: u64) -> String {
-    format!("{bytes} of {total} bytes")
+fn format_transfer_progress(received_bytes: u64, total_bytes: u64) -> String {
+    format!("{received_bytes} of {total_bytes} bytes")
 }
 
-pub(crate) fn progressed(own: ServerName<'_>, follower: ServerName<'_>, bytes: u64, total: u64) -> LineDraft {
-    LineDraft::routine(own, format!("{own} hears: {follower} has {bytes} of {total}"))
-        .long(format!(
-            "{own} hears that {follower} has {} of its snapshot",
-            share(bytes, total)
+/// Describes the progress of a snapshot transfer in bytes: `S1 hears: S2 has 32 of 80`.
+pub(crate) fn describe_chunk_acknowledged(
+    leader: ServerName<'_>,
+    follower: ServerName<'_>,
+    received_bytes: u64,
+    total_bytes: u64,
+) -> LineDraft {
+    let short = format!("{leader} hears: {follower} has {received_bytes} of {total_bytes}");
+    LineDraft::new_routine(leader, short)
+        .with_long_form(format!(
+            "{leader} hears that {follower} has {} of its snapshot",
+            format_transfer_progress(received_bytes, total_bytes)
         ))
-        .because(
+        .with_reason(
             "A snapshot is sent in pieces, and each piece is acknowledged",
             "§7, Figure 13",
         )
-        .value(share(bytes, total))
+        .with_fact(format_transfer_progress(received_bytes, total_bytes))
 }
 
-pub(crate) fn resumed(own: ServerName<'_>, follower: ServerName<'_>, bytes: u64, total: u64) -> LineDraft {
-    LineDraft::step(own, format!("{own} resends from byte {bytes} to {follower}"))
-        .long(format!(
-            "{own} resends a piece to {follower}, which has {}",
-            share(bytes, total)
+/// Describes that a leader resends a lost part of its snapshot: `S1 resends from byte 32 to S2`.
+pub(crate) fn describe_snapshot_transfer_resumed(
+    leader: ServerName<'_>,
+    follower: ServerName<'_>,
+    received_bytes: u64,
+    total_bytes: u64,
+) -> LineDraft {
+    let short = format!("{leader} resends from byte {received_bytes} to {follower}");
+    LineDraft::new_step(leader, short)
+        .with_long_form(format!(
+            "{leader} resends a piece to {follower}, which has {}",
+            format_transfer_progress(received_bytes, total_bytes)
         ))
-        .because(
+        .with_reason(
             "The response to a later round does not include this piece, so it was lost",
             "§7, Figure 13",
         )
-        .value(format!("{follower} has {}", share(bytes, total)))
-        .otherwise(format!(
+        .with_fact(format!(
+            "{follower} has {}",
+            format_transfer_progress(received_bytes, total_bytes)
+        ))
+        .with_counterfactual(format!(
             "After a restart of {follower}, the leader would begin again."
         ))
 }
 
-pub(crate) fn piece(
-    own: ServerName<'_>,
+/// Returns e.g. the line `S2 gets a piece of the snapshot`.
+pub(crate) fn describe_chunk_received(
+    follower: ServerName<'_>,
     leader: ServerName<'_>,
-    last: LogPosition,
-    (bytes, total): (u64, u64),
+    last_included: LogPosition,
+    received_bytes: u64,
+    total_bytes: u64,
 ) -> LineDraft {
-    LineDraft::step(own, format!("{own} gets a piece of the snapshot"))
-        .long(format!(
-            "{own} has received {} of {leader}'s snapshot, which ends at entry {}",
-            share(bytes, total),
-            last.index
+    LineDraft::new_step(follower, format!("{follower} gets a piece of the snapshot"))
+        .with_long_form(format!(
+            "{follower} has received {} of {leader}'s snapshot, which ends at entry {}",
+            format_transfer_progress(received_bytes, total_bytes),
+            last_included.index
         ))
-        .because("A follower collects the pieces in order", "Figure 13")
-        .value(share(bytes, total))
-        .value(format!("last included: index {}, term {}", last.index, last.term))
-        .otherwise("Its log and state do not change until the snapshot is complete.")
+        .with_reason("A follower collects the pieces in order", "Figure 13")
+        .with_fact(format_transfer_progress(received_bytes, total_bytes))
+        .with_fact(format!(
+            "last included: index {}, term {}",
+            last_included.index, last_included.term
+        ))
+        .with_counterfactual("Its log and state do not change until the snapshot is complete.")
 }
 
-pub(crate) fn installed(
-    own: ServerName<'_>,
+/// Returns e.g. the line `S2 installs a snapshot up to 10`.
+///
+/// The long form says which entries of its log the follower kept or discarded.
+pub(crate) fn describe_snapshot_installed(
+    follower: ServerName<'_>,
     leader: ServerName<'_>,
-    (last, bytes): (LogPosition, u64),
-    kept: Option<(LogIndex, LogIndex)>,
-    discarded: Option<(LogIndex, LogIndex)>,
+    last_included: LogPosition,
+    bytes: u64,
+    kept_range: Option<(LogIndex, LogIndex)>,
+    discarded_range: Option<(LogIndex, LogIndex)>,
 ) -> LineDraft {
-    let short = format!("{own} installs a snapshot up to {}", last.index);
-    let draft = LineDraft::turn(own, short.clone())
-        .rule(Rule::SnapshotCarriesConfiguration)
-        .value(format!("last included: index {}, term {}", last.index, last.term))
-        .value(format!("the state: {bytes} bytes, from {leader}"))
-        .about(last.index);
-    match (kept, discarded) {
+    let short = format!("{follower} installs a snapshot up to {}", last_included.index);
+    let draft = LineDraft::new_milestone(follower, short.clone())
+        .with_breakable_rule(Rule::SnapshotCarriesConfiguration)
+        .with_fact(format!(
+            "last included: index {}, term {}",
+            last_included.index, last_included.term
+        ))
+        .with_fact(format!("the state: {bytes} bytes, from {leader}"))
+        .with_entry_index(last_included.index);
+
+    match (kept_range, discarded_range) {
         (Some((first, through)), _) => draft
-            .long(format!("{short}, and keeps {}", entries(first, through)))
-            .because(
+            .with_long_form(format!(
+                "{short}, and keeps {}",
+                format_entry_range(first, through)
+            ))
+            .with_reason(
                 "If the log contains the snapshot's last entry, the following entries stay",
                 "§7, Figure 13",
             )
-            .value(format!(
-                "it has entry {last}, so it keeps {}",
-                entries(first, through)
+            .with_fact(format!(
+                "it has entry {last_included}, so it keeps {}",
+                format_entry_range(first, through)
             ))
-            .otherwise("With a different entry there, its whole log would be deleted."),
+            .with_counterfactual("With a different entry there, its whole log would be deleted."),
         (None, Some((first, through))) => draft
-            .long(format!(
+            .with_long_form(format!(
                 "{short}, and deletes its own {}",
-                entries(first, through)
+                format_entry_range(first, through)
             ))
-            .because(
+            .with_reason(
                 "A log that lacks the snapshot's last entry is deleted, including its configuration",
                 "§7, Figure 13",
             )
-            .value(format!(
-                "it lacks entry {last}, so it deletes {}",
-                entries(first, through)
+            .with_fact(format!(
+                "it lacks entry {last_included}, so it deletes {}",
+                format_entry_range(first, through)
             ))
-            .otherwise("The snapshot contains the committed ones. The others can never be committed."),
+            .with_counterfactual(
+                "The snapshot contains the committed ones. The others can never be committed.",
+            ),
         (None, None) => draft
-            .long(format!("{short}, and its log continues after that entry"))
-            .because(
-                "A snapshot replaces the log up to its last entry, including the state and the configuration",
+            .with_long_form(format!("{short}, and its log continues after that entry"))
+            .with_reason(
+                "A snapshot replaces the log up to its last entry, including the state and \
+                 the configuration",
                 "§7, Figure 13",
             )
-            .otherwise("It acknowledges the snapshot once everything is on its disk."),
+            .with_counterfactual("It acknowledges the snapshot once everything is on its disk."),
     }
 }
 
-pub(crate) fn not_needed(
-    own: ServerName<'_>,
+/// Describes a snapshot of already committed entries: `S2 needs no snapshot up to 10`.
+pub(crate) fn describe_snapshot_not_needed(
+    follower: ServerName<'_>,
     leader: ServerName<'_>,
-    last: LogPosition,
-    commit: LogIndex,
+    last_included: LogPosition,
+    commit_index: LogIndex,
 ) -> LineDraft {
-    LineDraft::routine(own, format!("{own} needs no snapshot up to {}", last.index))
-        .long(format!(
-            "{own} does not need the snapshot up to {}: its commit index is {commit}",
-            last.index
+    let short = format!("{follower} needs no snapshot up to {}", last_included.index);
+    LineDraft::new_routine(follower, short)
+        .with_long_form(format!(
+            "{follower} does not need the snapshot up to {}: its commit index is {commit_index}",
+            last_included.index
         ))
-        .because("Committed entries need no snapshot", "§7")
-        .value(format!("{leader}'s snapshot: up to {}", last.index))
-        .value(format!("{own}'s commit index: {commit}"))
+        .with_reason("Committed entries need no snapshot", "§7")
+        .with_fact(format!("{leader}'s snapshot: up to {}", last_included.index))
+        .with_fact(format!("{follower}'s commit index: {commit_index}"))
 }
 
-/// Describes a chunk without data, which is a heartbeat. Other chunks are reported by their
-/// receiver.
-pub(crate) fn delivered(
-    own: ServerName<'_>,
-    from: ServerName<'_>,
+/// Describes a snapshot chunk without data, which is a heartbeat: `S1 asks S2 for its progress`.
+///
+/// Returns `None` for a chunk with data, because the follower's reaction is reported instead.
+pub(crate) fn describe_snapshot_heartbeat(
+    follower: ServerName<'_>,
+    leader: ServerName<'_>,
     request: &InstallSnapshot,
 ) -> Option<LineDraft> {
-    request.data.is_empty().then(|| {
-        LineDraft::routine(own, format!("{from} asks {own} for its progress"))
-            .because(
-                "During a snapshot transfer, heartbeats ask for the follower's progress",
-                "§7",
-            )
-            .value(format!("{from} counts {}", share(request.offset, request.total)))
-    })
+    if !request.data.is_empty() {
+        return None;
+    }
+
+    let draft = LineDraft::new_routine(follower, format!("{leader} asks {follower} for its progress"))
+        .with_reason(
+            "During a snapshot transfer, heartbeats ask for the follower's progress",
+            "§7",
+        )
+        .with_fact(format!(
+            "{leader} counts {}",
+            format_transfer_progress(request.offset, request.total)
+        ));
+
+    Some(draft)
 }

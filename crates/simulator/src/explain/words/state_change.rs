@@ -1,52 +1,43 @@
-//! The visible state that a record changed: a role, entries or a vote.
+//! Finds the visible state that a trace event changed: a role, log entries or a vote.
+//!
+//! The screen uses this to find the line that explains a state.
 
 use raft_consensus::Event;
 
 use crate::explain::story::Made;
 use crate::playground::{Command, TraceEvent};
 
-pub(crate) fn by(what: &TraceEvent) -> Option<Made> {
-    if let TraceEvent::Node { event, .. } = what {
-        return by_event(event);
-    }
-    let is_standing = matches!(
-        what,
+/// Returns the visible state that `trace_event` changed, or `None` if it changed none.
+pub(crate) fn find_state_change(trace_event: &TraceEvent) -> Option<Made> {
+    match trace_event {
+        TraceEvent::Node { event, .. } => find_consensus_state_change(event),
         TraceEvent::Started { .. }
-            | TraceEvent::Stopped { .. }
-            | TraceEvent::Commanded(Command::Freeze(_) | Command::Thaw(_))
-    );
-    is_standing.then_some(Made::Standing)
+        | TraceEvent::Stopped { .. }
+        | TraceEvent::Commanded(Command::Freeze(_) | Command::Thaw(_)) => Some(Made::Standing),
+        _ => None,
+    }
 }
 
-fn by_event(event: &Event) -> Option<Made> {
-    if let Event::Proposed { index, .. } | Event::ConfigurationAppended { index, .. } = event {
-        let (first, last) = (*index, *index);
-        Some(Made::Entries { first, last })
-    } else if let Event::Stored { first, last, .. } = event {
-        let (first, last) = (*first, *last);
-        Some(Made::Entries { first, last })
-    } else if let Event::VoteGranted { candidate, .. }
-    | Event::VoteRefused { candidate, .. }
-    | Event::PreVoteGranted { candidate, .. }
-    | Event::PreVoteRefused { candidate, .. } = event
-    {
-        let candidate = *candidate;
-        Some(Made::Vote { candidate })
-    } else if let Event::SnapshotNeeded { follower, .. } = event {
-        let follower = *follower;
-        Some(Made::Sending { follower })
-    } else if matches!(event, Event::CheckFailed { .. }) {
-        Some(Made::Misfit)
-    } else {
-        let is_standing = matches!(
-            event,
-            Event::PreVoteStarted { .. }
-                | Event::ElectionStarted { .. }
-                | Event::BecameLeader { .. }
-                | Event::LostQuorum { .. }
-                | Event::AdoptedTerm { .. }
-                | Event::RecognisedLeader { .. }
-        );
-        is_standing.then_some(Made::Standing)
+/// Like [`find_state_change`], for an event of the consensus algorithm.
+fn find_consensus_state_change(event: &Event) -> Option<Made> {
+    match *event {
+        Event::Proposed { index, .. } | Event::ConfigurationAppended { index, .. } => Some(Made::Entries {
+            first: index,
+            last: index,
+        }),
+        Event::Stored { first, last, .. } => Some(Made::Entries { first, last }),
+        Event::VoteGranted { candidate, .. }
+        | Event::VoteRefused { candidate, .. }
+        | Event::PreVoteGranted { candidate, .. }
+        | Event::PreVoteRefused { candidate, .. } => Some(Made::Vote { candidate }),
+        Event::SnapshotNeeded { follower, .. } => Some(Made::Sending { follower }),
+        Event::CheckFailed { .. } => Some(Made::Misfit),
+        Event::PreVoteStarted { .. }
+        | Event::ElectionStarted { .. }
+        | Event::BecameLeader { .. }
+        | Event::LostQuorum { .. }
+        | Event::AdoptedTerm { .. }
+        | Event::RecognisedLeader { .. } => Some(Made::Standing),
+        _ => None,
     }
 }
