@@ -1,4 +1,4 @@
-//! The meaning of a moment: what messages say, and what can happen next.
+//! Describes the cluster for the user: servers, messages, decisions and the causes of outcomes.
 
 pub(crate) mod beginner;
 pub(crate) mod card_texts;

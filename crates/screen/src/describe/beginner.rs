@@ -1,4 +1,5 @@
-//! The cluster in the words that a learner of the course knows. Both hosts draw these texts.
+//! Describes the cluster with only the words that the course has introduced so far. The terminal
+//! and the web page both draw these texts.
 
 use std::collections::BTreeSet;
 
@@ -13,16 +14,67 @@ use super::{content, message, server};
 use crate::cluster::speed::is_routine;
 
 /// The course always runs the key-value store.
-const PLAYED: &MachineVtable = MachineVtable::key_value();
+const COURSE_MACHINE: &MachineVtable = MachineVtable::key_value();
 
-/// The words of the glossary that the course has introduced.
+/// The glossary words that the course has introduced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub(crate) struct IntroducedVocabulary {
     pub(crate) words: BTreeSet<String>,
-    /// True in a quiz, whose logs have no commands.
+    /// True in a quiz, whose log entries have terms but no commands.
     #[serde(skip)]
     pub(crate) has_only_terms: bool,
+}
+
+/// What a server is doing, as far as the course shows it.
+pub(crate) enum ServerActivity {
+    /// There is nothing to show.
+    Idle,
+    /// The server will vote for this candidate once the vote is on its disk.
+    SavingBeforeVote(NodeId),
+    /// The server has voted for this candidate, and is still saving the vote.
+    SavingAfterVote(NodeId),
+    VotedFor(NodeId),
+    /// The server has refused this candidate its vote.
+    Refused(NodeId),
+    /// The server has no vote on record and is writing to its disk, while the rule to save a vote
+    /// before answering is off.
+    KnowsNoVote,
+    DiskBusy,
+    /// The server is a candidate that only has its own vote.
+    OnlyOwnVote,
+    /// The server is a candidate with the votes of these servers, including itself.
+    HasVotes(BTreeSet<NodeId>),
+}
+
+impl ServerActivity {
+    /// Returns e.g. `voted for S1` or `2 votes: S1 S3`. The text is empty for an idle server.
+    pub(crate) fn to_long_text(&self) -> String {
+        match self {
+            Self::Idle => String::new(),
+            Self::SavingBeforeVote(candidate) => format!("saving, then votes for {candidate}"),
+            Self::SavingAfterVote(candidate) => format!("voted for {candidate}, saving…"),
+            Self::VotedFor(candidate) => format!("voted for {candidate}"),
+            Self::Refused(candidate) => format!("refused {candidate}"),
+            Self::KnowsNoVote => "knows no vote".to_owned(),
+            Self::DiskBusy => "disk is busy".to_owned(),
+            Self::OnlyOwnVote => "own vote".to_owned(),
+            Self::HasVotes(voters) => {
+                let names: Vec<String> = voters.iter().map(ToString::to_string).collect();
+                format!("{} votes: {}", voters.len(), names.join(" "))
+            }
+        }
+    }
+
+    /// Returns e.g. `for S1` or `2 votes`, or the long text if the activity has no shorter one.
+    pub(crate) fn to_short_text(&self) -> String {
+        match self {
+            Self::SavingAfterVote(candidate) => format!("for {candidate}, saving…"),
+            Self::VotedFor(candidate) => format!("for {candidate}"),
+            Self::HasVotes(voters) => format!("{} votes", voters.len()),
+            _ => self.to_long_text(),
+        }
+    }
 }
 
 impl IntroducedVocabulary {
@@ -31,76 +83,125 @@ impl IntroducedVocabulary {
         self.words.contains(word)
     }
 
-    /// Returns the role of a server, as it sees it itself. Empty if the word is not introduced.
+    /// Names the role that a server believes it has, e.g. `leader`. Returns an empty string for a
+    /// leader or follower if the course has not introduced that word.
     pub(crate) fn role(&self, node: &NodeView, cluster: &ClusterView) -> &'static str {
-        let role = match (node.condition, &node.role, cluster.place_in(node.id, node)) {
-            (Condition::Down | Condition::Frozen, ..) => return "down",
-            (_, RoleView::Leader { .. }, _) => "leader",
-            // The core explains this word as soon as it appears.
-            (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }, _) => return "candidate",
-            (.., Place::Learner) if self.has("learner") => return "learner",
-            (.., Place::Outsider) => return "removed",
-            (.., Place::Voter | Place::Learner) => "follower",
-        };
-        if self.has(role) { role } else { "" }
-    }
+        if matches!(node.condition, Condition::Down | Condition::Frozen) {
+            return "down";
+        }
 
-    /// Returns what a server is doing: `2 votes: S1 S3`, `voted for S1`, `saving…`.
-    pub(crate) fn activity(&self, node: &NodeView, cluster: &ClusterView) -> String {
-        let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, cluster);
-        // The first part of the course is about nothing but an election.
-        let first_vote = node
-            .vote
-            .filter(|vote| *vote != node.id && !self.has("client") && self.has("term"));
-        // A restarted server knows no leader, but its log shows that the election is over.
-        let is_over = matches!(node.role, RoleView::Follower { leader: None })
-            && node.log.last_position().term == node.term;
-        let vote = server::deciding_vote(node, cluster)
-            .filter(|_| !is_over)
-            .or(first_vote)
-            .filter(|_| self.has("vote"));
-        let holds_back = cluster.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
-        let refused = refused_by(node, cluster).map(|candidate| format!("refused {candidate}"));
-        match (&node.role, vote) {
-            (_, Some(vote)) if is_saving && holds_back => format!("saving, then votes for {vote}"),
-            (_, Some(vote)) if is_saving => format!("voted for {vote}, saving…"),
-            (_, Some(vote)) => format!("voted for {vote}"),
-            (RoleView::Follower { .. }, _) if refused.is_some() => refused.unwrap_or_default(),
-            _ if is_saving && !holds_back && node.vote.is_none() => "knows no vote".to_owned(),
-            _ if is_saving => "disk is busy".to_owned(),
-            // The candidate's own vote counts here while it is still being saved.
-            (RoleView::Candidate { granted, .. }, _) if node.is_up() && self.has("vote") => {
-                let voters = granted | &BTreeSet::from([node.id]);
-                let names: Vec<String> = voters.iter().map(ToString::to_string).collect();
-                match names.len() {
-                    1 => "own vote".to_owned(),
-                    count => format!("{count} votes: {}", names.join(" ")),
-                }
-            }
-            _ => String::new(),
+        let if_introduced = |word: &'static str| if self.has(word) { word } else { "" };
+        match node.role {
+            RoleView::Leader { .. } => if_introduced("leader"),
+            // The core of the course explains this word as soon as it appears.
+            RoleView::Candidate { .. } | RoleView::PreCandidate { .. } => "candidate",
+            RoleView::Follower { .. } => match cluster.place_in(node.id, node) {
+                Place::Learner if self.has("learner") => "learner",
+                Place::Voter | Place::Learner => if_introduced("follower"),
+                Place::Outsider => "removed",
+            },
         }
     }
 
-    /// Describes an entry without the numbers that only experts need.
+    /// Describes what a server is doing, e.g. `2 votes: S1 S3`, `voted for S1` or `disk is busy`.
+    pub(crate) fn activity(&self, node: &NodeView, cluster: &ClusterView) -> String {
+        self.classify_activity(node, cluster).to_long_text()
+    }
+
+    /// Picks the most important thing that a server is doing, among those the course has
+    /// introduced.
+    pub(crate) fn classify_activity(&self, node: &NodeView, cluster: &ClusterView) -> ServerActivity {
+        let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, cluster);
+        let saves_before_voting = cluster.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
+
+        if let Some(candidate) = self.find_vote_to_show(node, cluster) {
+            return if !is_saving {
+                ServerActivity::VotedFor(candidate)
+            } else if saves_before_voting {
+                ServerActivity::SavingBeforeVote(candidate)
+            } else {
+                ServerActivity::SavingAfterVote(candidate)
+            };
+        }
+
+        if matches!(node.role, RoleView::Follower { .. })
+            && let Some(candidate) = find_refused_candidate(node, cluster)
+        {
+            return ServerActivity::Refused(candidate);
+        }
+
+        if is_saving && !saves_before_voting && node.vote.is_none() {
+            return ServerActivity::KnowsNoVote;
+        }
+        if is_saving {
+            return ServerActivity::DiskBusy;
+        }
+
+        if let RoleView::Candidate { granted, .. } = &node.role
+            && node.is_up()
+            && self.has("vote")
+        {
+            // The course counts the candidate's own vote even while it is still being saved.
+            let mut voters = granted.clone();
+            voters.insert(node.id);
+            return if voters.len() == 1 {
+                ServerActivity::OnlyOwnVote
+            } else {
+                ServerActivity::HasVotes(voters)
+            };
+        }
+
+        ServerActivity::Idle
+    }
+
+    /// Returns the other server that `node` has voted for, if that vote is worth showing.
+    fn find_vote_to_show(&self, node: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
+        if !self.has("vote") {
+            return None;
+        }
+
+        // A restarted server knows no leader, but its log shows that the election is over.
+        let knows_no_leader = matches!(node.role, RoleView::Follower { leader: None });
+        let is_election_over = knows_no_leader && node.log.last_position().term == node.term;
+        if !is_election_over && let Some(candidate) = server::deciding_vote(node, cluster) {
+            return Some(candidate);
+        }
+
+        // The first part of the course is only about an election, so it shows every vote.
+        let is_first_part = self.has("term") && !self.has("client");
+        let has_voted_for_itself = node.vote == Some(node.id);
+        if is_first_part && !has_voted_for_itself {
+            node.vote
+        } else {
+            None
+        }
+    }
+
+    /// Describes a log entry without the numbers that only experts need, e.g. `x=1` or `no-op`.
     pub(crate) fn entry(&self, payload: &Payload) -> String {
+        if self.has_only_terms {
+            return String::new();
+        }
+
         match payload {
-            _ if self.has_only_terms => String::new(),
-            // This changes nothing that the learner knows of.
+            // Opening a session changes nothing that the student knows of yet.
             Payload::OpenSession { .. } if !self.has("session") => "no-op".to_owned(),
             Payload::OpenSession { .. } => "session".to_owned(),
             Payload::ClusterTime(_) => "time".to_owned(),
             Payload::SessionCommand(command) => {
-                format!("{} {}", command.serial, (PLAYED.describe)(&command.command))
+                let description = (COURSE_MACHINE.describe)(&command.command);
+                format!("{} {description}", command.serial)
             }
-            // The level without majorities has one voter. For its learner, that entry changes nothing.
+            // The level without majorities has one voter. To the student, that entry changes
+            // nothing.
             Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
-            Payload::Configuration(own) if own.is_joint() => "old + new".to_owned(),
-            Payload::Configuration(own) => list_of(ServerNames::usual(), &own.voters),
-            _ => payload.brief(PLAYED.describe),
+            Payload::Configuration(configuration) if configuration.is_joint() => "old + new".to_owned(),
+            Payload::Configuration(configuration) => list_of(ServerNames::usual(), &configuration.voters),
+            _ => payload.brief(COURSE_MACHINE.describe),
         }
     }
 
-    /// Returns what a server has applied.
+    /// Formats the values that a server has applied, e.g. `x=1 y=2`. A quiz shows none.
     pub(crate) fn values(&self, node: &NodeView) -> String {
         if self.has_only_terms {
             String::new()
@@ -109,81 +210,107 @@ impl IntroducedVocabulary {
         }
     }
 
-    /// Returns what a message carries, in a word.
+    /// Returns the short label of a message in flight, e.g. `x=1`, `I lead` or `yes`.
     pub(crate) fn carried(&self, envelope: &Envelope, cluster: &ClusterView) -> String {
         let message = &envelope.message;
+        let standard_label = || message::carried(message, |_, entry| self.entry(&entry.payload));
+
         match message {
             Message::AppendEntries(request) => {
-                let payloads = request.entries.iter().map(|(_, entry)| &entry.payload);
-                let values: Vec<String> = payloads
-                    .filter(|payload| payload.command().is_some() || self.has("no-op"))
-                    .map(|payload| self.entry(payload))
-                    .filter(|value| !value.is_empty())
-                    .collect();
-                match &values[..] {
-                    [] if !self.has("client") => "I lead".to_owned(),
-                    [] => "copy".to_owned(),
-                    [only] => only.clone(),
-                    [first, second] if first.len() + second.len() <= message::LETTERS => {
-                        format!("{first} {second}")
-                    }
-                    _ => format!("{} entries", values.len()),
-                }
+                self.label_append_request(request.entries.iter().map(|(_, entry)| &entry.payload))
+            }
+            Message::AppendEntriesResponse(response) => {
+                self.label_append_response(response, cluster.node(envelope.to))
             }
             Message::InstallSnapshot(_) if !self.has("snapshot") => "copy".to_owned(),
-            Message::InstallSnapshot(_) => {
-                // Without a later write, the values of the sender are those in its snapshot.
-                let has_no_write =
-                    |node: &&NodeView| node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop);
-                match cluster.node(envelope.from).filter(has_no_write) {
-                    Some(sender) => format!("snapshot {}", self.values(sender)),
-                    None => message::carried(message, |_, entry| self.entry(&entry.payload)),
-                }
-            }
-            Message::AppendEntriesResponse(response) => self.answer(response, envelope, cluster),
+            Message::InstallSnapshot(_) => match cluster.node(envelope.from) {
+                // Without a later write, the sender's values are the values in its snapshot.
+                Some(sender) if has_only_noop_entries(sender) => format!("snapshot {}", self.values(sender)),
+                _ => standard_label(),
+            },
             _ => match message.result() {
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
-                None => message::carried(message, |_, entry| self.entry(&entry.payload)),
+                None => standard_label(),
             },
         }
     }
 
-    /// Returns what a follower answers to a leader.
-    fn answer(&self, response: &AppendEntriesResponse, envelope: &Envelope, cluster: &ClusterView) -> String {
-        let log = cluster.node(envelope.to).map(|leader| &leader.log);
+    /// Labels an AppendEntries request by its entries, e.g. `x=1`, `3 entries` or `I lead`.
+    fn label_append_request<'a>(&self, payloads: impl Iterator<Item = &'a Payload>) -> String {
+        let entry_texts: Vec<String> = payloads
+            .filter(|payload| payload.command().is_some() || self.has("no-op"))
+            .map(|payload| self.entry(payload))
+            .filter(|text| !text.is_empty())
+            .collect();
+
+        match &entry_texts[..] {
+            [] if !self.has("client") => "I lead".to_owned(),
+            [] => "copy".to_owned(),
+            [text] => text.clone(),
+            [first, second] if first.len() + second.len() <= message::MAX_LABEL_LENGTH => {
+                format!("{first} {second}")
+            }
+            _ => format!("{} entries", entry_texts.len()),
+        }
+    }
+
+    /// Labels a follower's response to `leader`, e.g. `got it`, `I have x=1` or `I'm behind`.
+    fn label_append_response(&self, response: &AppendEntriesResponse, leader: Option<&NodeView>) -> String {
         match *response {
             AppendEntriesResponse::StaleTerm => "newer term".to_owned(),
             AppendEntriesResponse::Diverged { hint, .. } => {
-                // The follower's own log can't decide this, because it can change while its answer travels.
-                let expected = log.and_then(|log| log.term_at(hint.index));
-                let differs = expected.is_some_and(|term| term != hint.term);
-                if differs { "logs differ" } else { "I'm behind" }.to_owned()
+                // The follower's log can't decide this, as it can change while the response
+                // travels.
+                let term_at_leader = leader.and_then(|leader| leader.log.term_at(hint.index));
+                if term_at_leader.is_some_and(|term| term != hint.term) {
+                    "logs differ".to_owned()
+                } else {
+                    "I'm behind".to_owned()
+                }
             }
             AppendEntriesResponse::Matched { through, .. } => {
-                // "Got it" would seem to mean the leader's newest entry.
-                let longer = log.filter(|log| log.last_index() > through && self.has("client"));
-                let earlier = longer.and_then(|log| log.entry(through));
-                match earlier.map(|entry| self.entry(&entry.payload)) {
-                    Some(value) if !value.is_empty() => format!("I have {value}"),
-                    _ => "got it".to_owned(),
+                // "Got it" would seem to mean the leader's newest entry, so name an older one.
+                if self.has("client")
+                    && let Some(leader) = leader
+                    && through < leader.log.last_index()
+                    && let Some(matched_entry) = leader.log.entry(through)
+                {
+                    let entry_text = self.entry(&matched_entry.payload);
+                    if !entry_text.is_empty() {
+                        return format!("I have {entry_text}");
+                    }
                 }
+                "got it".to_owned()
             }
         }
     }
 
-    /// True if the picture shows this message.
+    /// True if the picture shows this message. Routine traffic is hidden until the course has
+    /// introduced heartbeats.
     pub(crate) fn shows(&self, message: &MessageView, cluster: &ClusterView) -> bool {
         self.has("heartbeat") || !is_routine(message, cluster)
     }
 }
 
-/// Returns the candidate to which a running server has refused its vote.
-pub(super) fn refused_by(voter: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
-    let is_refused = |node: &&NodeView| {
-        node.is_up()
-            && matches!(&node.role, RoleView::Candidate { refused, .. } if refused.contains(&voter.id))
+fn has_only_noop_entries(node: &NodeView) -> bool {
+    node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop)
+}
+
+/// Returns a running candidate to which `voter` has refused its vote. Returns `None` if the voter
+/// is not running.
+pub(super) fn find_refused_candidate(voter: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
+    if !voter.is_up() {
+        return None;
+    }
+
+    let was_refused = |node: &NodeView| match &node.role {
+        RoleView::Candidate { refused, .. } => refused.contains(&voter.id),
+        _ => false,
     };
-    let candidate = cluster.nodes.iter().find(is_refused)?;
-    voter.is_up().then_some(candidate.id)
+    let candidate = cluster
+        .nodes
+        .iter()
+        .find(|node| node.is_up() && was_refused(node))?;
+    Some(candidate.id)
 }

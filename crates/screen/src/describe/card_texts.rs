@@ -1,78 +1,118 @@
-//! The texts on the card of a server. They say only what that server knows. In the course, they use only
-//! words that were introduced.
+//! The texts on a server's card. They only say what that server knows. In the course, they only use
+//! words that have been introduced.
 
 use raft_simulator::playground::{ClusterView, NodeView};
 
-use super::beginner::{IntroducedVocabulary, refused_by};
+use super::beginner::{IntroducedVocabulary, ServerActivity, find_refused_candidate};
 use super::server::{self, ServerStatus};
 
 pub(crate) struct ServerCardTexts {
     pub(crate) status: ServerStatus,
-    /// The word for it in several lengths, longest first.
+    /// The name of the server's role in several lengths, longest first.
     pub(crate) words: Vec<&'static str>,
-    /// True if those words say that it is not simply a voter. They matter more than its values.
+    /// True if the server is joining, leaving, a learner or no member. Its role then matters more
+    /// than its values.
     pub(crate) is_changing: bool,
     /// The term. `None` if the course has not introduced terms.
     pub(crate) term: Option<String>,
     /// The activity of the server, or else its values, in several lengths.
     pub(crate) details: Vec<String>,
+    /// The time until the election timer expires, in thousandths of the longest timeout.
     pub(crate) time_left: Option<u64>,
 }
 
 impl ServerCardTexts {
+    /// Builds the texts of a card outside the course.
     pub(crate) fn of(node: &NodeView, cluster: &ClusterView, details: Vec<String>) -> Self {
         let status = ServerStatus::own(node, cluster);
-        let membership = server::membership(node, cluster);
+        let membership_names = server::membership(node, cluster);
         let term = if node.unknown.term {
             "?".to_owned()
         } else {
             node.term.to_string()
         };
+
         Self {
             status,
-            words: membership.unwrap_or(status.words()).to_vec(),
-            is_changing: membership.is_some(),
+            words: membership_names.unwrap_or(status.words()).to_vec(),
+            is_changing: membership_names.is_some(),
             term: Some(term),
             details,
             time_left: server::time_left(node, cluster),
         }
     }
 
+    /// Builds the texts of a card in the course, leaving out whatever it has not introduced.
     pub(crate) fn for_learner(
         node: &NodeView,
         cluster: &ClusterView,
-        knows: &IntroducedVocabulary,
-        activity: String,
+        vocabulary: &IntroducedVocabulary,
+        activity_text: String,
     ) -> Self {
-        let values = knows.values(node);
-        let both = format!("{values}, {activity}")
-            .trim_matches([',', ' '])
-            .to_owned();
-        let brief = activity.replace("voted ", "").replace("own vote", "1 vote");
-        let refusal = refused_by(node, cluster).map(|_| "“no”".to_owned());
-        let count = brief.split(':').next().unwrap_or_default().to_owned();
-        let mut details = vec![both, activity, brief, count];
-        details.extend(refusal);
-        let is_elected = cluster.leaders().iter().any(|leader| leader.term == node.term);
-        if knows.has("vote") && server::is_saving_vote(node, cluster) && !is_elected {
-            details.push("saving vote…".to_owned());
-        }
-        details.push(values);
-        details.retain(|text| !text.is_empty());
+        let details = list_course_details(node, cluster, vocabulary, activity_text);
+        let mut texts = Self::of(node, cluster, details);
 
-        let whole = Self::of(node, cluster, details);
-        let word = knows.role(node, cluster);
-        Self {
-            status: match whole.status {
-                _ if matches!(word, "" | "follower") => ServerStatus::Follower,
-                ServerStatus::Frozen => ServerStatus::Down,
-                status => status,
-            },
-            words: vec![word],
-            is_changing: false,
-            term: whole.term.filter(|_| knows.has("term")),
-            details: whole.details,
-            time_left: whole.time_left.filter(|_| knows.has("timer")),
+        let role_name = vocabulary.role(node, cluster);
+        texts.words = vec![role_name];
+        texts.is_changing = false;
+        if role_name.is_empty() || role_name == "follower" {
+            texts.status = ServerStatus::Follower;
+        } else if texts.status == ServerStatus::Frozen {
+            texts.status = ServerStatus::Down;
         }
+
+        if !vocabulary.has("term") {
+            texts.term = None;
+        }
+        if !vocabulary.has("timer") {
+            texts.time_left = None;
+        }
+        texts
+    }
+}
+
+/// Lists the texts that a card in the course can show below its role, in order of preference, e.g.
+/// `x=1, voted for S1`, `voted for S1`, `for S1` and `x=1`.
+fn list_course_details(
+    node: &NodeView,
+    cluster: &ClusterView,
+    vocabulary: &IntroducedVocabulary,
+    activity_text: String,
+) -> Vec<String> {
+    // Either part can be empty, and then the separator must go.
+    let values = vocabulary.values(node);
+    let values_and_activity = format!("{values}, {activity_text}")
+        .trim_matches([',', ' '])
+        .to_owned();
+
+    // The caller can pass another text, e.g. `elected by S2`, which has no shorter forms.
+    let activity = vocabulary.classify_activity(node, cluster);
+    let [shorter, shortest] = if activity_text == activity.to_long_text() {
+        format_shorter_activity_texts(&activity)
+    } else {
+        [activity_text.clone(), activity_text.clone()]
+    };
+    let mut details = vec![values_and_activity, activity_text, shorter, shortest];
+
+    if find_refused_candidate(node, cluster).is_some() {
+        details.push("“no”".to_owned());
+    }
+
+    let term_has_leader = cluster.leaders().iter().any(|leader| leader.term == node.term);
+    if vocabulary.has("vote") && server::is_saving_vote(node, cluster) && !term_has_leader {
+        details.push("saving vote…".to_owned());
+    }
+
+    details.push(values);
+    details.retain(|text| !text.is_empty());
+    details
+}
+
+/// Returns two texts for ever narrower cards, e.g. `2 votes: S1 S3` and `2 votes`.
+fn format_shorter_activity_texts(activity: &ServerActivity) -> [String; 2] {
+    match activity {
+        ServerActivity::OnlyOwnVote => ["1 vote"; 2].map(str::to_owned),
+        ServerActivity::HasVotes(_) => [activity.to_long_text(), activity.to_short_text()],
+        _ => [activity.to_short_text(), activity.to_short_text()],
     }
 }

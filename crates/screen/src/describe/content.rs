@@ -1,4 +1,4 @@
-//! Values and configurations, in a few characters.
+//! Short texts for log entries and for the values of a state machine.
 
 use raft_consensus::Log;
 use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload};
@@ -10,76 +10,97 @@ use raft_simulator::playground::NodeView;
 use super::values::EMPTY_MAP;
 use crate::cluster::story::Story;
 
-/// Maximum number of values of a server in the picture.
-const VALUES: usize = 2;
-/// Maximum length of one of them, in characters.
-const LETTERS: usize = 12;
-/// No card has room for more values of a user's state.
-const VALUES_WHOLE: usize = 8;
+/// Maximum number of `key=value` pairs that the picture shows for a server.
+const MAX_SHOWN_PAIRS: usize = 2;
+/// Maximum length of such a pair, in characters.
+const MAX_PAIR_LENGTH: usize = 12;
+/// No card has room for more values of a custom state machine.
+const MAX_CUSTOM_STATE_VALUES: usize = 8;
 
-/// Formats what a server has applied: `x=1 y=2 +3`. Empty if it has no values.
+/// Formats the values that a server has applied, e.g. `x=1 y=2 +3`. Empty if it has none.
 pub(crate) fn values(node: &NodeView) -> String {
-    let pair = |(key, value): &(String, String)| {
-        let letters = key.chars().chain(['=']).chain(value.chars());
-        let letters: Vec<char> = letters.take(LETTERS + 1).collect();
-        match letters.get(..LETTERS - 1).filter(|_| letters.len() > LETTERS) {
-            Some(kept) => kept.iter().chain(&['…']).collect(),
-            None => letters.iter().collect(),
-        }
-    };
-    let mut pairs: Vec<String> = node.contents.iter().take(VALUES).map(pair).collect();
-    if node.contents.len() > VALUES {
-        pairs.push(format!("+{}", node.contents.len() - VALUES));
+    let shown_pairs = node.contents.iter().take(MAX_SHOWN_PAIRS);
+    let mut texts: Vec<String> = shown_pairs
+        .map(|(key, value)| format_truncated_pair(key, value))
+        .collect();
+
+    if node.contents.len() > MAX_SHOWN_PAIRS {
+        texts.push(format!("+{}", node.contents.len() - MAX_SHOWN_PAIRS));
     }
-    pairs.join(" ")
+    texts.join(" ")
 }
 
-/// Formats a user's state for a card, with the longest form first. The state has a pane, so a card shows it
-/// whole or not at all.
-pub(crate) fn state_or_progress(node: &NodeView) -> Vec<String> {
-    let mut forms = vec![format!("applied {}", node.applied), String::new()];
-    let has_empty_map = node.contents.iter().any(|(_, value)| value == EMPTY_MAP);
-    if (1..=VALUES_WHOLE).contains(&node.contents.len()) && !has_empty_map {
-        let pairs = node.contents.iter().map(|(key, value)| format!("{key}={value}"));
-        forms.insert(0, plain(&pairs.collect::<Vec<_>>().join(" ")));
+/// Returns e.g. `x=1`, or `name=abcdef…` if the pair is longer than [`MAX_PAIR_LENGTH`].
+fn format_truncated_pair(key: &str, value: &str) -> String {
+    // One extra character is enough to tell that the pair is too long.
+    let pair = key.chars().chain(['=']).chain(value.chars());
+    let mut chars: Vec<char> = pair.take(MAX_PAIR_LENGTH + 1).collect();
+
+    if chars.len() > MAX_PAIR_LENGTH {
+        chars.truncate(MAX_PAIR_LENGTH - 1);
+        chars.push('…');
     }
+    chars.into_iter().collect()
+}
+
+/// Formats the state of a custom state machine for a card, longest form first, e.g. `count=3`,
+/// `applied 7` and an empty text. The state has a pane, so a card shows all of it or nothing.
+pub(crate) fn state_or_progress(node: &NodeView) -> Vec<String> {
+    let mut forms = Vec::new();
+
+    let may_fit = (1..=MAX_CUSTOM_STATE_VALUES).contains(&node.contents.len());
+    let has_empty_map = node.contents.iter().any(|(_, value)| value == EMPTY_MAP);
+    if may_fit && !has_empty_map {
+        let pairs: Vec<String> = node
+            .contents
+            .iter()
+            .map(|(key, value)| format!("{key}={value}"))
+            .collect();
+        forms.push(plain(&pairs.join(" ")));
+    }
+
+    forms.push(format!("applied {}", node.applied));
+    forms.push(String::new());
     forms
 }
 
-/// Formats the content of an entry whose log is unknown: `x=1`, `no-op`, `voters S1 S2 S3`.
+/// Formats the content of an entry whose log is unknown, e.g. `x=1`, `no-op` or `voters S1 S2 S3`.
 pub(crate) fn entry(entry: &Entry, vtable: &MachineVtable, names: &ServerNames) -> String {
     content_of(&entry.payload, names, |command| {
         vtable.abbreviated((vtable.describe)(command))
     })
 }
 
-/// Formats the content of an entry of a log. That tells what a change of the members does: `add S6`.
-pub(crate) fn in_log(log: &Log, index: LogIndex, own: &Entry, story: &Story) -> String {
-    match &own.payload {
-        Payload::Configuration(after) if log.entry(index) == Some(own) => {
-            change_of_members(Some(log.configuration_at(index.previous())), after, story.names())
+/// Formats the content of the entry at `index`. The log has the previous configuration, so a
+/// membership change can be shown as a difference, e.g. `add S6`.
+pub(crate) fn in_log(log: &Log, index: LogIndex, log_entry: &Entry, story: &Story) -> String {
+    match &log_entry.payload {
+        Payload::Configuration(new_configuration) if log.entry(index) == Some(log_entry) => {
+            let old_configuration = log.configuration_at(index.previous());
+            change_of_members(Some(old_configuration), new_configuration, story.names())
         }
-        _ => entry(own, story.machine_vtable(), story.names()),
+        _ => entry(log_entry, story.machine_vtable(), story.names()),
     }
 }
 
-/// Names an entry by its content, or else by its position: `x=1`, `entry 3 (term 4)`.
-pub(crate) fn named(log: &Log, index: LogIndex, own: &Entry, story: &Story) -> String {
-    let position = LogPosition::new(index, own.term);
-    match own.payload {
+/// Names an entry by its content, e.g. `x=1`, and a no-op by its position, e.g. `entry 3 (term 4)`.
+pub(super) fn name_entry(log: &Log, index: LogIndex, log_entry: &Entry, story: &Story) -> String {
+    let position = LogPosition::new(index, log_entry.term);
+    match log_entry.payload {
         Payload::Noop => by_position(position, position),
-        _ => in_log(log, index, own, story),
+        _ => in_log(log, index, log_entry, story),
     }
 }
 
-/// Explains the short form of a command of the key-value store. `x=1` needs no explanation.
+/// Explains the short notation of a key-value command, e.g. `x+=a appends a to x`. Returns `None`
+/// for `x=1`, which needs no explanation, and for entries without such a command.
 pub(crate) fn legend(payload: &Payload) -> Option<String> {
-    if let Payload::SessionCommand(own) = payload {
+    if let Payload::SessionCommand(command) = payload {
         return Some(format!(
             "{}: command {} of session {}",
-            own.serial,
-            own.serial.number(),
-            own.session.number()
+            command.serial,
+            command.serial.number(),
+            command.session.number()
         ));
     }
 

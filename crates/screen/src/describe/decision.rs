@@ -1,10 +1,10 @@
-//! A decision as a lecturer shows it: one sentence, and a finger on the entries that decided.
+//! Explains a server's decision with one sentence, and marks the log entries that it depended on.
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use raft_consensus::types::{LogIndex, LogPosition, NodeId, Payload, Term};
+use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Payload, Term};
 use raft_simulator::__private::ServerName;
 use raft_simulator::__private::explain::{
     ConsistencyCheck, ConsistencyCheckResult, ServerDecision, by_position,
@@ -16,7 +16,7 @@ use super::content;
 use super::prediction::Count;
 use crate::cluster::story::Story;
 
-/// The words and the marks for a decision.
+/// The sentence and the marks in the logs that explain a decision.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct DecisionAnnotations {
@@ -25,39 +25,40 @@ pub(crate) struct DecisionAnnotations {
     pub(crate) sentences: Vec<String>,
     /// The servers whose logs matter. The names of the others are dimmed.
     pub(crate) servers: BTreeSet<NodeId>,
-    /// The places that decided. A log can end before its place.
+    /// The log slots that the decision depended on. A slot can lie past the end of its log.
     pub(crate) marks: Vec<LogMark>,
     pub(crate) comparison: Option<LogComparisonLabel>,
     pub(crate) pointer: Option<LogColumnCaption>,
 }
 
-/// A place in a log.
+/// A highlighted slot in a server's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct LogMark {
     pub(crate) server: NodeId,
     pub(crate) index: LogIndex,
 }
 
-/// The result, beside the log of the server that decides.
+/// The result of a comparison, shown beside the log of the server that made it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct LogComparisonLabel {
     pub(crate) server: NodeId,
-    /// In several lengths, longest first: `term 4 ≠ 5`, `4 ≠ 5`.
+    /// The result in several lengths, longest first, e.g. `term 4 ≠ 5` and `4 ≠ 5`.
     pub(crate) texts: Vec<String>,
     pub(crate) is_refusal: bool,
 }
 
-/// A text below a column.
+/// A text below one column of the logs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct LogColumnCaption {
-    /// It can be one past the end of all logs.
+    /// The log index of the column. It can be one past the end of all logs.
     pub(crate) index: LogIndex,
     pub(crate) text: String,
 }
 
 impl LogColumnCaption {
-    /// Points at the first entry that a leader sends to a follower.
+    /// Creates the caption for the first entry that a leader sends to a follower, e.g.
+    /// `nextIndex for S2 = 5`.
     pub(crate) fn at_next_index(follower: ServerName<'_>, index: LogIndex) -> Self {
         Self {
             index,
@@ -67,432 +68,554 @@ impl LogColumnCaption {
 }
 
 impl DecisionAnnotations {
-    /// Describes the decision in a line of the Story. `None` if the line has no decision.
+    /// Explains the decision in a line of the Story. Returns `None` if the line has no decision.
     pub(crate) fn at(line: usize, cluster: &ClusterView, story: &Story) -> Option<Self> {
         let decision = story.meaning(line).decision.as_ref()?;
         let node = cluster.node(story[line].node?)?;
-        Some(Self::of(decision, node, cluster, story))
+        Some(Self::from_decision(decision, node, cluster, story))
     }
 
-    /// Describes a decision of `node`. `cluster` is the moment after it, or that before a deletion. The
-    /// story supplies the words for servers and commands.
-    fn of(decision: &ServerDecision, node: &NodeView, cluster: &ClusterView, story: &Story) -> Self {
-        let mut collector = DecisionMarkCollector {
+    /// Explains a decision of `node`. `cluster` is the state after the decision, or the state just
+    /// before a deletion. `story` supplies the names of servers and commands.
+    fn from_decision(
+        decision: &ServerDecision,
+        node: &NodeView,
+        cluster: &ClusterView,
+        story: &Story,
+    ) -> Self {
+        let mut builder = AnnotationBuilder {
             node,
             cluster,
             story,
-            shown: Self {
+            annotations: Self {
                 servers: BTreeSet::from([node.id]),
                 ..Self::default()
             },
         };
+
         match *decision {
-            ServerDecision::Check(check, ConsistencyCheckResult::Refused) => collector.refusal(check),
-            ServerDecision::Check(check, ConsistencyCheckResult::Deleted(ref range, term)) => {
-                let first = LogPosition::new(*range.start(), term);
-                if node.log.term_at(first.index) == Some(term) {
-                    collector.conflict(check.leader, first);
-                } else {
-                    collector.acceptance(check, "deletes", range, Some(by_position(first, first)));
-                }
-            }
-            ServerDecision::Check(check, ConsistencyCheckResult::Appended(ref range)) => {
-                collector.acceptance(check, "appends", range, collector.name(*range.start()));
-            }
-            ServerDecision::Check(check, ConsistencyCheckResult::Saved(ref range)) => {
-                collector.acceptance(check, "has saved", range, collector.name(*range.start()));
-            }
-            ServerDecision::Check(check, ConsistencyCheckResult::Kept(ref range)) => {
-                collector.late_request(check, range);
-            }
+            ServerDecision::Check(check, ref result) => builder.annotate_consistency_check(check, result),
             ServerDecision::Retry { follower, next, hint } => {
-                collector.retry(follower, next);
+                builder.annotate_retry(follower, next);
                 if let Some(hint) = hint {
-                    collector.skip(follower, next, hint);
+                    builder.annotate_conflict_hint(follower, next, hint);
                 }
             }
             ServerDecision::Vote {
                 candidate,
-                theirs,
-                own,
+                theirs: candidate_last,
+                own: voter_last,
                 is_granted,
-            } => collector.vote(candidate, [own, theirs], is_granted),
-            ServerDecision::StaleTerm { sender, theirs } => collector.stale_term(sender, theirs),
-            ServerDecision::VoteGiven { candidate, vote } => collector.vote_given(candidate, vote),
+            } => builder.annotate_vote(candidate, voter_last, candidate_last, is_granted),
+            ServerDecision::StaleTerm {
+                sender,
+                theirs: request_term,
+            } => builder.annotate_stale_term(sender, request_term),
+            ServerDecision::VoteGiven { candidate, vote } => builder.annotate_already_voted(candidate, vote),
             ServerDecision::Count {
                 entry,
                 term,
                 ref holders,
                 is_committed,
-            } => collector.count(entry, term, holders, is_committed),
+            } => builder.annotate_commit_decision(entry, term, holders, is_committed),
         }
-        collector.shown
+        builder.annotations
     }
 
-    /// Returns the columns that must be visible.
+    /// Returns the log indices that have a mark or the caption. Their columns must be visible.
     pub(crate) fn indices(&self) -> impl Iterator<Item = LogIndex> {
-        let pointed = self.pointer.iter().map(|pointer| pointer.index);
-        self.marks.iter().map(|mark| mark.index).chain(pointed)
+        let marked_indices = self.marks.iter().map(|mark| mark.index);
+        let caption_index = self.pointer.as_ref().map(|caption| caption.index);
+        marked_indices.chain(caption_index)
     }
 }
 
-/// Says why an AppendEntries request has passed the consistency check of a server.
+/// Says why an AppendEntries request has passed a server's consistency check. Returns e.g.
+/// `S2 accepts: entry 3 has term 1 in both logs.`
 pub(crate) fn explain_acceptance(server: ServerName<'_>, check: ConsistencyCheck) -> String {
     let LogPosition { index, term } = check.previous;
+    if index == LogIndex::GENESIS {
+        return format!("{server} accepts: all logs match before entry 1.");
+    }
+
     match check.own {
-        _ if index == LogIndex::GENESIS => format!("{server} accepts: all logs match before entry 1."),
-        Some(own) if own != term => {
-            format!("{server} accepts, although its entry {index} has term {own}, not {term}.")
+        Some(follower_term) if follower_term != term => {
+            format!("{server} accepts, although its entry {index} has term {follower_term}, not {term}.")
         }
         Some(_) | None => format!("{server} accepts: entry {index} has term {term} in both logs."),
     }
 }
 
-fn entries(range: &RangeInclusive<LogIndex>) -> String {
+/// Returns e.g. `entry 5` or `entries 5–7`.
+fn format_entry_range(range: &RangeInclusive<LogIndex>) -> String {
     match (range.start(), range.end()) {
         (first, last) if first == last => format!("entry {first}"),
         (first, last) => format!("entries {first}–{last}"),
     }
 }
 
-/// Collects the marks.
-struct DecisionMarkCollector<'a> {
+/// Compares the last entries of two logs from the voter's point of view (§5.4.1). Returns e.g.
+/// `both logs end in term 2, and that of S3 is longer`.
+fn describe_log_comparison(
+    voter_last: LogPosition,
+    candidate_last: LogPosition,
+    candidate: ServerName<'_>,
+) -> String {
+    let is_voter_log_empty = voter_last.index == LogIndex::GENESIS;
+    let is_candidate_log_empty = candidate_last.index == LogIndex::GENESIS;
+    match (is_voter_log_empty, is_candidate_log_empty) {
+        (true, true) => return "both logs are empty".to_owned(),
+        (true, false) => return "its own log is empty".to_owned(),
+        (false, true) => return format!("the log of {candidate} is empty, and its own is not"),
+        (false, false) => {}
+    }
+
+    let term = voter_last.term;
+    if term != candidate_last.term {
+        return format!(
+            "its own log ends in term {term}, and that of {candidate} in term {}",
+            candidate_last.term
+        );
+    }
+
+    match voter_last.cmp(&candidate_last) {
+        Ordering::Equal => format!("both logs end in term {term}, and are equally long"),
+        Ordering::Less => format!("both logs end in term {term}, and that of {candidate} is longer"),
+        Ordering::Greater => format!("both logs end in term {term}, and its own is longer"),
+    }
+}
+
+/// Builds the annotations for one decision.
+struct AnnotationBuilder<'a> {
+    /// The server that has made the decision.
     node: &'a NodeView,
     cluster: &'a ClusterView,
     story: &'a Story,
-    shown: DecisionAnnotations,
+    annotations: DecisionAnnotations,
 }
 
-impl<'a> DecisionMarkCollector<'a> {
-    fn server(&self, id: NodeId) -> ServerName<'a> {
+impl<'a> AnnotationBuilder<'a> {
+    fn server_name(&self, id: NodeId) -> ServerName<'a> {
         self.story.names().of(id)
     }
 
-    /// Marks a place in a log. No log has a place 0.
-    fn mark(&mut self, server: NodeId, index: LogIndex) {
-        self.shown.servers.insert(server);
+    /// Returns the term of the entry at `index` in a server's log.
+    fn term_in_log(&self, server: NodeId, index: LogIndex) -> Option<Term> {
+        self.cluster.node(server)?.log.term_at(index)
+    }
+
+    /// Highlights a server and a slot in its log. Index 0 has no slot, so it gets no mark.
+    fn mark_log_slot(&mut self, server: NodeId, index: LogIndex) {
+        self.annotations.servers.insert(server);
         if index > LogIndex::GENESIS {
-            self.shown.marks.push(LogMark { server, index });
+            self.annotations.marks.push(LogMark { server, index });
         }
     }
 
-    /// Marks an entry that a message has named. Its sender can have lost it since.
-    fn mark_sent(&mut self, sender: NodeId, entry: LogPosition) {
-        let term = self
-            .cluster
-            .node(sender)
-            .and_then(|node| node.log.term_at(entry.index));
-        if term == Some(entry.term) {
-            self.mark(sender, entry.index);
+    /// Marks an entry that a server has reported in a message, unless it has lost the entry since.
+    fn mark_entry_if_present(&mut self, server: NodeId, entry: LogPosition) {
+        if self.term_in_log(server, entry.index) == Some(entry.term) {
+            self.mark_log_slot(server, entry.index);
         }
     }
 
-    fn name(&self, index: LogIndex) -> Option<String> {
-        let entry = self.node.log.entry(index)?;
+    /// Names an entry of the deciding server, e.g. `entry 3 (x=1)` or `entry 3 (term 4)`.
+    fn name_entry_at(&self, index: LogIndex) -> Option<String> {
+        let log = &self.node.log;
+        let entry = log.entry(index)?;
         Some(match entry.payload {
-            Payload::Noop => content::named(&self.node.log, index, entry, self.story),
+            Payload::Noop => content::name_entry(log, index, entry, self.story),
             _ => format!(
                 "entry {index} ({})",
-                content::in_log(&self.node.log, index, entry, self.story)
+                content::in_log(log, index, entry, self.story)
             ),
         })
     }
 
-    fn compare(&mut self, what: &str, result: String, is_refusal: bool) {
-        self.shown.comparison = Some(LogComparisonLabel {
+    /// Sets the label beside the deciding server's log, e.g. to `term 4 ≠ 5`. Its short form leaves
+    /// out the `subject`.
+    fn set_comparison_label(&mut self, subject: &str, result: String, is_refusal: bool) {
+        self.annotations.comparison = Some(LogComparisonLabel {
             server: self.node.id,
-            texts: vec![format!("{what} {result}"), result],
+            texts: vec![format!("{subject} {result}"), result],
             is_refusal,
         });
     }
 
-    /// Points at the first index of a request. The leader's `nextIndex` can have changed since it was sent.
-    fn point_at_next(&mut self, leader: NodeId, follower: NodeId, index: LogIndex) {
-        let now = match self.cluster.node(leader).map(|leader| &leader.role) {
+    /// Puts the caption below `index`, the `nextIndex` with which a request was sent.
+    fn set_next_index_caption(&mut self, leader: NodeId, follower: NodeId, index: LogIndex) {
+        let leader_role = self.cluster.node(leader).map(|leader| &leader.role);
+        let current_next_index = match leader_role {
             Some(RoleView::Leader { peers, .. }) => peers.get(&follower).map(|peer| peer.next),
             _ => None,
         };
-        self.shown.pointer = Some(if now == Some(index) {
-            LogColumnCaption::at_next_index(self.server(follower), index)
+
+        // The leader's `nextIndex` can have changed since it sent the request.
+        let caption = if current_next_index == Some(index) {
+            LogColumnCaption::at_next_index(self.server_name(follower), index)
         } else {
             let text = format!("sent with nextIndex {index}");
             LogColumnCaption { index, text }
-        });
+        };
+        self.annotations.pointer = Some(caption);
     }
 
-    fn mark_check(
-        &mut self,
-        ConsistencyCheck {
-            leader,
-            previous,
-            own,
-        }: ConsistencyCheck,
-        is_refusal: bool,
-    ) {
-        self.mark(self.node.id, previous.index);
-        self.mark_sent(leader, previous);
-        self.point_at_next(leader, self.node.id, previous.index.next());
-
-        match own {
-            _ if previous.index == LogIndex::GENESIS => {}
-            None => self.compare("entry", "missing".to_owned(), is_refusal),
-            Some(own) if own == previous.term => self.compare("term", format!("{own} = {own}"), is_refusal),
-            Some(own) => self.compare("term", format!("{own} ≠ {}", previous.term), is_refusal),
+    /// Explains what a follower has done with an AppendEntries request (§5.3).
+    fn annotate_consistency_check(&mut self, check: ConsistencyCheck, result: &ConsistencyCheckResult) {
+        match result {
+            ConsistencyCheckResult::Refused => self.annotate_refused_append(check),
+            ConsistencyCheckResult::Deleted(range, term) => {
+                let first_deleted = LogPosition::new(*range.start(), *term);
+                let is_before_deletion = self.node.log.term_at(first_deleted.index) == Some(*term);
+                if is_before_deletion {
+                    self.annotate_conflicting_entry(check.leader, first_deleted);
+                } else {
+                    let entry_name = by_position(first_deleted, first_deleted);
+                    self.annotate_accepted_append(check, "deletes", range, Some(entry_name));
+                }
+            }
+            ConsistencyCheckResult::Appended(range) => {
+                let entry_name = self.name_entry_at(*range.start());
+                self.annotate_accepted_append(check, "appends", range, entry_name);
+            }
+            ConsistencyCheckResult::Saved(range) => {
+                let entry_name = self.name_entry_at(*range.start());
+                self.annotate_accepted_append(check, "has saved", range, entry_name);
+            }
+            ConsistencyCheckResult::Kept(range) => self.annotate_late_append(check, range),
         }
     }
 
-    fn refusal(&mut self, check: ConsistencyCheck) {
-        self.mark_check(check, true);
+    /// Marks the entries at `prevLogIndex` in both logs, and labels the comparison of their terms.
+    fn mark_compared_entries(&mut self, check: ConsistencyCheck, is_refusal: bool) {
+        let follower = self.node.id;
+        let previous = check.previous;
+        self.mark_log_slot(follower, previous.index);
+        self.mark_entry_if_present(check.leader, previous);
+        self.set_next_index_caption(check.leader, follower, previous.index.next());
 
-        let server = self.server(self.node.id);
-        let LogPosition { index, term } = check.previous;
-        self.shown.sentences = vec![match check.own {
-            Some(own) => {
-                format!(
-                    "{server} refuses: its entry {index} has term {own}, and the leader's has term {term}."
-                )
+        // There is nothing to compare before the first entry.
+        if previous.index == LogIndex::GENESIS {
+            return;
+        }
+
+        let (subject, result) = match check.own {
+            None => ("entry", "missing".to_owned()),
+            Some(follower_term) if follower_term == previous.term => {
+                ("term", format!("{follower_term} = {}", previous.term))
             }
-            None => format!("{server} refuses: it has no entry {index}."),
-        }];
+            Some(follower_term) => ("term", format!("{follower_term} ≠ {}", previous.term)),
+        };
+        self.set_comparison_label(subject, result, is_refusal);
     }
 
-    /// `name` is that of the first entry in `range`.
-    fn acceptance(
+    /// Explains a failed consistency check, e.g. `S2 refuses: it has no entry 4.`
+    fn annotate_refused_append(&mut self, check: ConsistencyCheck) {
+        self.mark_compared_entries(check, true);
+
+        let server = self.server_name(self.node.id);
+        let LogPosition { index, term } = check.previous;
+        let sentence = match check.own {
+            Some(follower_term) => format!(
+                "{server} refuses: its entry {index} has term {follower_term}, and the leader's has term {term}."
+            ),
+            None => format!("{server} refuses: it has no entry {index}."),
+        };
+        self.annotations.sentences = vec![sentence];
+    }
+
+    /// Explains a passed consistency check, e.g. `S2 accepts after entry 3, and appends entry 4.`
+    /// `verb` says what the follower does with the entries in `range`.
+    fn annotate_accepted_append(
         &mut self,
         check: ConsistencyCheck,
         verb: &str,
         range: &RangeInclusive<LogIndex>,
-        name: Option<String>,
+        first_entry_name: Option<String>,
     ) {
-        self.mark_check(check, false);
+        self.mark_compared_entries(check, false);
 
-        let server = self.server(self.node.id);
-        let index = check.previous.index;
-        let accepts = explain_acceptance(server, check);
-        let entries = entries(range);
-        let names = name
-            .filter(|_| range.start() == range.end())
-            .into_iter()
-            .chain([entries.clone()]);
-        let whole = names.map(|name| format!("{accepts} It {verb} {name}."));
-        let short = format!("{server} accepts after entry {index}, and {verb} {entries}.");
-        self.shown.sentences = whole.chain([short]).collect();
+        let server = self.server_name(self.node.id);
+        let acceptance = explain_acceptance(server, check);
+        let entries = format_entry_range(range);
+        let previous_index = check.previous.index;
+
+        let mut sentences = Vec::new();
+        let is_single_entry = range.start() == range.end();
+        if is_single_entry && let Some(entry_name) = first_entry_name {
+            sentences.push(format!("{acceptance} It {verb} {entry_name}."));
+        }
+        sentences.push(format!("{acceptance} It {verb} {entries}."));
+        sentences.push(format!(
+            "{server} accepts after entry {previous_index}, and {verb} {entries}."
+        ));
+        self.annotations.sentences = sentences;
     }
 
-    /// Marks an entry that its server is about to delete, and the leader's entry in that place.
-    fn conflict(&mut self, leader: NodeId, own: LogPosition) {
-        self.mark(self.node.id, own.index);
+    /// Marks an entry that the follower is about to delete, and the leader's entry at that index.
+    fn annotate_conflicting_entry(&mut self, leader: NodeId, follower_entry: LogPosition) {
+        let LogPosition { index, term } = follower_entry;
+        self.mark_log_slot(self.node.id, index);
 
-        let theirs = self
-            .cluster
-            .node(leader)
-            .and_then(|leader| leader.log.term_at(own.index));
-        if let Some(theirs) = theirs.filter(|theirs| *theirs != own.term) {
-            self.mark(leader, own.index);
-            self.compare("term", format!("{} ≠ {theirs}", own.term), true);
+        if let Some(leader_term) = self.term_in_log(leader, index)
+            && leader_term != term
+        {
+            self.mark_log_slot(leader, index);
+            self.set_comparison_label("term", format!("{term} ≠ {leader_term}"), true);
         }
     }
 
-    fn late_request(&mut self, check: ConsistencyCheck, kept: &RangeInclusive<LogIndex>) {
-        self.mark_check(check, false);
+    /// Explains that a delayed request deletes nothing, e.g. `S2 keeps entries 5–7.`
+    fn annotate_late_append(&mut self, check: ConsistencyCheck, kept_range: &RangeInclusive<LogIndex>) {
+        self.mark_compared_entries(check, false);
 
-        let server = self.server(self.node.id);
-        let (last, kept) = (kept.start().previous(), entries(kept));
-        self.shown.sentences = vec![
-            format!("{server} accepts a late request that ends at entry {last}. It keeps {kept}."),
-            format!("{server} keeps {kept}."),
+        let server = self.server_name(self.node.id);
+        let request_end = kept_range.start().previous();
+        let kept_entries = format_entry_range(kept_range);
+        self.annotations.sentences = vec![
+            format!(
+                "{server} accepts a late request that ends at entry {request_end}. It keeps {kept_entries}."
+            ),
+            format!("{server} keeps {kept_entries}."),
         ];
     }
 
-    fn retry(&mut self, follower: NodeId, next: LogIndex) {
-        let (id, previous) = (self.node.id, next.previous());
-        self.mark(id, previous);
-        self.shown.servers.insert(follower);
-        self.point_at_next(id, follower, next);
+    /// Explains a leader's retry after a refusal, e.g. `S1 lowers nextIndex for S2 to 4.`
+    fn annotate_retry(&mut self, follower: NodeId, next_index: LogIndex) {
+        let leader = self.node.id;
+        let previous_index = next_index.previous();
+        self.mark_log_slot(leader, previous_index);
+        self.annotations.servers.insert(follower);
+        self.set_next_index_caption(leader, follower, next_index);
 
-        let [server, follower] = [id, follower].map(|id| self.server(id));
-        let lowers = format!("{server} lowers nextIndex for {follower} to {next}");
-        let sends = self
-            .node
-            .log
-            .term_at(previous)
-            .map(|term| format!("{lowers}, and sends prevLogIndex {previous}, prevLogTerm {term}."));
-        self.shown.sentences = sends.into_iter().chain([format!("{lowers}.")]).collect();
+        let leader_name = self.server_name(leader);
+        let follower_name = self.server_name(follower);
+        let decision = format!("{leader_name} lowers nextIndex for {follower_name} to {next_index}");
+
+        let mut sentences = Vec::new();
+        if let Some(previous_term) = self.node.log.term_at(previous_index) {
+            sentences.push(format!(
+                "{decision}, and sends prevLogIndex {previous_index}, prevLogTerm {previous_term}."
+            ));
+        }
+        sentences.push(format!("{decision}."));
+        self.annotations.sentences = sentences;
     }
 
-    /// Adds the reason for which a retry skips entries.
-    fn skip(&mut self, follower: NodeId, next: LogIndex, hint: LogPosition) {
-        let LogPosition { index, term } = hint;
-        self.shown.marks.clear();
-        self.mark(self.node.id, index);
-        self.mark_sent(follower, hint);
-
-        // Lectures that follow §5.3 ask for the first index of that term.
-        let log = self.cluster.node(follower).map(|follower| &follower.log);
-        let first = log.and_then(|log| log.iter().find(|(_, entry)| entry.term == term));
-        let began = first
-            .filter(|(first, _)| *first < index)
-            .map(|(first, _)| format!("term {term} began at {first}"))
-            .map(|began| [format!("hint: entry {index}; {began}"), format!("hint; {began}")]);
-        let shorter = [format!("hint: entry {index}, term {term}"), "hint".to_owned()];
-        self.shown.comparison = Some(LogComparisonLabel {
+    /// Adds to an annotated retry why it skips entries: `hint` is the follower's last entry that
+    /// can still match.
+    fn annotate_conflict_hint(&mut self, follower: NodeId, next_index: LogIndex, hint: LogPosition) {
+        self.annotations.marks.clear();
+        self.mark_log_slot(self.node.id, hint.index);
+        self.mark_entry_if_present(follower, hint);
+        self.annotations.comparison = Some(LogComparisonLabel {
             server: follower,
-            texts: began.into_iter().flatten().chain(shorter).collect(),
+            texts: self.format_hint_labels(follower, hint),
             is_refusal: true,
         });
 
-        let [server, follower] = [self.node.id, follower].map(|id| self.server(id));
-        let reason = if next > index {
-            format!("{follower} says that nothing matches after entry {index}")
+        let leader_name = self.server_name(self.node.id);
+        let follower_name = self.server_name(follower);
+        let reason = if next_index > hint.index {
+            format!(
+                "{follower_name} says that nothing matches after entry {}",
+                hint.index
+            )
         } else {
-            format!("it skips its entries of terms above {term}")
+            format!("it skips its entries of terms above {}", hint.term)
         };
-        let sentence = format!("{server} lowers nextIndex for {follower} to {next}: {reason}.");
-        self.shown.sentences.insert(0, sentence);
+        let sentence =
+            format!("{leader_name} lowers nextIndex for {follower_name} to {next_index}: {reason}.");
+        self.annotations.sentences.insert(0, sentence);
     }
 
-    fn vote(&mut self, candidate: NodeId, [own, theirs]: [LogPosition; 2], is_granted: bool) {
-        let id = self.node.id;
-        self.mark(id, own.index);
-        self.mark_sent(candidate, theirs);
+    /// Formats a follower's hint in several lengths, longest first, e.g. `hint: entry 5, term 2`.
+    fn format_hint_labels(&self, follower: NodeId, hint: LogPosition) -> Vec<String> {
+        let LogPosition { index, term } = hint;
+        let mut labels = Vec::new();
 
-        // The last terms decide first, and the lengths only after a tie.
-        let sign = match own.cmp(&theirs) {
-            Ordering::Less => '<',
-            Ordering::Equal => '=',
-            Ordering::Greater => '>',
-        };
-        if own.term != theirs.term {
-            self.compare(
-                "last term",
-                format!("{} {sign} {}", own.term, theirs.term),
-                !is_granted,
-            );
-        } else if own != LogPosition::GENESIS {
-            self.compare(
-                "length",
-                format!("{} {sign} {}", own.index, theirs.index),
-                !is_granted,
-            );
+        // Lectures that follow §5.3 ask for the first index of the conflicting term.
+        if let Some(follower) = self.cluster.node(follower)
+            && let Some((first_index, _)) = follower.log.iter().find(|(_, entry)| entry.term == term)
+            && first_index < index
+        {
+            let term_start = format!("term {term} began at {first_index}");
+            labels.push(format!("hint: entry {index}; {term_start}"));
+            labels.push(format!("hint; {term_start}"));
         }
 
-        let [server, candidate] = [id, candidate].map(|id| self.server(id));
-        let term = own.term;
-        let reason = match (own.cmp(&theirs), own.index.number(), theirs.index.number()) {
-            (_, 0, 0) => "both logs are empty".to_owned(),
-            (_, 0, _) => "its own log is empty".to_owned(),
-            (_, _, 0) => format!("the log of {candidate} is empty, and its own is not"),
-            _ if term != theirs.term => {
-                format!(
-                    "its own log ends in term {term}, and that of {candidate} in term {}",
-                    theirs.term
-                )
-            }
-            (Ordering::Equal, ..) => format!("both logs end in term {term}, and are equally long"),
-            (Ordering::Less, ..) => {
-                format!("both logs end in term {term}, and that of {candidate} is longer")
-            }
-            (Ordering::Greater, ..) => format!("both logs end in term {term}, and its own is longer"),
-        };
+        labels.push(format!("hint: entry {index}, term {term}"));
+        labels.push("hint".to_owned());
+        labels
+    }
+
+    /// Explains a vote by the last entries of both logs, e.g.
+    /// `S2 votes for S1: both logs are empty.`
+    fn annotate_vote(
+        &mut self,
+        candidate: NodeId,
+        voter_last: LogPosition,
+        candidate_last: LogPosition,
+        is_granted: bool,
+    ) {
+        self.mark_log_slot(self.node.id, voter_last.index);
+        self.mark_entry_if_present(candidate, candidate_last);
+        self.label_last_entry_comparison(voter_last, candidate_last, !is_granted);
+
+        let voter_name = self.server_name(self.node.id);
+        let candidate_name = self.server_name(candidate);
+        let reason = describe_log_comparison(voter_last, candidate_last, candidate_name);
 
         // With a rule off, the decision can contradict the comparison.
-        let link = if is_granted == (own <= theirs) {
+        let is_candidate_up_to_date = candidate_last >= voter_last;
+        let connector = if is_granted == is_candidate_up_to_date {
             ":"
         } else {
             ", although"
         };
-        let decisions = if is_granted {
-            vec![format!("{server} votes for {candidate}")]
+
+        self.annotations.sentences = if is_granted {
+            vec![
+                format!("{voter_name} votes for {candidate_name}{connector} {reason}."),
+                format!("{voter_name} votes for {candidate_name}."),
+            ]
         } else {
             vec![
-                format!("{server} denies {candidate} its vote"),
-                format!("{server} denies {candidate}"),
+                format!("{voter_name} denies {candidate_name} its vote{connector} {reason}."),
+                format!("{voter_name} denies {candidate_name}{connector} {reason}."),
+                format!("{voter_name} denies {candidate_name} its vote."),
             ]
         };
-        let whole = decisions
-            .iter()
-            .map(|decision| format!("{decision}{link} {reason}."));
-        self.shown.sentences = whole.chain([format!("{}.", decisions[0])]).collect();
     }
 
-    fn stale_term(&mut self, sender: NodeId, theirs: Term) {
-        let NodeView { id, term, .. } = *self.node;
-        self.shown.servers.insert(sender);
-        self.compare("current term", format!("{term} > {theirs}"), true);
-        let [server, sender] = [id, sender].map(|id| self.server(id));
+    /// Sets the label beside a voter's log, e.g. to `last term 2 < 3` or `length 5 = 5`. Two empty
+    /// logs get no label.
+    fn label_last_entry_comparison(
+        &mut self,
+        voter_last: LogPosition,
+        candidate_last: LogPosition,
+        is_refusal: bool,
+    ) {
+        let sign = match voter_last.cmp(&candidate_last) {
+            Ordering::Less => '<',
+            Ordering::Equal => '=',
+            Ordering::Greater => '>',
+        };
 
-        self.shown.sentences = vec![
+        // The last terms decide first, and the lengths only break a tie.
+        if voter_last.term != candidate_last.term {
+            let result = format!("{} {sign} {}", voter_last.term, candidate_last.term);
+            self.set_comparison_label("last term", result, is_refusal);
+        } else if voter_last != LogPosition::GENESIS {
+            let result = format!("{} {sign} {}", voter_last.index, candidate_last.index);
+            self.set_comparison_label("length", result, is_refusal);
+        }
+    }
+
+    /// Explains the refusal of a request from an earlier term, e.g. `S2 refuses S1: old term.`
+    fn annotate_stale_term(&mut self, sender: NodeId, request_term: Term) {
+        let term = self.node.term;
+        self.annotations.servers.insert(sender);
+        self.set_comparison_label("current term", format!("{term} > {request_term}"), true);
+
+        let server = self.server_name(self.node.id);
+        let sender = self.server_name(sender);
+        self.annotations.sentences = vec![
             format!(
-                "{server} refuses: {sender}'s request has the old term {theirs}. It replies with term {term}."
+                "{server} refuses: {sender}'s request has the old term {request_term}. It replies with term {term}."
             ),
             format!("{server} refuses {sender}: old term."),
         ];
     }
 
-    fn vote_given(&mut self, candidate: NodeId, vote: NodeId) {
-        let NodeView { id, term, .. } = *self.node;
-        let given = if vote == id {
+    /// Explains the refusal of a second vote in one term, e.g. `S2 denies S3: it voted for S1.`
+    fn annotate_already_voted(&mut self, candidate: NodeId, voted_for: NodeId) {
+        let recipient = if voted_for == self.node.id {
             "itself".to_owned()
         } else {
-            self.server(vote).to_string()
+            self.server_name(voted_for).to_string()
         };
-        self.shown.servers.insert(candidate);
-        self.compare("already", format!("voted for {given}"), true);
-        let [server, candidate] = [id, candidate].map(|id| self.server(id));
+        self.annotations.servers.insert(candidate);
+        self.set_comparison_label("already", format!("voted for {recipient}"), true);
 
-        self.shown.sentences = vec![
-            format!("{server} denies {candidate} its vote: it has already voted for {given} in term {term}."),
-            format!("{server} denies {candidate}: it voted for {given}."),
+        let voter = self.server_name(self.node.id);
+        let candidate = self.server_name(candidate);
+        let term = self.node.term;
+        self.annotations.sentences = vec![
+            format!(
+                "{voter} denies {candidate} its vote: it has already voted for {recipient} in term {term}."
+            ),
+            format!("{voter} denies {candidate}: it voted for {recipient}."),
         ];
     }
 
-    fn count(&mut self, entry: LogPosition, term: Term, holders: &BTreeSet<NodeId>, is_committed: bool) {
-        // A leader that commits a joint configuration appends the new one at once. It has counted by the
-        // joint one.
-        let configuration = match self.node.log.entry(entry.index).map(|own| &own.payload) {
-            Some(Payload::Configuration(joint)) if is_committed && joint.outgoing.is_some() => Some(&**joint),
-            _ => self.cluster.configuration_of(self.node),
-        };
-        let votes = |id: &&NodeId| configuration.is_none_or(|own| own.is_voter(**id));
-        for &holder in holders.iter().filter(votes) {
-            self.mark_sent(holder, entry);
+    /// Returns the configuration by which the leader has counted the copies of the entry at
+    /// `index`.
+    fn configuration_for_commit(&self, index: LogIndex, is_committed: bool) -> Option<&'a Configuration> {
+        // A leader that commits a joint configuration appends the new one at once, but it has
+        // counted by the joint one.
+        if is_committed
+            && let Some(entry) = self.node.log.entry(index)
+            && let Payload::Configuration(configuration) = &entry.payload
+            && configuration.outgoing.is_some()
+        {
+            return Some(configuration);
+        }
+        self.cluster.configuration_of(self.node)
+    }
+
+    /// Explains whether a leader commits an entry that a majority has (§5.4.2), e.g.
+    /// `S1 commits entry 4: 3 of 5 confirmed it, and it has the current term.`
+    fn annotate_commit_decision(
+        &mut self,
+        entry: LogPosition,
+        leader_term: Term,
+        holders: &BTreeSet<NodeId>,
+        is_committed: bool,
+    ) {
+        let index = entry.index;
+        let configuration = self.configuration_for_commit(index, is_committed);
+        for &holder in holders {
+            let is_voter = configuration.is_none_or(|configuration| configuration.is_voter(holder));
+            if is_voter {
+                self.mark_entry_if_present(holder, entry);
+            }
         }
 
         let count = match configuration {
             Some(configuration) => Count::within(configuration, holders),
             None => Count::of(holders, self.node, self.cluster),
         };
-        let shares = count.of_all();
-        let (verb, reason, terms) = match (is_committed, entry.term == term) {
-            (true, true) => (
-                "commits",
-                "and it has the current term",
-                format!("current term {term}"),
-            ),
-            (true, false) => (
-                "commits",
-                "although its term is old",
-                format!("but term {} < {term}", entry.term),
-            ),
-            (false, _) => (
-                "can't commit",
-                "but it has an earlier term",
-                format!("but term {} < {term}", entry.term),
-            ),
+        let copies = count.of_all();
+
+        let has_current_term = entry.term == leader_term;
+        let term_comparison = if is_committed && has_current_term {
+            format!("current term {leader_term}")
+        } else {
+            format!("but term {} < {leader_term}", entry.term)
         };
-        self.shown.pointer = Some(LogColumnCaption {
-            index: entry.index,
-            text: format!("{shares} confirmed, {terms}"),
+        self.annotations.pointer = Some(LogColumnCaption {
+            index,
+            text: format!("{copies} confirmed, {term_comparison}"),
         });
 
-        let server = self.server(self.node.id);
-        let names = self
-            .name(entry.index)
-            .into_iter()
-            .chain([format!("entry {}", entry.index)]);
-        let whole = names.map(|name| format!("{server} {verb} {name}: {shares} confirmed it, {reason}."));
-        self.shown.sentences = whole
-            .chain([format!("{server} {verb} entry {}.", entry.index)])
-            .collect();
+        let leader = self.server_name(self.node.id);
+        let (verb, reason) = match (is_committed, has_current_term) {
+            (true, true) => ("commits", "and it has the current term"),
+            (true, false) => ("commits", "although its term is old"),
+            (false, _) => ("can't commit", "but it has an earlier term"),
+        };
+
+        let mut sentences = Vec::new();
+        if let Some(entry_name) = self.name_entry_at(index) {
+            sentences.push(format!(
+                "{leader} {verb} {entry_name}: {copies} confirmed it, {reason}."
+            ));
+        }
+        sentences.push(format!(
+            "{leader} {verb} entry {index}: {copies} confirmed it, {reason}."
+        ));
+        sentences.push(format!("{leader} {verb} entry {index}."));
+        self.annotations.sentences = sentences;
     }
 }

@@ -1,4 +1,5 @@
-//! An election in the picture: the votes of each candidate, and the messages that get a label.
+//! Describes an election for the picture: the votes of each candidate, and which messages get a
+//! label.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,37 +13,45 @@ use serde::Serialize;
 
 use super::prediction::Count;
 
-/// The most requests for votes that a reader can follow at once: those of two candidates among five servers.
-const FEW_REQUESTS: usize = 8;
+/// The most vote requests that a user can follow at once: two candidates among five servers.
+const MAX_FOLLOWABLE_REQUESTS: usize = 8;
 /// The most candidates whose request has a label in a crowded election. The cards show the others.
-const LABELLED_CANDIDATES: usize = 3;
+const MAX_LABELLED_CANDIDATES: usize = 3;
 
 /// How many servers of a group ask for votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ElectionContention {
-    /// At most one does.
+    /// At most one server asks.
     None,
-    /// Several do, and each of their messages can be followed.
+    /// Several servers ask, and the user can follow each message.
     Small,
-    /// Their messages are too many for that.
+    /// There are too many messages to follow.
     Crowded,
 }
 
 impl ElectionContention {
-    pub(crate) fn of(servers: &BTreeSet<NodeId>, cluster: &ClusterView) -> Self {
-        // A server that has won or given up counts until its last message has arrived.
-        let of_election = cluster.messages.iter().filter(|message| is_about_votes(message));
-        let asked = of_election.map(|message| match message.envelope.message.result() {
-            Some(_) => message.envelope.to,
-            None => message.envelope.from,
-        });
-        let candidates = cluster.nodes.iter().filter(|node| campaigns(node));
-        let rivals: BTreeSet<NodeId> = candidates.map(|node| node.id).chain(asked).collect();
+    /// Classifies the election in a group by the number of its servers that ask for votes.
+    pub(crate) fn of(group: &BTreeSet<NodeId>, cluster: &ClusterView) -> Self {
+        let campaigning_nodes = cluster.nodes.iter().filter(|node| campaigns(node));
+        let mut candidates: BTreeSet<NodeId> = campaigning_nodes.map(|node| node.id).collect();
 
-        match rivals.intersection(servers).count() {
-            0 | 1 => Self::None,
-            count if count * (servers.len() - 1) <= FEW_REQUESTS => Self::Small,
-            _ => Self::Crowded,
+        // A server that has won or given up counts until its last message has arrived.
+        for message in cluster.messages.iter().filter(|message| is_about_votes(message)) {
+            let envelope = &message.envelope;
+            let is_response = envelope.message.result().is_some();
+            candidates.insert(if is_response { envelope.to } else { envelope.from });
+        }
+
+        let candidate_count = candidates.intersection(group).count();
+        if candidate_count <= 1 {
+            return Self::None;
+        }
+
+        let request_count = candidate_count * (group.len() - 1);
+        if request_count <= MAX_FOLLOWABLE_REQUESTS {
+            Self::Small
+        } else {
+            Self::Crowded
         }
     }
 }
@@ -65,108 +74,134 @@ pub(crate) fn campaigns(node: &NodeView) -> bool {
 
 /// True if more servers campaign than the picture has labels for.
 pub(crate) fn has_many_candidates(cluster: &ClusterView) -> bool {
-    cluster.nodes.iter().filter(|node| campaigns(node)).count() > LABELLED_CANDIDATES
+    cluster.nodes.iter().filter(|node| campaigns(node)).count() > MAX_LABELLED_CANDIDATES
 }
 
-/// Returns the votes that running servers have given to other servers, also those still on their way.
+/// Returns the votes that running servers have given to other servers that still campaign. Votes in
+/// flight are included.
 pub(crate) fn votes(cluster: &ClusterView) -> Vec<CandidateVote> {
     let mut votes = Vec::new();
     for candidate in cluster.nodes.iter().filter(|node| campaigns(node)) {
-        let has_voted = |voter: &&NodeView| match &candidate.role {
-            // A voter keeps no record of a pre-vote.
-            RoleView::PreCandidate { granted, .. } => granted.contains(&voter.id),
-            _ => voter.term == candidate.term && voter.vote == Some(candidate.id),
-        };
-        let others = cluster.nodes.iter();
-        let running = others.filter(|voter| voter.id != candidate.id && voter.is_up());
-        votes.extend(running.filter(has_voted).map(|voter| CandidateVote {
-            voter: voter.id,
-            candidate: candidate.id,
-        }));
+        for voter in &cluster.nodes {
+            if voter.id != candidate.id && voter.is_up() && has_voted_for(voter, candidate) {
+                votes.push(CandidateVote {
+                    voter: voter.id,
+                    candidate: candidate.id,
+                });
+            }
+        }
     }
     votes
+}
+
+/// True if `voter` has given `candidate` its vote or pre-vote in the current campaign.
+fn has_voted_for(voter: &NodeView, candidate: &NodeView) -> bool {
+    match &candidate.role {
+        // A voter keeps no record of a pre-vote, so only the pre-candidate knows of it.
+        RoleView::PreCandidate { granted, .. } => granted.contains(&voter.id),
+        _ => voter.term == candidate.term && voter.vote == Some(candidate.id),
+    }
 }
 
 /// The votes that a candidate has received.
 pub(crate) struct VoteTally {
     pub(crate) count: Count,
     voters: Vec<NodeId>,
-    saves_own_vote: bool,
+    /// True if the candidate has voted for itself, but counts that vote only once it is on disk.
+    is_saving_own_vote: bool,
 }
 
 impl VoteTally {
-    /// Returns `None` if the server is no candidate or pre-candidate.
+    /// Counts a candidate's votes. Returns `None` if the server is no candidate or pre-candidate.
     pub(crate) fn of(node: &NodeView, cluster: &ClusterView) -> Option<Self> {
         let (RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) = &node.role
         else {
             return None;
         };
-        let counts = |id: &NodeId| cluster.place_in(*id, node) == Place::Voter;
+
+        let is_voter = |id: &NodeId| cluster.place_in(*id, node) == Place::Voter;
         Some(Self {
             count: Count::of(granted, node, cluster),
-            saves_own_vote: granted.is_empty() && counts(&node.id) && !cluster.is_observed,
-            voters: granted.iter().copied().filter(counts).collect(),
+            is_saving_own_vote: granted.is_empty() && is_voter(&node.id) && !cluster.is_observed,
+            voters: granted.iter().copied().filter(is_voter).collect(),
         })
     }
 
-    /// Names the voters: `S1 S3`. Returns `None` if there are none yet.
+    /// Lists the voters by name, e.g. `S1 S3`. Returns `None` if there are none yet.
     pub(crate) fn names(&self, names: &ServerNames) -> Option<String> {
-        let each: Vec<String> = self.voters.iter().map(|id| names.of(*id).to_string()).collect();
-        (!each.is_empty()).then(|| each.join(" "))
+        if self.voters.is_empty() {
+            return None;
+        }
+
+        let voter_names: Vec<String> = self.voters.iter().map(|id| names.of(*id).to_string()).collect();
+        Some(voter_names.join(" "))
     }
 
-    fn numbers(&self) -> String {
-        let each: Vec<String> = self.voters.iter().map(|id| id.number().to_string()).collect();
-        each.join(",")
+    /// Lists the voters by number, e.g. `1,3`.
+    fn format_voter_numbers(&self) -> String {
+        let numbers: Vec<String> = self.voters.iter().map(|id| id.number().to_string()).collect();
+        numbers.join(",")
     }
 
-    /// Names the voters for a place beside the card, in two lengths. A single vote is not worth that.
+    /// Lists the voters for a label beside the card, in two lengths, e.g. `✓S1 S3` and `✓1,3`. A
+    /// single vote is not worth a label.
     pub(crate) fn lists(&self, names: &ServerNames) -> Vec<String> {
-        let voters = self.names(names).filter(|_| self.voters.len() > 1);
-        voters.map_or_else(Vec::new, |voters| {
-            vec![format!("✓{voters}"), format!("✓{}", self.numbers())]
-        })
+        match self.names(names) {
+            Some(voter_names) if self.voters.len() > 1 => {
+                vec![
+                    format!("✓{voter_names}"),
+                    format!("✓{}", self.format_voter_numbers()),
+                ]
+            }
+            _ => Vec::new(),
+        }
     }
 
-    /// Describes the votes in several lengths, longest first. The count gives way before the voters do.
+    /// Describes the votes in several lengths, longest first, e.g. from `2 of 5 votes: S1 S3` to
+    /// `2/5`. The count is shortened before the list of voters is.
     pub(crate) fn forms(&self, names: &ServerNames) -> Vec<String> {
-        let (shares, short) = (self.count.of_all(), self.count.brief());
-        let long = if self.count.is_joint() {
-            shares.clone()
+        if self.is_saving_own_vote {
+            return ["saves its own vote", "saving vote", "saving"]
+                .map(str::to_owned)
+                .to_vec();
+        }
+
+        let short_count = self.count.brief();
+        let medium_count = self.count.of_all();
+        let long_count = if self.count.is_joint() {
+            medium_count.clone()
         } else {
-            format!("{shares} votes")
+            format!("{medium_count} votes")
         };
-        let Some(voters) = self.names(names) else {
-            // It has voted for itself, but counts that vote only when its disk has it.
-            if self.saves_own_vote {
-                return ["saves its own vote", "saving vote", "saving"]
-                    .map(str::to_owned)
-                    .to_vec();
-            }
-            return vec![long, self.count.with_noun("vote", "votes"), short];
+        let Some(voter_names) = self.names(names) else {
+            return vec![long_count, self.count.with_noun("vote", "votes"), short_count];
         };
 
         let mut forms = vec![
-            format!("{long}: {voters}"),
-            format!("{shares}: {voters}"),
-            format!("{short}: {voters}"),
-            format!("✓{voters}"),
+            format!("{long_count}: {voter_names}"),
+            format!("{medium_count}: {voter_names}"),
+            format!("{short_count}: {voter_names}"),
+            format!("✓{voter_names}"),
         ];
-        // If the servers have names of their own, a bare number would look like a count.
-        if names.is_empty() {
-            let numbers = self.numbers();
-            forms.extend([format!("{short}: S{numbers}"), format!("S{numbers}")]);
+
+        // If the servers have custom names, a bare number would look like a count.
+        let has_default_names = names.is_empty();
+        if has_default_names {
+            let voter_numbers = self.format_voter_numbers();
+            forms.push(format!("{short_count}: S{voter_numbers}"));
+            forms.push(format!("S{voter_numbers}"));
         }
-        forms.push(short);
+
+        forms.push(short_count);
         forms
     }
 }
 
-/// The part that a message has in an election. An earlier one says more.
+/// The role of a message in an election. When messages compete for a label, earlier variants win.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum ElectionMessageRole {
     Vote,
-    /// It is no message of an election.
+    /// The message is not part of an election.
     Other,
     Request,
     Refusal,
@@ -193,34 +228,40 @@ pub(crate) fn is_about_votes(message: &MessageView) -> bool {
     ElectionMessageRole::of(message) != ElectionMessageRole::Other
 }
 
-/// Returns the link of a message, with the lower ID first.
+/// Returns the two servers between which a message travels, with the lower ID first.
 pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
-    let (from, to) = (message.envelope.from, message.envelope.to);
+    let from = message.envelope.from;
+    let to = message.envelope.to;
     (from.min(to), from.max(to))
 }
 
-/// Returns the messages that get no label. A link of an election has one: for the chosen message, or else
-/// for the one that says most. In a crowded election, only the votes and one request of a few candidates
-/// have one.
+/// Returns the messages that are drawn without a label, so that an election stays readable.
+///
+/// A link with election messages has one label: for the selected message, or else for the most
+/// informative one. In a crowded election, refusals get no label, and only a few candidates get
+/// one, each for a single request.
 pub(crate) fn yielding(
     messages: &[&MessageView],
-    chosen: Option<MessageId>,
-    contest: ElectionContention,
+    selected: Option<MessageId>,
+    contention: ElectionContention,
 ) -> BTreeSet<MessageId> {
-    let of_election = messages.iter().filter(|message| is_about_votes(message));
-    let links: BTreeSet<_> = of_election.map(|message| link_of(message)).collect();
-    let is_marked = |message: &MessageView| {
-        Some(message.id) == chosen || matches!(message.whereabouts, Whereabouts::Held { .. })
+    let is_selected = |message: &MessageView| Some(message.id) == selected;
+    let is_selected_or_held = |message: &MessageView| {
+        is_selected(message) || matches!(message.whereabouts, Whereabouts::Held { .. })
     };
 
-    // The request that arrives last keeps its label for the longest time, so the label does not jump.
-    let mut rivals = messages.to_vec();
-    rivals.retain(|message| links.contains(&link_of(message)));
-    rivals.sort_by_key(|message| {
-        let is_chosen = Some(message.id) == chosen;
+    // All messages on a link with election traffic compete for its label.
+    let election_messages = messages.iter().filter(|message| is_about_votes(message));
+    let election_links: BTreeSet<_> = election_messages.map(|message| link_of(message)).collect();
+    let mut competing_messages = messages.to_vec();
+    competing_messages.retain(|message| election_links.contains(&link_of(message)));
+
+    // Sort by priority. The message that arrives last keeps its label longest, so preferring it
+    // stops the label from jumping.
+    competing_messages.sort_by_key(|message| {
         (
-            !is_chosen,
-            !is_marked(message),
+            !is_selected(message),
+            !is_selected_or_held(message),
             ElectionMessageRole::of(message),
             Reverse(message.due),
             message.id,
@@ -229,20 +270,21 @@ pub(crate) fn yielding(
 
     let mut labelled_links = BTreeSet::new();
     let mut labelled_candidates = BTreeSet::new();
-    let mut yielding = BTreeSet::new();
-    for message in rivals {
+    let mut unlabelled_messages = BTreeSet::new();
+    for message in competing_messages {
         let role = ElectionMessageRole::of(message);
-        let is_spare = match role {
-            _ if contest != ElectionContention::Crowded || is_marked(message) => false,
+        let is_dispensable = match role {
             ElectionMessageRole::Vote | ElectionMessageRole::Other => false,
             ElectionMessageRole::Request => {
-                labelled_candidates.len() >= LABELLED_CANDIDATES
+                labelled_candidates.len() >= MAX_LABELLED_CANDIDATES
                     || labelled_candidates.contains(&message.envelope.from)
             }
             ElectionMessageRole::Refusal => true,
         };
-        if is_spare || labelled_links.contains(&link_of(message)) {
-            yielding.insert(message.id);
+        let is_crowded_out =
+            contention == ElectionContention::Crowded && is_dispensable && !is_selected_or_held(message);
+        if is_crowded_out || labelled_links.contains(&link_of(message)) {
+            unlabelled_messages.insert(message.id);
             continue;
         }
 
@@ -251,5 +293,5 @@ pub(crate) fn yielding(
             labelled_candidates.insert(message.envelope.from);
         }
     }
-    yielding
+    unlabelled_messages
 }

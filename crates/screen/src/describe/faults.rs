@@ -1,5 +1,5 @@
-//! The faults of links, disks and clocks that are on. Unlike a crash or a cut, they have no sign of
-//! their own.
+//! Labels for the active faults of links, disks and clocks. Unlike a crash or a cut link, these
+//! faults have no symbol in the picture.
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::NodeId;
@@ -11,7 +11,9 @@ use raft_simulator::playground::{
 };
 use serde::Serialize;
 
-/// The place at which a fault acts.
+const PPM_PER_PERCENT: f64 = 10_000.0;
+
+/// The part of the cluster that a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "site", content = "at", rename_all = "camelCase")]
 pub(crate) enum FaultSite {
@@ -26,9 +28,10 @@ pub(crate) enum FaultSite {
 pub(crate) struct FaultLabel {
     #[serde(flatten)]
     pub(crate) site: FaultSite,
-    /// Its name in several lengths, longest first.
+    /// The name of the fault in several lengths, longest first.
     pub(crate) words: Vec<String>,
-    /// True if its server can't notice it. Then a verdict names it, and the card does not.
+    /// True if the affected server can't notice the fault. A remark beside its card then names the
+    /// fault, and the card does not.
     pub(crate) is_hidden: bool,
 }
 
@@ -41,127 +44,160 @@ impl FaultLabel {
         }
     }
 
-    /// Names it with its site: `S1→S4 loss 30 %`.
+    /// Returns the longest name of the fault after its link or server, e.g. `S1→S4 loss 30 %`.
     pub(crate) fn with_site(&self, names: &ServerNames) -> String {
-        let words = &self.words[0];
+        let fault_name = &self.words[0];
         match self.site {
-            FaultSite::AllLinks | FaultSite::AllDisks => words.clone(),
-            FaultSite::Link(from, to) => format!("{}→{} {words}", names.of(from), names.of(to)),
-            FaultSite::Server(id) => format!("{} {words}", names.of(id)),
+            FaultSite::AllLinks | FaultSite::AllDisks => fault_name.clone(),
+            FaultSite::Link(from, to) => format!("{}→{} {fault_name}", names.of(from), names.of(to)),
+            FaultSite::Server(id) => format!("{} {fault_name}", names.of(id)),
         }
     }
 }
 
-/// Returns all faults that are on. Those of real servers are unknown.
-pub(crate) fn faults(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<FaultLabel> {
+/// Returns a label for each active fault. A real cluster has none, because its faults are unknown.
+pub(crate) fn faults(cluster: &ClusterView, disk_overrides: &DiskOverrides) -> Vec<FaultLabel> {
     if cluster.is_observed {
         return Vec::new();
     }
 
-    let common = of_link(FaultSite::AllLinks, cluster.settings.link);
-    let mut all = common.clone();
-    for (&(from, to), &settings) in &cluster.links {
-        let own = of_link(FaultSite::Link(from, to), settings).into_iter();
-        all.extend(own.filter(|own| common.iter().all(|fault| fault.words != own.words)));
+    // A fault that all links share is listed once, and not again for each link.
+    let shared_link_faults = label_link_faults(FaultSite::AllLinks, cluster.settings.link);
+    let mut labels = shared_link_faults.clone();
+    for (&(from, to), &link) in &cluster.links {
+        for fault in label_link_faults(FaultSite::Link(from, to), link) {
+            let is_shared = shared_link_faults
+                .iter()
+                .any(|shared| shared.words == fault.words);
+            if !is_shared {
+                labels.push(fault);
+            }
+        }
     }
 
-    all.extend(of_disk(FaultSite::AllDisks, cluster.settings.disk));
-    for node in &cluster.nodes {
-        let own = disks.get(&node.id).filter(|own| **own != cluster.settings.disk);
-        all.extend(own.and_then(|own| of_disk(FaultSite::Server(node.id), *own)));
-        all.extend(of_server(node));
+    if let Some(fault) = label_slow_disk(FaultSite::AllDisks, cluster.settings.disk) {
+        labels.push(fault);
     }
-    all
+    for node in &cluster.nodes {
+        if let Some(&disk) = disk_overrides.get(&node.id)
+            && disk != cluster.settings.disk
+            && let Some(fault) = label_slow_disk(FaultSite::Server(node.id), disk)
+        {
+            labels.push(fault);
+        }
+        labels.extend(label_server_faults(node));
+    }
+    labels
 }
 
-/// Names a fault that `heal all` does not end, and the command that does.
+/// Names the first fault that `heal all` does not end, and the command that does. Returns e.g.
+/// `A message is still held. :release 12 lets it go on`.
 pub(crate) fn left_by_healing(cluster: &ClusterView) -> Option<String> {
-    let (settings, usual) = (&cluster.settings, Settings::default());
-    let (timeouts, [min, max]) = (
-        settings.election_timeout,
-        [Span::min, Span::max].map(|end| end(usual.election_timeout).as_millis()),
-    );
-    let held = cluster
+    let settings = &cluster.settings;
+    let defaults = Settings::default();
+
+    if let Some(rule) = AnyRule::broken_in(settings.rules).next() {
+        return Some(format!("A rule is still off. :keep {} restores it", rule.word()));
+    }
+
+    if settings.election_timeout != defaults.election_timeout {
+        let is_too_short = settings.election_timeout.min() < 2 * defaults.heartbeat;
+        let problem = if is_too_short { "too short" } else { "unusual" };
+        let min = defaults.election_timeout.min().as_millis();
+        let max = defaults.election_timeout.max().as_millis();
+        return Some(format!(
+            "The timeouts are still {problem}. :timeout {min}..{max} restores them"
+        ));
+    }
+
+    if settings.heartbeat > defaults.heartbeat {
+        return Some(format!(
+            "Heartbeats are still rare. :heartbeat {} restores them",
+            defaults.heartbeat.as_millis()
+        ));
+    }
+
+    let held_message = cluster
         .messages
         .iter()
-        .find(|own| matches!(own.whereabouts, Whereabouts::Held { .. }));
-
-    Some(if let Some(rule) = AnyRule::broken_in(settings.rules).next() {
-        format!("A rule is still off. :keep {} restores it", rule.word())
-    } else if timeouts != usual.election_timeout {
-        let kind = if timeouts.min() < 2 * usual.heartbeat {
-            "too short"
-        } else {
-            "unusual"
-        };
-        format!("The timeouts are still {kind}. :timeout {min}..{max} restores them")
-    } else if settings.heartbeat > usual.heartbeat {
-        format!(
-            "Heartbeats are still rare. :heartbeat {} restores them",
-            usual.heartbeat.as_millis()
-        )
-    } else {
-        format!("A message is still held. :release {} lets it go on", held?.id)
-    })
+        .find(|message| matches!(message.whereabouts, Whereabouts::Held { .. }))?;
+    Some(format!(
+        "A message is still held. :release {} lets it go on",
+        held_message.id
+    ))
 }
 
-/// Returns the longest time, if it is more than twice as long as usual.
-fn delay(span: Span, usual: Span) -> Option<String> {
-    is_delayed(span, usual).then(|| format!("{} ms", span.max().as_millis()))
+/// Formats the maximum of `latency`, e.g. `200 ms`, if it is more than twice the usual maximum.
+fn format_unusual_latency(latency: Span, usual_latency: Span) -> Option<String> {
+    is_delayed(latency, usual_latency).then(|| format!("{} ms", latency.max().as_millis()))
 }
 
-fn percent(ppm: u32) -> String {
-    format!("{} %", f64::from(ppm) / 10_000.0)
+/// Returns e.g. `30 %` for 300,000 parts per million.
+fn format_ppm_as_percent(ppm: u32) -> String {
+    format!("{} %", f64::from(ppm) / PPM_PER_PERCENT)
 }
 
-fn of_link(site: FaultSite, link: LinkSettings) -> Vec<FaultLabel> {
-    let shares = [
+/// Returns a label for each fault in a link's settings, e.g. `loss 30 %` and `delay 200 ms`.
+fn label_link_faults(site: FaultSite, link: LinkSettings) -> Vec<FaultLabel> {
+    let make_label =
+        |name: &str, amount: &str| FaultLabel::new(site, [&format!("{name} {amount}"), amount, "!"]);
+    let probabilities = [
         ("loss", link.loss_ppm),
         ("duplicates", link.duplication_ppm),
         ("reordering", link.reordering_ppm),
         ("stragglers", link.straggling_ppm),
     ];
-    let shares = shares.into_iter().filter(|(_, ppm)| *ppm > 0);
-    let amounts = shares.map(|(name, ppm)| (name, percent(ppm)));
-    let delay = delay(link.latency, LinkSettings::default().latency).map(|time| ("delay", time));
 
-    let fault =
-        |(name, amount): (&str, String)| FaultLabel::new(site, [&format!("{name} {amount}"), &amount, "!"]);
-    amounts.chain(delay).map(fault).collect()
-}
-
-fn of_disk(site: FaultSite, disk: DiskSettings) -> Option<FaultLabel> {
-    let time = delay(disk.latency, DiskSettings::default().latency)?;
-    let whole = format!(
-        "{} {time}",
-        if site == FaultSite::AllDisks {
-            "disks"
-        } else {
-            "disk"
+    let mut labels = Vec::new();
+    for (name, ppm) in probabilities {
+        if ppm > 0 {
+            labels.push(make_label(name, &format_ppm_as_percent(ppm)));
         }
-    );
-    Some(FaultLabel::new(site, [&whole, "slow disk", "disk!"]))
+    }
+    if let Some(latency) = format_unusual_latency(link.latency, LinkSettings::default().latency) {
+        labels.push(make_label("delay", &latency));
+    }
+    labels
 }
 
-fn of_server(node: &NodeView) -> impl Iterator<Item = FaultLabel> {
+/// Returns a label such as `disk 200 ms`, or `None` if the disk is not unusually slow.
+fn label_slow_disk(site: FaultSite, disk: DiskSettings) -> Option<FaultLabel> {
+    let latency = format_unusual_latency(disk.latency, DiskSettings::default().latency)?;
+    let noun = if site == FaultSite::AllDisks {
+        "disks"
+    } else {
+        "disk"
+    };
+    let long_name = format!("{noun} {latency}");
+    Some(FaultLabel::new(site, [&long_name, "slow disk", "disk!"]))
+}
+
+/// Returns the labels for a server's failing disk, limited disk space and drifting clock.
+fn label_server_faults(node: &NodeView) -> Vec<FaultLabel> {
     let site = FaultSite::Server(node.id);
-    let fails = node
-        .disk
-        .syncs_fail
-        .then(|| FaultLabel::new(site, ["disk fails", "disk!"]));
-    let full = node.disk.room.map(|room| match room {
-        0 => FaultLabel::new(site, ["disk full", "full"]),
-        _ => FaultLabel::new(site, [&format!("disk: {room} bytes left"), "disk fills", "disk!"]),
-    });
+    let mut labels = Vec::new();
 
-    let ppm = node.clock.drift_ppm;
-    let drift = (ppm != 0).then(|| {
-        let pace = if ppm < 0 { "slow" } else { "fast" };
-        let whole = format!("clock {} {pace}", percent(ppm.unsigned_abs()));
-        FaultLabel {
-            is_hidden: true,
-            ..FaultLabel::new(site, [&whole, &format!("{pace} clock"), "clock!"])
+    if node.disk.syncs_fail {
+        labels.push(FaultLabel::new(site, ["disk fails", "disk!"]));
+    }
+
+    match node.disk.room {
+        None => {}
+        Some(0) => labels.push(FaultLabel::new(site, ["disk full", "full"])),
+        Some(free_bytes) => {
+            let long_name = format!("disk: {free_bytes} bytes left");
+            labels.push(FaultLabel::new(site, [&long_name, "disk fills", "disk!"]));
         }
-    });
-    fails.into_iter().chain(full).chain(drift)
+    }
+
+    let drift_ppm = node.clock.drift_ppm;
+    if drift_ppm != 0 {
+        let pace = if drift_ppm < 0 { "slow" } else { "fast" };
+        let long_name = format!("clock {} {pace}", format_ppm_as_percent(drift_ppm.unsigned_abs()));
+        labels.push(FaultLabel {
+            is_hidden: true,
+            ..FaultLabel::new(site, [&long_name, &format!("{pace} clock"), "clock!"])
+        });
+    }
+    labels
 }

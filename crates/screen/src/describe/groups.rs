@@ -1,4 +1,4 @@
-//! The groups of a partition.
+//! Describes the groups into which a partition splits the cluster, and the links cut within them.
 
 use std::collections::BTreeSet;
 
@@ -8,27 +8,62 @@ use serde::Serialize;
 
 use super::prediction::Count;
 
-/// Servers that a partition leaves together.
+/// Servers on the same side of a network partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct PartitionGroup {
     pub(crate) servers: BTreeSet<NodeId>,
-    /// True if its running voters are a majority. `None` while the picture must not tell.
+    /// True if the group's running voters are a majority. `None` while the picture must not reveal
+    /// it.
     pub(crate) is_majority: Option<bool>,
-    /// The number of its voters: `3 of 5`.
+    /// The number of voters in the group, e.g. `3 of 5`.
     share: String,
-    /// The same in few characters: `3/5`.
+    /// The short form of `share`, e.g. `3/5`.
     #[serde(skip)]
     short: String,
-    /// The meaning of that number: `a majority`. `None` while the picture must not tell.
+    /// What that number means, e.g. `a majority`. `None` while the picture must not reveal it.
     verdict: Option<&'static str>,
-    /// True if it is a majority only with voters that are down.
+    /// True if the group is only a majority together with voters that are down.
     #[serde(skip)]
     needs_restarts: bool,
 }
 
 impl PartitionGroup {
-    /// Leaves out the number of voters, while it would be too early or give an answer away.
+    /// Counts the voters among `servers`. Returns `None` if there are no servers.
+    fn from_servers(
+        servers: BTreeSet<NodeId>,
+        cluster: &ClusterView,
+        reveals_majority: bool,
+    ) -> Option<Self> {
+        // Each server counts by the configuration in its own log (§6). Use the group's most
+        // up-to-date server, which can win an election.
+        let nodes = servers.iter().filter_map(|id| cluster.node(*id));
+        let most_up_to_date = nodes.max_by_key(|node| node.log.last_position())?;
+        let voter_count = Count::of(&servers, most_up_to_date, cluster);
+
+        let is_up = |id: &NodeId| cluster.node(*id).is_some_and(NodeView::is_up);
+        let running_servers = servers.iter().copied().filter(is_up).collect();
+        let has_running_majority = Count::of(&running_servers, most_up_to_date, cluster).is_enough();
+        let needs_restarts = voter_count.is_enough() && !has_running_majority;
+
+        let verdict = if has_running_majority {
+            "a majority"
+        } else if needs_restarts {
+            "too few are up"
+        } else {
+            "no majority"
+        };
+        Some(Self {
+            servers,
+            is_majority: reveals_majority.then_some(has_running_majority),
+            share: voter_count.of_all(),
+            short: voter_count.brief(),
+            verdict: reveals_majority.then_some(verdict),
+            needs_restarts,
+        })
+    }
+
+    /// Removes the number of voters, for when it would come too early or give an answer away.
     pub(crate) fn uncounted(self) -> Self {
         Self {
             share: String::new(),
@@ -37,7 +72,8 @@ impl PartitionGroup {
         }
     }
 
-    /// Leaves out a count that includes servers which are down, if it looks like a majority.
+    /// Removes the number of voters and the verdict if the number only looks like a majority
+    /// because it includes servers that are down.
     pub(crate) fn plain(self) -> Self {
         if self.needs_restarts {
             Self {
@@ -49,16 +85,23 @@ impl PartitionGroup {
         }
     }
 
-    /// Returns its description in several lengths, longest first.
+    /// Returns the group's title in several lengths, longest first, e.g. from `3 of 5: a majority`
+    /// to `3/5`.
     pub(crate) fn titles(&self) -> Vec<String> {
-        let Self { share, short, .. } = self;
-        let told = self
-            .verdict
-            .into_iter()
-            .flat_map(|verdict| [share, short].map(|count| format!("{count}: {verdict}")));
-        // Beside a group that is called a majority, a bare count would look like none.
-        let brief = (self.is_majority == Some(true)).then(|| "majority".to_owned());
-        told.chain(brief).chain([share.clone(), short.clone()]).collect()
+        let mut titles = Vec::new();
+        if let Some(verdict) = self.verdict {
+            titles.push(format!("{}: {verdict}", self.share));
+            titles.push(format!("{}: {verdict}", self.short));
+        }
+
+        // Beside a group that is called a majority, a bare count would look like no majority.
+        if self.is_majority == Some(true) {
+            titles.push("majority".to_owned());
+        }
+
+        titles.push(self.share.clone());
+        titles.push(self.short.clone());
+        titles
     }
 }
 
@@ -67,40 +110,21 @@ impl PartitionGroup {
 pub(crate) fn groups(
     cluster: &ClusterView,
     partition: &[BTreeSet<NodeId>],
-    tells_majority: bool,
+    reveals_majority: bool,
 ) -> Vec<PartitionGroup> {
-    // As in the network, the servers that no group names reach each other.
-    let mut sets = vec![BTreeSet::new(); partition.len() + 1];
+    // As in the network, the servers that no group lists reach each other. They form one more
+    // group.
+    let unlisted_group = partition.len();
+    let mut servers_by_group = vec![BTreeSet::new(); partition.len() + 1];
     for node in &cluster.nodes {
-        let place = partition.iter().position(|group| group.contains(&node.id));
-        sets[place.unwrap_or(partition.len())].insert(node.id);
+        let listed_group = partition.iter().position(|group| group.contains(&node.id));
+        servers_by_group[listed_group.unwrap_or(unlisted_group)].insert(node.id);
     }
-    let group = |servers: BTreeSet<NodeId>| {
-        // Each server counts by its own log (§6). In a group, the most up-to-date one can win.
-        let members = servers.iter().filter_map(|id| cluster.node(*id));
-        let reference = members.max_by_key(|node| node.log.last_position())?;
-        let count = Count::of(&servers, reference, cluster);
-        let is_up = |id: &NodeId| cluster.node(*id).is_some_and(NodeView::is_up);
-        let running = Count::of(
-            &servers.iter().copied().filter(is_up).collect(),
-            reference,
-            cluster,
-        );
-        let verdict = match (count.is_enough(), running.is_enough()) {
-            (_, true) => "a majority",
-            (true, false) => "too few are up",
-            (false, false) => "no majority",
-        };
-        Some(PartitionGroup {
-            servers,
-            is_majority: tells_majority.then_some(running.is_enough()),
-            share: count.of_all(),
-            short: count.brief(),
-            verdict: tells_majority.then_some(verdict),
-            needs_restarts: count.is_enough() && !running.is_enough(),
-        })
-    };
-    sets.into_iter().filter_map(group).collect()
+
+    servers_by_group
+        .into_iter()
+        .filter_map(|servers| PartitionGroup::from_servers(servers, cluster, reveals_majority))
+        .collect()
 }
 
 /// A link that is cut within a group.
@@ -111,16 +135,21 @@ pub(crate) struct CutLink {
     pub(crate) is_both_ways: bool,
 }
 
-/// Returns the links that are cut within a group. A link that is cut both ways is there once.
+/// Returns the links that are cut within a group. A link that is cut both ways is listed once.
 pub(crate) fn cut_links(cluster: &ClusterView) -> Vec<CutLink> {
-    let group = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
-    let cut = |&(from, to): &(NodeId, NodeId)| {
+    let group_of = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
+
+    let mut links = Vec::new();
+    for &(from, to) in &cluster.cut {
         let is_both_ways = cluster.cut.contains(&(to, from));
-        (group(from) == group(to) && (from < to || !is_both_ways)).then_some(CutLink {
-            from,
-            to,
-            is_both_ways,
-        })
-    };
-    cluster.cut.iter().filter_map(cut).collect()
+        let is_duplicate = is_both_ways && from >= to;
+        if group_of(from) == group_of(to) && !is_duplicate {
+            links.push(CutLink {
+                from,
+                to,
+                is_both_ways,
+            });
+        }
+    }
+    links
 }

@@ -13,7 +13,10 @@ use raft_simulator::playground::{ClusterView, MessageId, MessageView, Whereabout
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::{label, state};
 
-/// Describes the kind, the sender and the receiver: `append S3→S1`.
+/// Maximum length of an entry in a message's label. A longer label would hide the link.
+pub(super) const MAX_LABEL_LENGTH: usize = 8;
+
+/// Formats the kind, the sender and the receiver of a message, e.g. `append S3→S1`.
 pub(crate) fn title(message: &MessageView, names: &ServerNames) -> String {
     let envelope = &message.envelope;
     format!(
@@ -24,20 +27,20 @@ pub(crate) fn title(message: &MessageView, names: &ServerNames) -> String {
     )
 }
 
-/// Names a message as the paper does, with the result of a response: `AppendEntries accepted`. Typed commands
-/// use [`kind`].
+/// Names a message as the paper does, with the result if it is a response, e.g.
+/// `AppendEntries accepted`. Typed commands use [`kind`] instead.
 pub(crate) fn name(message: &Message) -> &'static str {
-    let is_yes = message.result() == Some(true);
+    let is_success = message.result() == Some(true);
     match message {
         Message::RequestVote(_) => "RequestVote",
-        Message::RequestVoteResponse(_) if is_yes => "Vote granted",
+        Message::RequestVoteResponse(_) if is_success => "Vote granted",
         Message::RequestVoteResponse(_) => "Vote denied",
         Message::RequestPreVote(_) => "PreVote",
-        Message::RequestPreVoteResponse(_) if is_yes => "Pre-vote granted",
+        Message::RequestPreVoteResponse(_) if is_success => "Pre-vote granted",
         Message::RequestPreVoteResponse(_) => "Pre-vote denied",
         Message::AppendEntries(request) if request.entries.is_empty() => "Heartbeat",
         Message::AppendEntries(_) => "AppendEntries",
-        Message::AppendEntriesResponse(_) if is_yes => "AppendEntries accepted",
+        Message::AppendEntriesResponse(_) if is_success => "AppendEntries accepted",
         Message::AppendEntriesResponse(_) => "AppendEntries rejected",
         Message::InstallSnapshot(_) => "InstallSnapshot",
         Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm) => "Snapshot rejected",
@@ -49,37 +52,41 @@ pub(crate) fn name(message: &Message) -> &'static str {
     }
 }
 
-/// Names the kind of a message in one or two words.
+/// Names the kind of a message in the one or two words that typed commands use, e.g. `append`.
 pub fn kind(message: &Message) -> &'static str {
     language::message_kind(message)
 }
 
-/// Returns what a message carries, in a word: `x=2`, `vote?`, `✓`, `✗`.
-pub(crate) fn carried(message: &Message, name: impl Fn(LogIndex, &Entry) -> String) -> String {
-    let word = match (message, message.result()) {
-        (_, Some(true)) => "✓",
-        (_, Some(false)) => "✗",
-        (Message::RequestVote(_), _) => "vote?",
-        (Message::RequestPreVote(_), _) => "pre-vote?",
-        (Message::TimeoutNow(_), _) => "take over",
-        (Message::AppendEntries(request), _) => {
-            let mut texts = request.entries.iter().map(|(index, entry)| name(index, entry));
-            let first = texts.next().filter(|text| text.chars().count() <= LETTERS);
-            return match (request.entries.len(), first) {
-                (0, _) => kind(message).to_owned(),
-                (1, first) => first.unwrap_or_else(|| "1 entry".to_owned()),
-                (count, _) => format!("{count} entries"),
-            };
+/// Returns the short label of a message in flight, e.g. `x=2`, `3 entries`, `vote?`, `✓` or `✗`.
+pub(crate) fn carried(message: &Message, format_entry: impl Fn(LogIndex, &Entry) -> String) -> String {
+    if let Some(is_success) = message.result() {
+        return if is_success { "✓" } else { "✗" }.to_owned();
+    }
+
+    match message {
+        Message::RequestVote(_) => "vote?".to_owned(),
+        Message::RequestPreVote(_) => "pre-vote?".to_owned(),
+        Message::TimeoutNow(_) => "take over".to_owned(),
+        Message::AppendEntries(request) if request.entries.len() > 1 => {
+            format!("{} entries", request.entries.len())
         }
-        _ => kind(message),
-    };
-    word.to_owned()
+        Message::AppendEntries(request) => {
+            let Some((index, entry)) = request.entries.iter().next() else {
+                return kind(message).to_owned();
+            };
+
+            let entry_text = format_entry(index, entry);
+            if entry_text.chars().count() <= MAX_LABEL_LENGTH {
+                entry_text
+            } else {
+                "1 entry".to_owned()
+            }
+        }
+        _ => kind(message).to_owned(),
+    }
 }
 
-/// Longer values on a message would hide its link.
-pub(super) const LETTERS: usize = 8;
-
-/// The letters of the messages, in the order of the legend.
+/// The letter of each kind of message and its meaning, in the order of the legend.
 pub const SIGNS: [(char, &str); 8] = [
     ('V', "vote"),
     ('A', "append"),
@@ -91,7 +98,8 @@ pub const SIGNS: [(char, &str); 8] = [
     ('G', "gossip"),
 ];
 
-/// Returns the letter of a message, and the result of a response.
+/// Returns the letter that stands for a message, e.g. `A` for AppendEntries, and `+` or `-` if the
+/// message is a positive or negative response.
 pub fn letters(message: &Message) -> (char, Option<char>) {
     let letter = match message {
         Message::Forward(Forward {
@@ -104,13 +112,14 @@ pub fn letters(message: &Message) -> (char, Option<char>) {
         }) => 'r',
         _ => message.kind().letter(),
     };
-    (
-        letter,
-        message.result().map(|result| if result { '+' } else { '-' }),
-    )
+    let result_sign = message
+        .result()
+        .map(|is_success| if is_success { '+' } else { '-' });
+    (letter, result_sign)
 }
 
-/// Summarizes the content of a message, except its term.
+/// Summarizes the content of a message, except its term. Returns e.g. `has entries up to 7` or
+/// `entries 1–2 at the start of the log, commit index 0`.
 pub fn says(message: &Message) -> String {
     match message {
         Message::RequestVote(request) => format!("its log ends at entry {}", request.last),
@@ -126,16 +135,16 @@ pub fn says(message: &Message) -> String {
         }
         Message::TimeoutNow(request) => format!("take over, if your log ends at entry {}", request.last),
         Message::AppendEntries(request) => {
-            let place = match request.previous.index {
+            let entries = if request.entries.is_empty() {
+                "no entries".to_owned()
+            } else {
+                format_entry_range(request.entries.first_index(), request.entries.last_index())
+            };
+            let position = match request.previous.index {
                 LogIndex::GENESIS => "at the start of the log".to_owned(),
                 _ => format!("after entry {}", request.previous),
             };
-            let after = format!("{place}, commit index {}", request.commit);
-            if request.entries.is_empty() {
-                return format!("no entries {after}");
-            }
-            let (first, last) = (request.entries.first_index(), request.entries.last_index());
-            format!("{} {after}", run_of(first, last))
+            format!("{entries} {position}, commit index {}", request.commit)
         }
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
             format!("has entries up to {through}")
@@ -147,22 +156,25 @@ pub fn says(message: &Message) -> String {
         | Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm) => {
             "its term is higher".to_owned()
         }
-        Message::InstallSnapshot(piece) => format!(
+        Message::InstallSnapshot(chunk) => format!(
             "bytes {}–{} of {} of the snapshot up to entry {}",
-            piece.offset,
-            piece.offset.saturating_add(piece.data.len() as u64),
-            piece.total,
-            piece.last
+            chunk.offset,
+            chunk.offset.saturating_add(chunk.data.len() as u64),
+            chunk.total,
+            chunk.last
         ),
         Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { last, bytes, .. }) => {
             format!("has {bytes} bytes of the snapshot up to entry {last}")
         }
         Message::Forward(_) | Message::ForwardResponse(_) => "for a client".to_owned(),
-        Message::Gossip(Gossip::Push(news) | Gossip::Reply(news)) => format!("{} addresses", news.len()),
+        Message::Gossip(Gossip::Push(addresses) | Gossip::Reply(addresses)) => {
+            format!("{} addresses", addresses.len())
+        }
     }
 }
 
-/// Describes where a message is: `in 3.2 ms`, `held, 3.2 ms left`, `at S2, frozen`.
+/// Says when a message arrives or why it waits, e.g. `in 3.2 ms`, `held, 3.2 ms left` or
+/// `at S2, frozen`.
 pub(crate) fn whereabouts(message: &MessageView, now: VirtualTime, names: &ServerNames) -> String {
     match message.whereabouts {
         Whereabouts::OnTheWire => format!("in {}", millis(message.due.since(now))),
@@ -171,9 +183,11 @@ pub(crate) fn whereabouts(message: &MessageView, now: VirtualTime, names: &Serve
     }
 }
 
-/// Formats a short duration in milliseconds, with one decimal.
+/// Formats a short duration in milliseconds, rounded to one decimal, e.g. `3.2 ms`.
 pub fn millis(duration: Duration) -> String {
-    let tenths = (duration.as_micros() + 50) / 100;
+    const MICROS_PER_TENTH: u128 = 100;
+
+    let tenths = (duration.as_micros() + MICROS_PER_TENTH / 2) / MICROS_PER_TENTH;
     format!("{}.{} ms", tenths / 10, tenths % 10)
 }
 
@@ -182,8 +196,8 @@ pub fn find(cluster: &ClusterView, id: MessageId) -> Option<&MessageView> {
     cluster.messages.iter().find(|message| message.id == id)
 }
 
-/// Formats a range of log indices: `entry 5`, or `entries 5–7`.
-fn run_of(first: LogIndex, last: LogIndex) -> String {
+/// Returns e.g. `entry 5` or `entries 5–7`.
+fn format_entry_range(first: LogIndex, last: LogIndex) -> String {
     if first == last {
         format!("entry {last}")
     } else {

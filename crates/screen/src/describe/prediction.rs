@@ -1,4 +1,4 @@
-//! Counts for the panes, from the outlook of the cluster.
+//! Counts the copies of entries and predicts the result of reads, for the panes.
 
 mod count;
 mod reads;
@@ -20,14 +20,14 @@ pub use crate::released::prediction::{CommitOutlook, ElectionOutlook, Missing, c
 
 /// Returns the first entry of the log that the server doesn't know to be committed.
 pub fn first_uncommitted(node: &NodeView) -> Option<LogIndex> {
-    let next = node.commit.next();
-    (next <= node.log.last_index()).then_some(next)
+    let next_index = node.commit.next();
+    (next_index <= node.log.last_index()).then_some(next_index)
 }
 
 /// The entry whose copies a leader counts for its next commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Counted {
-    /// The entry.
+    /// The index of the entry.
     pub index: LogIndex,
     /// The servers that have acknowledged the entry.
     pub known: Count,
@@ -37,20 +37,22 @@ pub struct Counted {
 }
 
 impl Counted {
-    /// Names the entry. An earlier term is left out, because the text goes on to object to it.
+    /// Names the entry as the subject of a sentence about its copies, e.g. `x=1` or `entry 5`.
     pub(crate) fn name(&self, leader: &NodeView, entry: &Entry, story: &Story) -> String {
         match entry.payload {
+            // The rest of the sentence names an earlier term, so the subject leaves it out.
             Payload::Noop if self.is_of_earlier_term => format!("entry {}", self.index),
-            // Its name is a verb, which can't begin a sentence about copies.
+            // The usual name is a verb, e.g. `add S6`, which can't be a subject.
             Payload::Configuration(_) => format!("entry {}", self.index),
-            _ => super::content::named(&leader.log, self.index, entry, story),
+            _ => super::content::name_entry(&leader.log, self.index, entry, story),
         }
     }
 }
 
-/// Returns the entry whose copies a leader counts. This is its first uncommitted entry. If that is from
-/// an earlier term, it is the first entry of the leader's own term, which commits both (§5.4.2). An
-/// entry of an earlier term is returned only if it looks committed, because a majority has it.
+/// Returns the entry whose copies a leader counts. This is its first uncommitted entry. If that is
+/// from an earlier term, it is the first entry of the leader's own term, which commits both
+/// (§5.4.2). An entry of an earlier term is returned only if it looks committed, because a majority
+/// has it.
 pub fn counted(leader: &NodeView, cluster: &ClusterView) -> Option<Counted> {
     let outlook = ClusterOutlook::of(cluster);
     let index = outlook.counted(leader)?;
@@ -61,10 +63,10 @@ pub fn counted(leader: &NodeView, cluster: &ClusterView) -> Option<Counted> {
     })
 }
 
-/// Counts the voters that have an entry of `node` on disk. This is the screen's one count of copies.
+/// Counts the voters that have `node`'s entry at `index` on disk. All panes use this count.
 pub(crate) fn copies(node: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
-    let (holders, counter) = ClusterOutlook::of(cluster).copies(node, index);
-    Count::of(&holders, counter, cluster)
+    let (holders, counting_node) = ClusterOutlook::of(cluster).copies(node, index);
+    Count::of(&holders, counting_node, cluster)
 }
 
 /// Counts the copies of an entry that a leader knows of.

@@ -1,4 +1,4 @@
-//! The requests of clients in the picture.
+//! Describes client requests for the picture.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::RequestContent;
@@ -13,45 +13,58 @@ pub(crate) fn receiver(request: &ClientBar) -> Option<NodeId> {
     request.tries.last().map(|&(_, to)| to)
 }
 
-/// Describes what the client has sent: `x=1`, `#2 x+=a again` or `read x`.
+/// Describes what the client has sent, e.g. `x=1`, `#2 x+=a again` or `read x`.
 pub(crate) fn sent(request: &ClientBar) -> String {
-    if let Some(key) = key(request) {
+    if let Some(key) = key_of_read(request) {
         return format!("read {key}");
     }
-    let serial = request
-        .serial
-        .map(|serial| format!("{serial} "))
-        .unwrap_or_default();
+
+    let serial_prefix = match request.serial {
+        Some(serial) => format!("{serial} "),
+        None => String::new(),
+    };
     let is_repeated = request.is_repeated || request.tries.len() > 1;
-    let again = if is_repeated { " again" } else { "" };
-    format!("{serial}{}{again}", request.words)
+    let repeat_suffix = if is_repeated { " again" } else { "" };
+    format!("{serial_prefix}{}{repeat_suffix}", request.words)
 }
 
-/// Describes what the client has got: `ok`, `x is 1`, `pending`.
+/// Describes what the client has got back, e.g. `ok`, `x is 1` or `pending`.
 pub(crate) fn outcome(request: &ClientBar) -> String {
-    match (&request.end, key(request)) {
-        (BarEnd::Waiting, _) => "pending".to_owned(),
-        (BarEnd::Refused(_), _) => "refused".to_owned(),
-        (BarEnd::Unknown(_), _) => "no answer".to_owned(),
-        (BarEnd::Answered { answer, .. }, None) if answer.is_empty() => "ok".to_owned(),
-        (BarEnd::Answered { answer, .. }, None) => answer.clone(),
-        (BarEnd::Answered { answer, .. }, Some(key)) if answer.is_empty() => format!("{key} is empty"),
-        (BarEnd::Answered { answer, .. }, Some(key)) => format!("{key} is {answer}"),
+    match &request.end {
+        BarEnd::Waiting => "pending".to_owned(),
+        BarEnd::Refused(_) => "refused".to_owned(),
+        BarEnd::Unknown(_) => "no answer".to_owned(),
+        BarEnd::Answered { answer, .. } => match key_of_read(request) {
+            Some(key) if answer.is_empty() => format!("{key} is empty"),
+            Some(key) => format!("{key} is {answer}"),
+            None if answer.is_empty() => "ok".to_owned(),
+            None => answer.clone(),
+        },
     }
 }
 
-/// True if a request of the Story is this one, given that both were sent at the same time.
-pub(crate) fn is_same_write(told: &TrackedRequest, request: &ClientBar) -> bool {
-    let is_named = |name: &str| match name.strip_suffix('…') {
-        Some(beginning) => request.words.starts_with(beginning),
-        None => request.words == name,
+/// True if a request in the Story and a request in the picture are the same write. The caller must
+/// check that both were sent at the same time.
+pub(crate) fn is_same_write(story_request: &TrackedRequest, request: &ClientBar) -> bool {
+    let (RequestContent::Write(command) | RequestContent::InSession(command)) = &story_request.content else {
+        return false;
     };
-    let has_same_server = told.node.is_none() || told.node == receiver(request);
-    has_same_server
-        && matches!(&told.content, RequestContent::Write(name) | RequestContent::InSession(name) if is_named(name))
+
+    let has_same_server = story_request.node.is_none() || story_request.node == receiver(request);
+    // The Story abbreviates long commands.
+    let has_same_command = match command.strip_suffix('…') {
+        Some(prefix) => request.words.starts_with(prefix),
+        None => request.words == *command,
+    };
+    has_same_server && has_same_command
 }
 
-/// Returns the key of a read, or `None` for a write.
-fn key(request: &ClientBar) -> Option<&str> {
-    request.way.and(request.words.strip_suffix('?'))
+/// Returns the key that a read asks for, e.g. `x` for `x?`, or `None` for a write.
+fn key_of_read(request: &ClientBar) -> Option<&str> {
+    let is_read = request.way.is_some();
+    if is_read {
+        request.words.strip_suffix('?')
+    } else {
+        None
+    }
 }

@@ -1,23 +1,23 @@
-//! The role of a server, and what it is doing, in a few words.
+//! Short descriptions of a server's role and of what it is doing.
 
 use std::time::Duration;
 
-use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::__private::ServerNames;
+use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
 use raft_simulator::__private::explain::without_log_file;
+use raft_simulator::__private::{ServerName, ServerNames};
 use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
 
 use super::election::VoteTally;
-use super::prediction::{copies, counted, known};
+use super::prediction::{Count, copies, counted, known};
 use crate::cluster::story::Story;
 
-/// The current status of a server. Its condition hides its role.
+/// The role of a server if it is running, or else its condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum ServerStatus {
     Leader,
-    /// A leader whose term is over. It does not know that yet.
+    /// A leader that does not know yet that its term is over.
     StaleLeader,
     Candidate,
     PreCandidate,
@@ -28,22 +28,32 @@ pub(crate) enum ServerStatus {
     Frozen,
     /// A real server that does not answer.
     Unreachable,
-    /// The log of another implementation does not name the role.
+    /// A server of another Raft implementation, whose log file does not name its role.
     Unknown,
 }
 
 impl ServerStatus {
+    /// Returns a server's real status, which includes whether it is a stale leader.
     pub(crate) fn of(node: &NodeView, cluster: &ClusterView) -> Self {
-        match (node.condition, &node.role) {
-            _ if node.unreachable.is_some() => Self::Unreachable,
-            (Condition::Down, _) => Self::Down,
-            (Condition::Frozen, _) => Self::Frozen,
-            _ if node.unknown.role => Self::Unknown,
-            (_, RoleView::Leader { .. }) if is_stale(node, cluster) => Self::StaleLeader,
-            (_, RoleView::Leader { .. }) => Self::Leader,
-            (_, RoleView::Candidate { .. }) => Self::Candidate,
-            (_, RoleView::PreCandidate { .. }) => Self::PreCandidate,
-            (_, RoleView::Follower { .. }) => match cluster.place_in(node.id, node) {
+        if node.unreachable.is_some() {
+            return Self::Unreachable;
+        }
+        if node.condition == Condition::Down {
+            return Self::Down;
+        }
+        if node.condition == Condition::Frozen {
+            return Self::Frozen;
+        }
+        if node.unknown.role {
+            return Self::Unknown;
+        }
+
+        match node.role {
+            RoleView::Leader { .. } if is_stale(node, cluster) => Self::StaleLeader,
+            RoleView::Leader { .. } => Self::Leader,
+            RoleView::Candidate { .. } => Self::Candidate,
+            RoleView::PreCandidate { .. } => Self::PreCandidate,
+            RoleView::Follower { .. } => match cluster.place_in(node.id, node) {
                 Place::Voter => Self::Follower,
                 Place::Learner => Self::Learner,
                 Place::Outsider => Self::Outsider,
@@ -51,7 +61,8 @@ impl ServerStatus {
         }
     }
 
-    /// Returns the status as the server itself knows it. Its card and its row of the logs show this one.
+    /// Returns the status that the server believes it has. Its card and its row in the logs show
+    /// this.
     pub(crate) fn own(node: &NodeView, cluster: &ClusterView) -> Self {
         match Self::of(node, cluster) {
             Self::StaleLeader => Self::Leader,
@@ -59,7 +70,7 @@ impl ServerStatus {
         }
     }
 
-    /// Returns its name, and a form of up to nine letters.
+    /// Returns the full name of the status, and a short name of up to nine characters.
     pub(crate) const fn words(self) -> [&'static str; 2] {
         match self {
             Self::Leader => ["leader"; 2],
@@ -76,7 +87,7 @@ impl ServerStatus {
         }
     }
 
-    /// True if it sends requests to the others.
+    /// True for leaders and candidates, which send requests to the other servers.
     pub(crate) const fn is_active(self) -> bool {
         matches!(
             self,
@@ -85,23 +96,25 @@ impl ServerStatus {
     }
 }
 
-/// Returns the words for the role of a server that joins or leaves, as far as its own log tells, longest first.
+/// Returns a long and a short role name for a server that is not simply a voter according to its
+/// own log, e.g. `follower, joining` and `joining`.
 pub(crate) fn membership(node: &NodeView, cluster: &ClusterView) -> Option<[&'static str; 2]> {
-    let members = cluster.configuration_of(node)?;
-    let is_new = members.voters.contains(&node.id);
-    let is_old = members.outgoing.as_ref().is_none_or(|old| old.contains(&node.id));
+    let configuration = cluster.configuration_of(node)?;
+    let is_leaving = !configuration.voters.contains(&node.id);
+    let is_joining = configuration
+        .outgoing
+        .as_ref()
+        .is_some_and(|old_voters| !old_voters.contains(&node.id));
     let was_member = || {
-        node.log
-            .configurations()
-            .iter()
-            .any(|(_, own)| own.is_member(node.id))
+        let mut past_configurations = node.log.configurations().iter();
+        past_configurations.any(|(_, configuration)| configuration.is_member(node.id))
     };
 
     Some(match ServerStatus::own(node, cluster) {
-        ServerStatus::Leader if !is_new => ["leader, leaving", "leaving"],
-        ServerStatus::Leader if !is_old => ["leader, joining", "joining"],
-        ServerStatus::Follower if !is_new => ["follower, leaving", "leaving"],
-        ServerStatus::Follower if !is_old => ["follower, joining", "joining"],
+        ServerStatus::Leader if is_leaving => ["leader, leaving", "leaving"],
+        ServerStatus::Leader if is_joining => ["leader, joining", "joining"],
+        ServerStatus::Follower if is_leaving => ["follower, leaving", "leaving"],
+        ServerStatus::Follower if is_joining => ["follower, joining", "joining"],
         ServerStatus::Learner => ServerStatus::Learner.words(),
         ServerStatus::Outsider if was_member() => ["removed"; 2],
         // A new server has an empty log, which names no members.
@@ -113,73 +126,105 @@ pub(crate) fn membership(node: &NodeView, cluster: &ClusterView) -> Option<[&'st
 
 /// Returns true if another server leads a later term, or did so before it stopped.
 pub(crate) fn is_stale(leader: &NodeView, cluster: &ClusterView) -> bool {
-    let current = cluster.current_leader();
-    current.is_none_or(|current| current.term > leader.term)
+    let current_leader = cluster.current_leader();
+    current_leader.is_none_or(|current_leader| current_leader.term > leader.term)
 }
 
-/// Describes what matters more than a server's values, in several lengths, longest first.
+/// Describes what a server is doing or why it has stopped, in several lengths, longest first, e.g.
+/// `transfers to S2`. Returns no texts if nothing matters more than the server's values.
 pub(crate) fn activity(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Vec<String> {
-    if let Some(reason) = node.unreachable.as_ref().or(node.failure.as_ref()) {
-        let brief = node
-            .failure
-            .as_ref()
-            .filter(|_| node.disk.syncs_fail || node.disk.room.is_some());
-        let brief = brief.map(|_| "disk failed".to_owned());
-        let forms = [reason.clone(), without_log_file(reason).to_owned()];
-        return forms.into_iter().chain(brief).collect();
+    if let Some(error) = node.unreachable.as_ref().or(node.failure.as_ref()) {
+        let mut forms = vec![error.clone(), without_log_file(error).to_owned()];
+        let has_disk_fault = node.disk.syncs_fail || node.disk.room.is_some();
+        if node.failure.is_some() && has_disk_fault {
+            forms.push("disk failed".to_owned());
+        }
+        return forms;
     }
+
     match (node.condition, &node.role) {
         (Condition::Down, _) => vec![format!("log up to {}", node.durable), "down".to_owned()],
         (Condition::Frozen, RoleView::Leader { .. }) => vec!["as leader".to_owned(), "leader".to_owned()],
         (Condition::Frozen, _) => Vec::new(),
         (_, RoleView::Leader { transfer, .. }) => {
-            let forms = |target| ["transfers to", "transfer:", "to"].map(|words| format!("{words} {target}"));
-            transfer.iter().map(|id| names.of(*id)).flat_map(forms).collect()
+            transfer.map_or_else(Vec::new, |target| describe_leadership_transfer(names.of(target)))
         }
         (_, RoleView::Candidate { .. } | RoleView::PreCandidate { .. }) => {
             VoteTally::of(node, cluster).map_or_else(Vec::new, |tally| tally.forms(names))
         }
-        (_, RoleView::Follower { .. }) => node.incoming.map_or_else(Vec::new, |(incoming, received)| {
-            let pieces = pieces(received, incoming.bytes, cluster);
-            vec![
-                format!("snapshot: piece {pieces}"),
-                format!("piece {pieces}"),
-                pieces,
-            ]
-        }),
+        (_, RoleView::Follower { .. }) => describe_incoming_snapshot(node, cluster),
     }
 }
 
-/// Returns the server that this one has voted for, while that vote can decide an election.
-pub(crate) fn deciding_vote(node: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
-    let vote = node.vote.filter(|vote| *vote != node.id)?;
-
-    let is_open = match node.role {
-        // A server that is down knows no leader. Its log shows if it has had one in this term.
-        _ if !node.is_up() => node.log.last_position().term < node.term,
-        RoleView::Follower { leader } => leader.is_none(),
-        _ => false,
-    };
-    let is_active = |other: &NodeView| ServerStatus::of(other, cluster).is_active();
-    let competes = |other: &NodeView| is_active(other) && other.term == node.term;
-    let is_in_race = cluster.node(vote).is_some_and(competes);
-    let is_rival = |other: &NodeView| {
-        // The next election of such a server would be for this very term.
-        let would_ask = other.is_up()
-            && !is_active(other)
-            && cluster.place_in(other.id, other) == Place::Voter
-            && other.term.next() == node.term;
-        other.id != vote && (would_ask || (is_in_race && competes(other)))
-    };
-    (is_open || cluster.nodes.iter().any(is_rival)).then_some(vote)
+/// Returns several lengths, e.g. from `transfers to S2` to `to S2`.
+fn describe_leadership_transfer(target: ServerName<'_>) -> Vec<String> {
+    vec![
+        format!("transfers to {target}"),
+        format!("transfer: {target}"),
+        format!("to {target}"),
+    ]
 }
 
-/// True if a server waits for its disk. Shorter writes do not count, because the word would only flicker.
+/// Describes how many chunks of a snapshot a follower has received, in several lengths, e.g. from
+/// `snapshot: piece 3 of 8` to `3 of 8`. Returns no texts if it is not receiving a snapshot.
+fn describe_incoming_snapshot(follower: &NodeView, cluster: &ClusterView) -> Vec<String> {
+    let Some((snapshot, received_bytes)) = follower.incoming else {
+        return Vec::new();
+    };
+
+    let chunk_bytes = cluster.settings.limits.chunk_bytes.max(1);
+    let received_chunks = received_bytes.div_ceil(chunk_bytes);
+    let total_chunks = snapshot.bytes.div_ceil(chunk_bytes);
+    let fraction = format!("{received_chunks} of {total_chunks}");
+    vec![
+        format!("snapshot: piece {fraction}"),
+        format!("piece {fraction}"),
+        fraction,
+    ]
+}
+
+/// Returns the other server that `node` has voted for, as long as that vote can decide an election.
+pub(crate) fn deciding_vote(node: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
+    let candidate = node.vote.filter(|candidate| *candidate != node.id)?;
+
+    let is_election_open = if node.is_up() {
+        matches!(node.role, RoleView::Follower { leader: None })
+    } else {
+        // A server that is down knows no leader. Its log shows if it has had one in this term.
+        node.log.last_position().term < node.term
+    };
+    if is_election_open || has_rival_in_term(candidate, node.term, cluster) {
+        Some(candidate)
+    } else {
+        None
+    }
+}
+
+/// True if another server competes with `candidate` for `term`, or would campaign for that term
+/// next.
+fn has_rival_in_term(candidate: NodeId, term: Term, cluster: &ClusterView) -> bool {
+    let leads_or_campaigns = |node: &NodeView| ServerStatus::of(node, cluster).is_active();
+    let competes = |node: &NodeView| leads_or_campaigns(node) && node.term == term;
+    let would_campaign_next = |node: &NodeView| {
+        node.is_up()
+            && !leads_or_campaigns(node)
+            && cluster.place_in(node.id, node) == Place::Voter
+            && node.term.next() == term
+    };
+
+    let candidate_competes = cluster.node(candidate).is_some_and(competes);
+    let mut other_nodes = cluster.nodes.iter().filter(|node| node.id != candidate);
+    other_nodes.any(|node| would_campaign_next(node) || (candidate_competes && competes(node)))
+}
+
+/// True if a server waits for a slow disk write. Quick writes don't count, because their label
+/// would only flicker.
 pub(crate) fn is_saving(node: &NodeView, cluster: &ClusterView) -> bool {
     const SLOW_WRITE: Duration = Duration::from_millis(10);
 
-    let mut ends = node.writes.iter().map(|(_, done)| done);
-    ends.any(|done| done.since(cluster.now) > SLOW_WRITE)
+    node.writes
+        .iter()
+        .any(|(_, finishes_at)| finishes_at.since(cluster.now) > SLOW_WRITE)
 }
 
 /// True if a server waits for its disk while its vote can decide an election.
@@ -187,82 +232,145 @@ pub(crate) fn is_saving_vote(node: &NodeView, cluster: &ClusterView) -> bool {
     node.is_up() && is_saving(node, cluster) && deciding_vote(node, cluster).is_some()
 }
 
-/// Formats the progress of a snapshot transfer in chunks: `3 of 8`.
-pub(crate) fn pieces(received: u64, total: u64, cluster: &ClusterView) -> String {
-    let piece = cluster.settings.limits.chunk_bytes.max(1);
-    format!("{} of {}", received.div_ceil(piece), total.div_ceil(piece))
-}
-
-/// Returns the time until a server campaigns, in thousandths of the longest timeout. So the timers of
-/// all servers have one scale. `None` if it has no election timer.
+/// Returns the time until a server campaigns, in thousandths of the longest timeout, so that the
+/// timers of all servers share one scale. Returns `None` if the server has no election timer.
 pub(crate) fn time_left(node: &NodeView, cluster: &ClusterView) -> Option<u64> {
-    let waits =
-        !matches!(node.role, RoleView::Leader { .. }) && cluster.place_in(node.id, node) == Place::Voter;
-    let timer = node.timer.filter(|_| waits)?;
-    let longest = cluster.settings.election_timeout.max().max(timer.duration);
-    let left = timer.deadline.since(cluster.now).as_nanos() * 1000 / longest.as_nanos().max(1);
-    u64::try_from(left.min(1000)).ok()
+    const FULL_SCALE: u128 = 1000;
+
+    let is_leader = matches!(node.role, RoleView::Leader { .. });
+    if is_leader || cluster.place_in(node.id, node) != Place::Voter {
+        return None;
+    }
+
+    let timer = node.timer?;
+    let remaining_time = timer.deadline.since(cluster.now);
+    let longest_timeout = cluster.settings.election_timeout.max().max(timer.duration);
+    let permille = remaining_time.as_nanos() * FULL_SCALE / longest_timeout.as_nanos().max(1);
+    u64::try_from(permille.min(FULL_SCALE)).ok()
 }
 
-/// Describes the copies of the entry that a leader waits for, or else its lease. The longest form is first.
+/// Describes the copies of the entry that a leader waits for, or else its lease, in several
+/// lengths, longest first. Returns e.g. `x=1 has 2 copies, but S1 knows of only 1, and needs 3`.
 ///
-/// The number of copies is that of the row below the logs. The leader's own number follows if it differs.
+/// The number of copies is the one in the row below the logs. The leader's count follows if it
+/// differs. While a note asks the user a question, the text does not say why the entry waits.
 pub(crate) fn progress(
     leader: &NodeView,
     cluster: &ClusterView,
     story: &Story,
-    is_asked: bool,
+    is_question_open: bool,
 ) -> Option<Vec<String>> {
-    let RoleView::Leader { lease_end, .. } = &leader.role else {
+    let RoleView::Leader { lease_end, .. } = leader.role else {
         return None;
     };
-    let name = story.names().of(leader.id);
-    let Some(counted) = counted(leader, cluster) else {
-        let left = lease_end.filter(|end| *end > cluster.now)?.since(cluster.now);
-        let text = format!("{name}'s lease: {} ms left", left.as_millis());
-        // Its server would say another number.
-        let real = (leader.clock.drift_ppm != 0).then(|| format!("{text}, in real time"));
-        return Some(real.into_iter().chain([text]).collect());
+    let leader_name = story.names().of(leader.id);
+    let Some(awaited) = counted(leader, cluster) else {
+        return describe_lease(leader, leader_name, lease_end?, cluster.now);
     };
 
-    let entry = leader.log.entry(counted.index)?;
-    let known = counted.known;
-    let (fact, knowledge) = copies_and_knowledge(leader, counted.index, cluster, story.names());
-    let rest = match counted.is_of_earlier_term {
-        _ if is_asked || known.is_joint() => String::new(),
-        true if knowledge.is_empty() => format!(", but it is from term {}", entry.term),
-        true => format!(", and it is from term {}", entry.term),
-        false => format!(", and {}", known.goal()),
+    let entry = leader.log.entry(awaited.index)?;
+    let entry_name = awaited.name(leader, entry, story);
+    let on_disk = copies(leader, awaited.index, cluster);
+    let copies_text = describe_copies_on_disk(on_disk);
+    let leader_belief = describe_differing_leader_count(leader_name, awaited.known, on_disk);
+
+    let wait_reason = if is_question_open || awaited.known.is_joint() {
+        String::new()
+    } else if !awaited.is_of_earlier_term {
+        format!(", and {}", awaited.known.goal())
+    } else if leader_belief.is_some() {
+        format!(", and it is from term {}", entry.term)
+    } else {
+        format!(", but it is from term {}", entry.term)
     };
 
-    let entry = counted.name(leader, entry, story);
-    let short = format!("{entry} has {fact}{knowledge}");
-    let shortest = format!("{entry}: {fact}{}", knowledge.replace(" but", ""));
-    Some(vec![format!("{short}{rest}"), short, shortest])
+    let (medium_form, short_form) = match leader_belief {
+        Some(belief) => (
+            format!("{entry_name} has {copies_text}, but {belief}"),
+            format!("{entry_name}: {copies_text}, {belief}"),
+        ),
+        None => (
+            format!("{entry_name} has {copies_text}"),
+            format!("{entry_name}: {copies_text}"),
+        ),
+    };
+    Some(vec![
+        format!("{medium_form}{wait_reason}"),
+        medium_form,
+        short_form,
+    ])
 }
 
-/// Describes the copies of an entry, and what its leader knows if that is another number.
+/// Returns e.g. `S1's lease: 80 ms left`, longest form first, or `None` if the lease has expired.
+fn describe_lease(
+    leader: &NodeView,
+    leader_name: ServerName<'_>,
+    lease_end: VirtualTime,
+    now: VirtualTime,
+) -> Option<Vec<String>> {
+    if lease_end <= now {
+        return None;
+    }
+
+    let text = format!(
+        "{leader_name}'s lease: {} ms left",
+        lease_end.since(now).as_millis()
+    );
+    if leader.clock.drift_ppm == 0 {
+        return Some(vec![text]);
+    }
+
+    // A leader whose clock drifts would report another number.
+    Some(vec![format!("{text}, in real time"), text])
+}
+
+/// Describes the copies of an entry, and the leader's count as a clause that can follow directly,
+/// e.g. `3 copies` and `, but S1 knows of only 2`. The clause is empty if both counts are equal.
 pub(crate) fn copies_and_knowledge(
     leader: &NodeView,
     index: LogIndex,
     cluster: &ClusterView,
     names: &ServerNames,
 ) -> (String, String) {
-    let name = names.of(leader.id);
-    let (real, known) = (copies(leader, index, cluster), known(leader, index, cluster));
-    let fact = match real.has() {
-        _ if real.is_joint() => format!("copies at {} voters", real.of_all()),
+    let on_disk = copies(leader, index, cluster);
+    let acknowledged = known(leader, index, cluster);
+
+    let leader_clause = match describe_differing_leader_count(names.of(leader.id), acknowledged, on_disk) {
+        Some(belief) => format!(", but {belief}"),
+        None => String::new(),
+    };
+    (describe_copies_on_disk(on_disk), leader_clause)
+}
+
+/// Returns e.g. `2 copies`, or `copies at 2 of 3 old and 1 of 3 new voters` during joint consensus.
+fn describe_copies_on_disk(on_disk: Count) -> String {
+    if on_disk.is_joint() {
+        format!("copies at {} voters", on_disk.of_all())
+    } else if on_disk.has() == 0 {
         // "0 copies" would contradict the entry in the leader's log.
-        0 => "no copy on disk".to_owned(),
-        _ => real.with_noun("copy", "copies"),
-    };
-    let knowledge = match known.has() {
-        _ if known == real => String::new(),
-        _ if known.is_joint() => format!(", but {name} knows of {}", known.brief()),
-        0 => format!(", but {name} knows of none"),
+        "no copy on disk".to_owned()
+    } else {
+        on_disk.with_noun("copy", "copies")
+    }
+}
+
+/// Returns e.g. `S1 knows of only 2`, or `None` if the leader's count matches the copies on disk.
+fn describe_differing_leader_count(
+    leader: ServerName<'_>,
+    acknowledged: Count,
+    on_disk: Count,
+) -> Option<String> {
+    if acknowledged == on_disk {
+        return None;
+    }
+    if acknowledged.is_joint() {
+        return Some(format!("{leader} knows of {}", acknowledged.brief()));
+    }
+
+    Some(match acknowledged.has() {
+        0 => format!("{leader} knows of none"),
         // A disk can lose what it has acknowledged, and a broken rule acknowledges too early.
-        more if more > real.has() => format!(", but {name} counts {more}"),
-        fewer => format!(", but {name} knows of only {fewer}"),
-    };
-    (fact, knowledge)
+        count if count > on_disk.has() => format!("{leader} counts {count}"),
+        count => format!("{leader} knows of only {count}"),
+    })
 }

@@ -1,8 +1,9 @@
-//! The situation of the cluster, in one sentence.
+//! Summarizes the state of the cluster in a headline: which server leads, and whether it can
+//! commit.
 
 mod trouble;
 
-use raft_consensus::types::{LogPosition, NodeId};
+use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{ReplicationState, Rule};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
@@ -14,131 +15,138 @@ use raft_simulator::__private::story::{
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::content;
-use super::prediction::{Count, QuorumCount};
+use super::prediction::Count;
 use super::server::ServerStatus;
 use crate::cluster::story::Story;
 
-/// Returns what the Story says about the write with this entry.
+/// Looks up the status that the Story has for the write with this log entry.
 type WriteStatusFn<'a> = &'a dyn Fn(LogPosition) -> Option<RequestStatus>;
 
-/// Says who leads, whether that helps, and what waits because of it.
+/// A write in a leader's log that is not committed.
+struct UncommittedWrite {
+    /// The command, e.g. `x=1`, in the style of its entry.
+    label: SentencePart,
+    status: RequestStatus,
+}
+
+/// Says which server leads, whether it can commit, and which write waits if it can't. Returns e.g.
+/// `S1 leads term 2, but can reach only 2 of 5, so x=1 is pending.`
 pub(crate) fn situation(
     cluster: &ClusterView,
     story: &Story,
-    passed: usize,
+    passed_lines: usize,
     status_of: WriteStatusFn<'_>,
 ) -> StyledSentence {
     if cluster.nodes.iter().all(|node| node.unknown.role) {
         return Vec::new();
     }
 
-    let (outlook, names) = (story.outlook(cluster), story.names());
-    let name = |node: &NodeView| names.of(node.id);
-    let text = match outlook.situation(story.history(), passed) {
+    let outlook = story.outlook(cluster);
+    let names = story.names();
+    let text = match outlook.situation(story.history(), passed_lines) {
         LeadershipSituation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
-        LeadershipSituation::NoLeader(None) => format!("No leader. {}.", candidates(cluster, names)),
-        LeadershipSituation::Outdated(old, _)
-            if old.is_up() && !cluster.settings.rules.keeps(Rule::StepDownOnHigherTerm) =>
-        {
+        LeadershipSituation::NoLeader(None) => format!("No leader. {}.", describe_candidates(cluster, names)),
+        LeadershipSituation::Outdated(leader, highest_term) => {
+            describe_outdated_leader(leader, highest_term, cluster, names)
+        }
+        LeadershipSituation::Frozen(leader) => {
             format!(
-                "No working leader. {} stays in term {}, because it ignores higher terms.",
-                name(old),
-                old.term
+                "{} leads term {}, but it is frozen.",
+                names.of(leader.id),
+                leader.term
             )
         }
-        LeadershipSituation::Outdated(old, _) if old.is_up() => format!(
-            "No working leader. {} does not know yet that term {} is over.",
-            name(old),
-            old.term
-        ),
-        LeadershipSituation::Outdated(old, term) => format!(
-            "No working leader. {} is frozen in term {}, but term {term} has begun.",
-            name(old),
-            old.term
-        ),
-        LeadershipSituation::Frozen(leader) => {
-            format!("{} leads term {}, but it is frozen.", name(leader), leader.term)
-        }
-        LeadershipSituation::Disturbed(leader, id) => format!(
+        LeadershipSituation::Disturbed(leader, removed_server) => format!(
             "{} leads term {}. {}.",
-            name(leader),
+            names.of(leader.id),
             leader.term,
-            obstacle(NoLeaderReason::Outsider(id), names)
+            obstacle(NoLeaderReason::Outsider(removed_server), names)
         ),
         LeadershipSituation::Led(leaders) => {
-            return match &leaders[..] {
-                [(leader, reach)] if reach.is_enough => match trouble::find(&outlook, story, passed) {
-                    Some(trouble) => vec![plain(format!("{} leads, {trouble}.", name(leader)))],
-                    None => with_leader(leader, reach, &outlook, story, status_of),
-                },
-                [(leader, reach)] => with_leader(leader, reach, &outlook, story, status_of),
-                _ => with_leaders(&leaders, &outlook, story, status_of),
+            let [(leader, reach)] = &leaders[..] else {
+                return describe_several_leaders(&leaders, &outlook, story, status_of);
             };
+
+            if reach.is_enough
+                && let Some(trouble) = trouble::describe_trouble(&outlook, story, passed_lines)
+            {
+                format!("{} leads, {trouble}.", names.of(leader.id))
+            } else {
+                return describe_single_leader(leader, reach, &outlook, story, status_of);
+            }
         }
     };
     vec![plain(text)]
 }
 
-/// Says only who leads, for a reader who must find out the rest.
-pub(crate) fn leadership(cluster: &ClusterView, names: &ServerNames, names_term: bool) -> String {
+/// Says only which server leads, e.g. `S1 leads term 2.`, for a user who must work out the rest.
+pub(crate) fn leadership(cluster: &ClusterView, names: &ServerNames, includes_term: bool) -> String {
     match cluster.leaders()[..] {
         [] => "No leader.".to_owned(),
-        [leader] if names_term => format!("{} leads term {}.", names.of(leader.id), leader.term),
+        [leader] if includes_term => format!("{} leads term {}.", names.of(leader.id), leader.term),
         [leader] => format!("{} leads.", names.of(leader.id)),
-        ref leaders => format!("{} leaders.", number(leaders.len())),
+        ref leaders => format!("{} leaders.", spell_out_count(leaders.len())),
     }
 }
 
-/// Returns a number at the beginning of a sentence.
-pub(crate) fn number(count: usize) -> String {
+/// Formats a count for the start of a sentence, e.g. `No`, `Two` or `12`.
+fn spell_out_count(count: usize) -> String {
     const WORDS: [&str; 10] = [
         "No", "One", "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine",
     ];
-    WORDS
-        .get(count)
-        .map_or_else(|| count.to_string(), |word| (*word).to_owned())
+
+    match WORDS.get(count) {
+        Some(&word) => word.to_owned(),
+        None => count.to_string(),
+    }
 }
 
-/// Counts the servers: `Five servers`.
+/// Formats a number of servers for the start of a sentence, e.g. `Five servers`.
 pub(crate) fn servers(count: usize) -> String {
     let noun = if count == 1 { "server" } else { "servers" };
-    format!("{} {noun}", number(count))
+    format!("{} {noun}", spell_out_count(count))
 }
 
-/// Returns the last command of a leader's log with its status, unless it is committed.
-fn waiting(
+/// Returns the last entry of a leader's log if it is a command that is not committed.
+fn find_uncommitted_write(
     leader: &NodeView,
     story: &Story,
     status_of: WriteStatusFn<'_>,
-) -> Option<(SentencePart, RequestStatus)> {
-    let last = leader.log.last_position();
-    let entry = leader
-        .log
-        .entry(last.index)
-        .filter(|_| last.index > leader.commit)?;
-    entry.payload.command()?;
+) -> Option<UncommittedWrite> {
+    let last_position = leader.log.last_position();
+    let entry = leader.log.entry(last_position.index)?;
+    if last_position.index <= leader.commit || entry.payload.command().is_none() {
+        return None;
+    }
 
-    // A later leader can have committed it, or something else in its place.
-    let status = status_of(last).unwrap_or(RequestStatus::Waits);
+    // A later leader can have committed the entry, or another one at its index.
+    let status = status_of(last_position).unwrap_or(RequestStatus::Waits);
+    if status == RequestStatus::Committed {
+        return None;
+    }
+
+    let command = content::entry(entry, story.machine_vtable(), story.names());
     let tone = SentenceTone::Entry {
         term: entry.term,
         is_committed: false,
     };
-    (status != RequestStatus::Committed).then(|| {
-        (
-            piece(content::entry(entry, story.machine_vtable(), story.names()), tone),
-            status,
-        )
+    Some(UncommittedWrite {
+        label: piece(command, tone),
+        status,
     })
 }
 
-/// Ends a sentence with the entry that is not committed for this reason.
-fn so_it_waits(reason: &str, (entry, status): (SentencePart, RequestStatus)) -> StyledSentence {
-    let end = format!(" {}.", status.predicate(1).text);
-    vec![plain(format!("{reason}, so ")), entry, plain(end)]
+/// Completes `reason` with its effect on a write, e.g. with `, so x=1 is pending.`
+fn append_write_status(reason: &str, write: UncommittedWrite) -> StyledSentence {
+    let singular_predicate = write.status.predicate(1).text;
+    vec![
+        plain(format!("{reason}, so ")),
+        write.label,
+        plain(format!(" {singular_predicate}.")),
+    ]
 }
 
-/// Says why waiting will bring no leader, as a sentence without a full stop.
+/// Says why waiting will bring no leader, e.g. `No server runs`. The sentence has no full stop.
 pub(crate) fn obstacle(reason: NoLeaderReason, names: &ServerNames) -> String {
     match reason {
         NoLeaderReason::NoneRuns => "No server runs".to_owned(),
@@ -151,129 +159,213 @@ pub(crate) fn obstacle(reason: NoLeaderReason, names: &ServerNames) -> String {
     }
 }
 
-fn candidates(cluster: &ClusterView, names: &ServerNames) -> String {
-    let is_candidate = |node: &&NodeView| ServerStatus::of(node, cluster).is_active();
+/// Names the candidates of a cluster without a leader, e.g. `S1 and S3 ask for votes`.
+fn describe_candidates(cluster: &ClusterView, names: &ServerNames) -> String {
     let candidates: Vec<NodeId> = cluster
         .nodes
         .iter()
-        .filter(is_candidate)
+        .filter(|node| ServerStatus::of(node, cluster).is_active())
         .map(|node| node.id)
         .collect();
+
     match candidates[..] {
         [] => "The first timer to expire starts an election".to_owned(),
-        [one] => format!("{} asks for votes", names.of(one)),
-        [one, other] => format!("{} and {} ask for votes", names.of(one), names.of(other)),
+        [candidate] => format!("{} asks for votes", names.of(candidate)),
+        [first, second] => format!("{} and {} ask for votes", names.of(first), names.of(second)),
         _ => format!("{} ask for votes", list_of(names, &candidates)),
     }
 }
 
-/// Describes a leader that changes the voters, or sends a snapshot. `count` are the voters within its reach.
-fn occupation(
+/// Describes a leader whose term too many voters have left. Returns e.g.
+/// `No working leader. S1 does not know yet that term 2 is over.`
+fn describe_outdated_leader(
+    leader: &NodeView,
+    highest_term: Term,
+    cluster: &ClusterView,
+    names: &ServerNames,
+) -> String {
+    let name = names.of(leader.id);
+    let term = leader.term;
+
+    if !leader.is_up() {
+        format!("No working leader. {name} is frozen in term {term}, but term {highest_term} has begun.")
+    } else if cluster.settings.rules.keeps(Rule::StepDownOnHigherTerm) {
+        format!("No working leader. {name} does not know yet that term {term} is over.")
+    } else {
+        format!("No working leader. {name} stays in term {term}, because it ignores higher terms.")
+    }
+}
+
+/// Describes a leader during joint consensus, e.g.
+/// `S1 changes the voters, but hears only 1 of the 3 new ones.` Returns `None` at other times.
+/// `reachable` counts the voters in `reach`.
+fn describe_voter_change(
     leader: &NodeView,
     reach: &ReachableVoters,
-    count: Count,
+    reachable: Count,
     names: &ServerNames,
 ) -> Option<String> {
+    let old_voters = reachable.outgoing?;
+    let new_voters = reachable.voters;
     let name = names.of(leader.id);
-    if let Some(old) = count.outgoing {
-        let lacking = [(old, "old"), (count.voters, "new")]
-            .into_iter()
-            .find(|(quorum_count, _)| !quorum_count.is_enough());
-        return Some(match lacking {
-            Some((QuorumCount { has, of, .. }, which)) if !reach.is_enough => format!(
-                "{name} changes the voters, but {} only {has} of the {of} {which} ones.",
-                reach.direction.verb()
-            ),
-            // With a rule off, one majority is enough.
-            Some(_) => format!("{name} changes the voters."),
-            None => {
-                format!("{name} changes the voters. A majority of the old and of the new ones must agree.")
-            }
-        });
+
+    if old_voters.is_enough() && new_voters.is_enough() {
+        return Some(format!(
+            "{name} changes the voters. A majority of the old and of the new ones must agree."
+        ));
     }
 
+    // With a rule off, one majority is enough.
+    if reach.is_enough {
+        return Some(format!("{name} changes the voters."));
+    }
+
+    let (minority, set_name) = if old_voters.is_enough() {
+        (new_voters, "new")
+    } else {
+        (old_voters, "old")
+    };
+    Some(format!(
+        "{name} changes the voters, but {} only {} of the {} {set_name} ones.",
+        reach.direction.verb(),
+        minority.has,
+        minority.of
+    ))
+}
+
+/// Returns e.g. `S1 sends S3 its snapshot, because …` if the leader reaches a majority, and is
+/// sending its snapshot to a voter that it reaches.
+fn describe_snapshot_transfer(
+    leader: &NodeView,
+    reach: &ReachableVoters,
+    names: &ServerNames,
+) -> Option<String> {
     let RoleView::Leader { peers, .. } = &leader.role else {
         return None;
     };
-    let (follower, _) = peers.iter().find(|(id, peer)| {
+    if !reach.is_enough {
+        return None;
+    }
+
+    let (&follower, _) = peers.iter().find(|(id, peer)| {
         matches!(peer.flow, ReplicationState::Snapshot(_)) && reach.reached.contains(id)
     })?;
-    let follower = names.of(*follower);
-    reach.is_enough.then(|| {
-        format!(
-            "{name} sends {follower} its snapshot, because it has discarded entries that {follower} needs."
-        )
-    })
+    let leader = names.of(leader.id);
+    let follower = names.of(follower);
+    Some(format!(
+        "{leader} sends {follower} its snapshot, because it has discarded entries that {follower} needs."
+    ))
 }
 
-fn with_leader(
+/// Describes the only leader and its reach, e.g. `S1 leads term 2, and can reach all voters.`
+/// A membership change or a snapshot transfer takes precedence.
+fn describe_single_leader(
     leader: &NodeView,
     reach: &ReachableVoters,
     outlook: &ClusterOutlook<'_>,
     story: &Story,
     status_of: WriteStatusFn<'_>,
 ) -> StyledSentence {
-    let leads = format!("{} leads term {}", story.names().of(leader.id), leader.term);
-    let count = Count::within(&outlook.members(leader), &reach.reached);
-    let (verb, shares) = (reach.direction.verb(), count.of_all());
+    let names = story.names();
+    let reachable = Count::within(&outlook.members(leader), &reach.reached);
+    if let Some(text) = describe_voter_change(leader, reach, reachable, names) {
+        return vec![plain(text)];
+    }
+    if let Some(text) = describe_snapshot_transfer(leader, reach, names) {
+        return vec![plain(text)];
+    }
 
-    let text = if let Some(text) = occupation(leader, reach, count, story.names()) {
-        text
-    } else if !reach.is_enough {
-        let reason = format!("{leads}, but {verb} only {shares}");
-        match waiting(leader, story, status_of) {
-            _ if leader.commit < leader.log.last_index() && !outlook.is_stalled(leader) => {
-                format!("{reason}.")
-            }
-            Some(entry) => return so_it_waits(&reason, entry),
-            None => format!("{reason}, so it can't commit."),
-        }
-    } else if !count.is_all() {
-        format!("{leads}. It {verb} {shares} voters, which is a majority.")
+    let main_clause = format!("{} leads term {}", names.of(leader.id), leader.term);
+    let reach_verb = reach.direction.verb();
+    let voter_count = reachable.of_all();
+    if !reach.is_enough {
+        let reason = format!("{main_clause}, but {reach_verb} only {voter_count}");
+        return append_effect_of_lost_majority(&reason, leader, outlook, story, status_of);
+    }
+
+    let text = if !reachable.is_all() {
+        format!("{main_clause}. It {reach_verb} {voter_count} voters, which is a majority.")
     } else if leader.unknown.log || outlook.cluster.is_observed {
-        // A log says nothing about links, and nothing about a server that was killed.
-        format!("{leads}.")
+        // A log file says nothing about links, and nothing about a server that was killed.
+        format!("{main_clause}.")
     } else {
-        format!("{leads}, and can reach all voters.")
+        format!("{main_clause}, and can reach all voters.")
     };
     vec![plain(text)]
 }
 
-fn with_leaders(
+/// Completes `reason`, which says that a leader reaches no majority, e.g. with
+/// `, so it can't commit.`
+fn append_effect_of_lost_majority(
+    reason: &str,
+    leader: &NodeView,
+    outlook: &ClusterOutlook<'_>,
+    story: &Story,
+    status_of: WriteStatusFn<'_>,
+) -> StyledSentence {
+    // Acknowledgements that are already in flight can still commit the last entry.
+    let has_uncommitted_entries = leader.commit < leader.log.last_index();
+    if has_uncommitted_entries && !outlook.is_stalled(leader) {
+        return vec![plain(format!("{reason}."))];
+    }
+
+    match find_uncommitted_write(leader, story, status_of) {
+        Some(write) => append_write_status(reason, write),
+        None => vec![plain(format!("{reason}, so it can't commit."))],
+    }
+}
+
+/// Describes competing leaders, e.g.
+/// `Two leaders. Only S3 can reach a majority, so x=1 is pending.` `leaders` must be ordered by
+/// term, highest first.
+fn describe_several_leaders(
     leaders: &[(&NodeView, ReachableVoters)],
     outlook: &ClusterOutlook<'_>,
     story: &Story,
     status_of: WriteStatusFn<'_>,
 ) -> StyledSentence {
-    let (strong, weak): (Vec<_>, Vec<_>) = leaders.iter().partition(|(_, reach)| reach.is_enough);
-    let name = |node: &NodeView| story.names().of(node.id);
-    let verb = weak
-        .iter()
-        .map(|(_, reach)| reach.direction)
-        .reduce(|one, other| {
-            if one == other {
-                one
-            } else {
-                LostContactDirection::Mixed
-            }
-        })
-        .unwrap_or(LostContactDirection::Out)
-        .verb();
+    let (with_majority, without_majority): (Vec<_>, Vec<_>) =
+        leaders.iter().partition(|(_, reach)| reach.is_enough);
+    let lost_directions = without_majority.iter().map(|(_, reach)| reach.direction);
+    let reach_verb = merge_directions(lost_directions).verb();
+    let name_of = |node: &NodeView| story.names().of(node.id);
 
-    // The leaders are ordered by term, the highest first.
-    let reason = match strong[..] {
-        [] => format!("None {verb} a majority"),
-        [(one, _)] => format!("Only {} {verb} a majority", name(one)),
-        [(one, _), (other, _), ..] if one.term == other.term => {
-            format!("{} and {} both lead term {}", name(one), name(other), one.term)
+    let reason = match with_majority[..] {
+        [] => format!("None {reach_verb} a majority"),
+        [(leader, _)] => format!("Only {} {reach_verb} a majority", name_of(leader)),
+        [(first, _), (second, _), ..] if first.term == second.term => {
+            format!(
+                "{} and {} both lead term {}",
+                name_of(first),
+                name_of(second),
+                first.term
+            )
         }
-        [(newest, _), (other, _), ..] => format!("{} has not heard of term {} yet", name(other), newest.term),
+        [(newest, _), (older, _), ..] => {
+            format!("{} has not heard of term {} yet", name_of(older), newest.term)
+        }
     };
-    let text = format!("{} leaders. {reason}", number(leaders.len()));
+    let text = format!("{} leaders. {reason}", spell_out_count(leaders.len()));
 
-    let mut stalled = weak.iter().filter(|(leader, _)| outlook.is_stalled(leader));
-    match stalled.find_map(|(leader, _)| waiting(leader, story, status_of)) {
-        Some(entry) if strong.len() < 2 => so_it_waits(&text, entry),
-        Some(_) | None => vec![plain(format!("{text}."))],
+    // Only a reason that is about majorities explains why a write is stuck.
+    if with_majority.len() <= 1 {
+        for (leader, _) in without_majority {
+            if outlook.is_stalled(leader)
+                && let Some(write) = find_uncommitted_write(leader, story, status_of)
+            {
+                return append_write_status(&text, write);
+            }
+        }
+    }
+    vec![plain(format!("{text}."))]
+}
+
+/// Returns the direction that all of `directions` share, or `Mixed` if they differ.
+fn merge_directions(mut directions: impl Iterator<Item = LostContactDirection>) -> LostContactDirection {
+    let first = directions.next().unwrap_or(LostContactDirection::Out);
+    if directions.all(|direction| direction == first) {
+        first
+    } else {
+        LostContactDirection::Mixed
     }
 }

@@ -1,4 +1,4 @@
-//! Compares two states of a user's state machine, down to the parts of nested values.
+//! Compares two states of a custom state machine, down to the parts of nested values.
 //!
 //! A state is only known as text, so a value is split where its brackets and commas are.
 
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use raft_server::__private::{CompoundValuePart, CompoundValueText};
 
-/// How a state lists an empty map. A map with entries is listed by them instead.
+/// The value of an empty map in a state. For any other map, the state lists the entries instead.
 pub(crate) const EMPTY_MAP: &str = "{}";
 /// Deeper values count as one text. Each level reads its text again.
 const DEPTH_MAX: usize = 8;
@@ -14,11 +14,13 @@ const DEPTH_MAX: usize = 8;
 /// A value in two states, which are called old and new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ValueDiff<'a> {
-    /// Its name. Within another value, this ends with a colon or is empty.
+    /// The name of the value. Within another value, this ends with a colon or is empty.
     pub(crate) label: &'a str,
-    /// `None` if only the other state has it.
+    /// `None` if the value was added.
     pub(crate) old: Option<&'a str>,
+    /// `None` if the value was removed.
     pub(crate) new: Option<&'a str>,
+    /// The number of values that enclose this one.
     depth: usize,
 }
 
@@ -29,24 +31,25 @@ pub(crate) struct NestedValueDiff<'a> {
     pub(crate) closing: &'a str,
 }
 
-/// Matches the values of two states by their names.
+/// Pairs up the values of two states by their names. Unchanged values are included.
 pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, String)]) -> Vec<ValueDiff<'a>> {
-    let parts = |state: &'a [(String, String)]| -> Vec<CompoundValuePart<'a>> {
+    let to_parts = |state: &'a [(String, String)]| -> Vec<CompoundValuePart<'a>> {
         state
             .iter()
             .map(|(label, value)| CompoundValuePart { label, value })
             .collect()
     };
-    let mut pairs = matched(&parts(old), &parts(new), |part| part.label, 0);
+    let mut diffs = pair_parts_by_key(&to_parts(old), &to_parts(new), |part| part.label, 0);
 
-    // An empty map gives way to its entries, which is no change of its own.
-    pairs.retain(|pair| (pair.old, pair.new) != (Some(EMPTY_MAP), None));
-    for pair in &mut pairs {
-        if (pair.old, pair.new) == (None, Some(EMPTY_MAP)) {
-            pair.old = pair.new;
+    // `{}` disappears with a map's first entry, and reappears without its last one. The entries
+    // show that change, so `{}` must not count as another.
+    diffs.retain(|diff| !(diff.old == Some(EMPTY_MAP) && diff.new.is_none()));
+    for diff in &mut diffs {
+        if diff.old.is_none() && diff.new == Some(EMPTY_MAP) {
+            diff.old = diff.new;
         }
     }
-    pairs
+    diffs
 }
 
 impl<'a> ValueDiff<'a> {
@@ -54,62 +57,61 @@ impl<'a> ValueDiff<'a> {
         self.old != self.new
     }
 
-    /// Returns the smallest parts that differ, each with the path to it.
+    /// Returns the innermost parts that differ, each with its path, e.g. `.owner` or `[3].0`. The
+    /// path is empty if the value differs as a whole.
     pub(crate) fn differences(&self) -> Vec<(String, Self)> {
-        let is_in_both = self.old.is_some() && self.new.is_some();
-        let Some(nested) = self.nested().filter(|_| is_in_both) else {
-            return Vec::from_iter(self.differs().then(|| (String::new(), *self)));
-        };
-
-        // A removed item has its old place, and all others have their new one.
-        let mut differences = Vec::new();
-        let mut old_place = 0;
-        let mut new_place = 0;
-        for part in &nested.pairs {
-            if part.differs() {
-                let step = nested.step_to(part, if part.new.is_some() { new_place } else { old_place });
-                let deeper = part.differences().into_iter();
-                differences.extend(deeper.map(|(path, pair)| (format!("{step}{path}"), pair)));
-            }
-            old_place += usize::from(part.old.is_some());
-            new_place += usize::from(part.new.is_some());
+        let is_in_both_states = self.old.is_some() && self.new.is_some();
+        if is_in_both_states && let Some(nested) = self.nested() {
+            return nested.collect_differences();
         }
-        differences
+
+        if self.differs() {
+            vec![(String::new(), *self)]
+        } else {
+            Vec::new()
+        }
     }
 
-    /// Returns `None` if the value has no parts, or if they would not show how it differs.
+    /// Splits the old and the new value into their parts, e.g. `[1, 2]` into `1` and `2`, and pairs
+    /// these up. Returns `None` if the value has no parts, or if they would not show how it
+    /// differs.
     pub(crate) fn nested(&self) -> Option<NestedValueDiff<'a>> {
-        let depth = Some(self.depth + 1).filter(|depth| *depth <= DEPTH_MAX)?;
-        let split = |text: Option<&'a str>| text.map(|text| nested_or_empty(text).ok_or(())).transpose().ok();
-        let old = split(self.old)?;
-        let new = split(self.new)?;
+        let depth = self.depth + 1;
+        if depth > DEPTH_MAX {
+            return None;
+        }
 
+        // The value must have the same brackets in each state that has it.
+        let old = match self.old {
+            Some(text) => Some(parse_compound_value(text)?),
+            None => None,
+        };
+        let new = match self.new {
+            Some(text) => Some(parse_compound_value(text)?),
+            None => None,
+        };
         let CompoundValueText { opening, closing, .. } = *new.as_ref().or(old.as_ref())?;
         if old.as_ref().is_some_and(|old| old.opening != opening) {
             return None;
         }
-        let [old, new] = [old, new].map(|nested| nested.map(|nested| nested.parts).unwrap_or_default());
 
-        if old.is_empty() && new.is_empty() {
+        let old_parts = old.map(|old| old.parts).unwrap_or_default();
+        let new_parts = new.map(|new| new.parts).unwrap_or_default();
+        if old_parts.is_empty() && new_parts.is_empty() {
+            return None;
+        }
+        let pairs = pair_parts(&old_parts, &new_parts, opening, depth);
+
+        // The pairs are in the order of the new state, so they would hide that a list was
+        // reordered.
+        let old_values_in_pairs = pairs.iter().filter_map(|pair| pair.old);
+        let keeps_old_order = old_values_in_pairs.eq(old_parts.iter().map(|part| part.value));
+        let hides_difference = self.differs() && !pairs.iter().any(ValueDiff::differs);
+        if !keeps_old_order || hides_difference {
             return None;
         }
 
-        let has_labels = old.iter().chain(&new).all(|part| !part.label.is_empty());
-        let pairs = if has_labels {
-            matched(&old, &new, |part| part.label, depth)
-        } else if opening.ends_with('(') || is_one_replacement(&old, &new) {
-            matched(&old, &new, |_| "", depth)
-        } else {
-            matched(&old, &new, |part| part.value, depth)
-        };
-
-        // The order of a list matters, and the pairs have that of the new state.
-        let is_in_order = pairs
-            .iter()
-            .filter_map(|pair| pair.old)
-            .eq(old.iter().map(|part| part.value));
-        let is_explained = !self.differs() || pairs.iter().any(ValueDiff::differs);
-        (is_in_order && is_explained).then_some(NestedValueDiff {
+        Some(NestedValueDiff {
             opening,
             pairs,
             closing,
@@ -117,11 +119,13 @@ impl<'a> ValueDiff<'a> {
     }
 }
 
-/// An empty list or map has parts as well, so that its first part counts as added.
-fn nested_or_empty(text: &str) -> Option<CompoundValueText<'_>> {
+/// Parses a value such as `[1, 2]` or `Some(3)`. Unlike `CompoundValueText::parse`, this accepts
+/// `[]` and `{}`, so that the first part of a list or map counts as added.
+fn parse_compound_value(text: &str) -> Option<CompoundValueText<'_>> {
     if text != "[]" && text != EMPTY_MAP {
         return CompoundValueText::parse(text);
     }
+
     let (opening, closing) = text.split_at(1);
     Some(CompoundValueText {
         opening,
@@ -130,65 +134,138 @@ fn nested_or_empty(text: &str) -> Option<CompoundValueText<'_>> {
     })
 }
 
-impl NestedValueDiff<'_> {
-    /// Returns the step from a value to one of its parts, as Rust would write it: `.owner`, `[3]`, `.0`.
-    /// `place` counts the earlier parts.
-    fn step_to(&self, part: &ValueDiff<'_>, place: usize) -> String {
+impl<'a> NestedValueDiff<'a> {
+    /// Returns the innermost differences within all parts, each with its path.
+    fn collect_differences(&self) -> Vec<(String, ValueDiff<'a>)> {
+        let mut differences = Vec::new();
+        let mut old_index = 0;
+        let mut new_index = 0;
+
+        for part in &self.pairs {
+            if part.differs() {
+                // A removed item has its old index, and all others have their new one.
+                let index = if part.new.is_some() { new_index } else { old_index };
+                let accessor = self.format_accessor(part, index);
+                for (inner_path, difference) in part.differences() {
+                    differences.push((format!("{accessor}{inner_path}"), difference));
+                }
+            }
+
+            if part.old.is_some() {
+                old_index += 1;
+            }
+            if part.new.is_some() {
+                new_index += 1;
+            }
+        }
+        differences
+    }
+
+    /// Formats the access to the part at `index` as Rust would write it, e.g. `.owner`, `[3]` or
+    /// `.0`.
+    fn format_accessor(&self, part: &ValueDiff<'_>, index: usize) -> String {
         let name = part.label.trim_end().trim_end_matches(':');
-        match (name, self.opening.ends_with('(')) {
-            ("", true) if self.pairs.len() == 1 => String::new(),
-            ("", true) => format!(".{place}"),
-            ("", false) => format!("[{place}]"),
-            // Only a map has its brace directly before the first key.
-            _ if self.opening.ends_with('{') => format!("[{name}]"),
-            _ => format!(".{name}"),
+        if !name.is_empty() {
+            // Only a map has its brace directly before the first key. A struct has a space there.
+            let is_map = self.opening.ends_with('{');
+            return if is_map {
+                format!("[{name}]")
+            } else {
+                format!(".{name}")
+            };
+        }
+
+        let is_tuple = self.opening.ends_with('(');
+        if !is_tuple {
+            format!("[{index}]")
+        } else if self.pairs.len() == 1 {
+            // The only part of a wrapper such as `Some(3)` needs no accessor.
+            String::new()
+        } else {
+            format!(".{index}")
         }
     }
 }
 
-fn is_one_replacement(old: &[CompoundValuePart<'_>], new: &[CompoundValuePart<'_>]) -> bool {
+/// Pairs up the parts of a value: fields and map entries by label, tuple items by position, and
+/// list items by value. If only one item of a list was replaced, its items are paired by position
+/// too.
+fn pair_parts<'a>(
+    old: &[CompoundValuePart<'a>],
+    new: &[CompoundValuePart<'a>],
+    opening: &str,
+    depth: usize,
+) -> Vec<ValueDiff<'a>> {
+    let has_labels = old.iter().chain(new).all(|part| !part.label.is_empty());
+    let is_tuple = opening.ends_with('(');
+
+    if has_labels {
+        pair_parts_by_key(old, new, |part| part.label, depth)
+    } else if is_tuple || differs_in_one_position(old, new) {
+        // If all parts have the same key, they are paired in order.
+        pair_parts_by_key(old, new, |_| "", depth)
+    } else {
+        pair_parts_by_key(old, new, |part| part.value, depth)
+    }
+}
+
+fn differs_in_one_position(old: &[CompoundValuePart<'_>], new: &[CompoundValuePart<'_>]) -> bool {
     old.len() == new.len() && old.iter().zip(new).filter(|(old, new)| old != new).count() == 1
 }
 
-/// Matches the parts that have the same key. If several have it, they match in their order. A part that is
-/// gone stays at its old place.
-fn matched<'a>(
+/// Pairs each new part with the old part that has the same key. Several parts with one key are
+/// paired in order. The result is in the order of `new`, with each removed part at its old
+/// position.
+fn pair_parts_by_key<'a>(
     old: &[CompoundValuePart<'a>],
     new: &[CompoundValuePart<'a>],
-    key: fn(&CompoundValuePart<'a>) -> &'a str,
+    key_of: fn(&CompoundValuePart<'a>) -> &'a str,
     depth: usize,
 ) -> Vec<ValueDiff<'a>> {
-    let mut places: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (place, part) in old.iter().enumerate().rev() {
-        places.entry(key(part)).or_default().push(place);
+    // Find the old index of each new part. The lists are reversed, so `pop` takes the lowest index.
+    let mut unpaired_by_key: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    for (old_index, part) in old.iter().enumerate().rev() {
+        unpaired_by_key.entry(key_of(part)).or_default().push(old_index);
     }
-    let partners: Vec<Option<usize>> = new.iter().map(|part| places.get_mut(key(part))?.pop()).collect();
+    let mut old_indices: Vec<Option<usize>> = Vec::with_capacity(new.len());
+    for part in new {
+        old_indices.push(unpaired_by_key.get_mut(key_of(part)).and_then(Vec::pop));
+    }
 
-    let mut gone: Vec<usize> = places.into_values().flatten().collect();
-    gone.sort_unstable();
-    let mut gone = gone.into_iter().peekable();
-    let removed = |place: usize| ValueDiff {
-        label: old[place].label,
-        old: Some(old[place].value),
+    // The old parts that are still unpaired were removed.
+    let mut removed_indices: Vec<usize> = unpaired_by_key.into_values().flatten().collect();
+    removed_indices.sort_unstable();
+    let mut removed_indices = removed_indices.into_iter().peekable();
+    let removal_at = |old_index: usize| ValueDiff {
+        label: old[old_index].label,
+        old: Some(old[old_index].value),
         new: None,
         depth,
     };
 
     let mut pairs = Vec::new();
-    let mut next_place = 0;
-    for (part, partner) in new.iter().zip(partners) {
-        while let Some(place) = gone.next_if(|place| *place <= partner.unwrap_or(next_place)) {
-            pairs.push(removed(place));
-            next_place = place + 1;
+    let mut next_old_index = 0;
+    for (part, old_index) in new.iter().zip(old_indices) {
+        // First list the removed parts that came before this one. An added part follows the removed
+        // parts whose position it takes.
+        while let Some(removed_index) =
+            removed_indices.next_if(|removed_index| *removed_index <= old_index.unwrap_or(next_old_index))
+        {
+            pairs.push(removal_at(removed_index));
+            next_old_index = removed_index + 1;
         }
-        next_place = partner.map_or(next_place, |place| place + 1);
+
         pairs.push(ValueDiff {
             label: part.label,
-            old: partner.map(|place| old[place].value),
+            old: old_index.map(|old_index| old[old_index].value),
             new: Some(part.value),
             depth,
         });
+        if let Some(old_index) = old_index {
+            next_old_index = old_index + 1;
+        }
     }
-    pairs.extend(gone.map(removed));
+
+    pairs.extend(removed_indices.map(removal_at));
     pairs
 }

@@ -1,5 +1,5 @@
-//! Facts that only the user sees. A card says what its owner knows, so they stand outside the cards,
-//! always in parentheses.
+//! Remarks on facts that the user can see, but the server or client concerned does not know. A card
+//! only says what its owner knows, so these remarks appear outside the cards, in parentheses.
 
 use raft_simulator::__private::ServerName;
 use raft_simulator::__private::story::RequestStatus;
@@ -9,100 +9,120 @@ use serde::Serialize;
 use super::request;
 use super::server::is_stale;
 
-/// A fact that its subject does not know, in three lengths: `(S1 is stale)`, `(S1: stale)`, `(stale)`.
+/// A fact that its subject does not know, in three lengths: `(S1 is stale)`, `(S1: stale)`,
+/// `(stale)`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub(crate) struct HiddenFactRemark([String; 3]);
 
 impl HiddenFactRemark {
-    fn new(subject: impl std::fmt::Display, predicate: &str, word: &str) -> Self {
+    /// Builds the three forms from e.g. the subject `S1`, the predicate `is stale` and the label
+    /// `stale`.
+    fn new(subject: impl std::fmt::Display, predicate: &str, label: &str) -> Self {
         Self([
             format!("({subject} {predicate})"),
-            format!("({subject}: {word})"),
-            format!("({word})"),
+            format!("({subject}: {label})"),
+            format!("({label})"),
         ])
     }
 
-    /// Returns all lengths, longest first. Only the last one lacks the subject.
+    /// Returns all forms, longest first. Only the last one lacks the subject.
     pub(crate) fn forms(&self) -> &[String] {
         &self.0
     }
 
-    /// Returns the form for a place right beside the subject.
+    /// Returns the form to show right beside the subject, e.g. `(stale)`.
     pub(crate) fn brief(&self) -> &str {
-        &self.0[2]
+        let [_, _, without_subject] = &self.0;
+        without_subject
     }
 
-    /// Says that a leader's term is over.
+    /// Returns e.g. `(S1 is stale)` for a leader whose term is over.
     pub(crate) fn of_leader(node: &NodeView, cluster: &ClusterView, name: ServerName<'_>) -> Option<Self> {
-        let leads = matches!(node.role, RoleView::Leader { .. }) && node.unreachable.is_none();
-        (leads && is_stale(node, cluster)).then(|| Self::new(name, "is stale", "stale"))
+        let is_leader = matches!(node.role, RoleView::Leader { .. }) && node.unreachable.is_none();
+        (is_leader && is_stale(node, cluster)).then(|| Self::new(name, "is stale", "stale"))
     }
 
-    /// Says that a change of the members has not reached the server that it concerns.
+    /// Returns e.g. `(S4 was removed)` if a server has not learned that it was added or removed.
     pub(crate) fn of_member(node: &NodeView, cluster: &ClusterView, name: ServerName<'_>) -> Option<Self> {
         if cluster.is_observed || node.condition == Condition::Down {
             return None;
         }
 
         let is_member = cluster.place(node.id) != Place::Outsider;
-        if is_member == (cluster.place_in(node.id, node) != Place::Outsider) {
+        let believes_it_is_member = cluster.place_in(node.id, node) != Place::Outsider;
+        if is_member == believes_it_is_member {
             return None;
         }
 
-        // The two can also differ by a change that is not committed, and may still be undone.
-        let mut own_changes = node.log.configurations().iter();
-        let was_member =
-            own_changes.any(|(index, own)| own.is_member(node.id) && cluster.is_committed(node, *index));
-        let reference = cluster.reference()?;
-        let mut changes = reference.log.configurations().iter();
-        let (_, settled) = changes.rfind(|(index, _)| cluster.is_committed(reference, *index))?;
-        match (was_member, settled.is_member(node.id)) {
-            (false, true) if is_member => Some(Self::new(name, "was added", "added")),
-            (true, false) if !is_member => Some(Self::new(name, "was removed", "removed")),
-            _ => None,
+        // The two can also differ because of an uncommitted change, which may still be undone. So
+        // only committed configurations count.
+        let was_member = node.log.configurations().iter().any(|(index, configuration)| {
+            configuration.is_member(node.id) && cluster.is_committed(node, *index)
+        });
+        let reference_node = cluster.reference()?;
+        let mut configurations = reference_node.log.configurations().iter();
+        let (_, committed_configuration) =
+            configurations.rfind(|(index, _)| cluster.is_committed(reference_node, *index))?;
+        let is_committed_member = committed_configuration.is_member(node.id);
+
+        if !was_member && is_member && is_committed_member {
+            Some(Self::new(name, "was added", "added"))
+        } else if was_member && !is_member && !is_committed_member {
+            Some(Self::new(name, "was removed", "removed"))
+        } else {
+            None
         }
     }
 
-    /// Counts the events that a frozen server has not seen.
+    /// Returns e.g. `(S2 has 3 waiting)` for a frozen server with three unprocessed events.
     pub(crate) fn of_backlog(node: &NodeView, name: ServerName<'_>) -> Option<Self> {
-        (node.condition == Condition::Frozen && node.backlog > 0).then(|| {
-            let waiting = format!("{} waiting", node.backlog);
-            Self::new(name, &format!("has {waiting}"), &waiting)
-        })
+        if node.condition != Condition::Frozen || node.backlog == 0 {
+            return None;
+        }
+
+        let label = format!("{} waiting", node.backlog);
+        Some(Self::new(name, &format!("has {label}"), &label))
     }
 
-    /// Says that a clock drifts. Its server has no other clock to compare it with.
+    /// Returns e.g. `(S1 has a slow clock)`. The server can't notice that, as it has no other
+    /// clock.
     pub(crate) fn of_clock(node: &NodeView, name: ServerName<'_>) -> Option<Self> {
-        let clock = match node.clock.drift_ppm {
+        let label = match node.clock.drift_ppm {
             0 => return None,
             ..0 => "slow clock",
             1.. => "fast clock",
         };
-        Some(Self::new(name, &format!("has a {clock}"), clock))
+        Some(Self::new(name, &format!("has a {label}"), label))
     }
 
-    /// Says how many copies an entry has, if its leader knows of another number.
-    pub(crate) fn of_copies(entry: &str, copies: &str) -> Self {
+    /// Returns e.g. `(x=1 has 3 copies on disk)`, for an entry whose leader knows of another
+    /// number.
+    pub(crate) fn of_copies(entry_name: &str, copies: &str) -> Self {
         Self::new(
-            entry,
+            entry_name,
             &format!("has {copies} on disk"),
             &format!("{copies} on disk"),
         )
     }
 
-    /// Says what has become of a write, if its client was not told that.
-    pub(crate) fn of_write(bar: &ClientBar, status: RequestStatus) -> Option<Self> {
-        let is_unknown = match status {
+    /// Returns e.g. `(x=1 is committed)` if the client was not told what has become of its write.
+    pub(crate) fn of_write(write: &ClientBar, status: RequestStatus) -> Option<Self> {
+        let is_unknown_to_client = match status {
             RequestStatus::Doomed | RequestStatus::Lost => true,
-            RequestStatus::Committed => matches!(bar.end, BarEnd::Waiting | BarEnd::Unknown(_)),
-            RequestStatus::Waits => matches!(bar.end, BarEnd::Unknown(_)),
+            RequestStatus::Committed => matches!(write.end, BarEnd::Waiting | BarEnd::Unknown(_)),
+            RequestStatus::Waits => matches!(write.end, BarEnd::Unknown(_)),
             RequestStatus::Unanswered | RequestStatus::Refused | RequestStatus::Done => false,
         };
-        is_unknown.then(|| Self::new(&bar.words, &status.predicate(1).text, &status.word().text))
+        if !is_unknown_to_client {
+            return None;
+        }
+
+        let singular_predicate = status.predicate(1).text;
+        Some(Self::new(&write.words, &singular_predicate, &status.word().text))
     }
 
-    /// Says what is wrong with an answer.
+    /// Returns e.g. `(“x is 1” is wrong: …)`, with `mistake` after the colon.
     pub(crate) fn of_answer(bar: &ClientBar, mistake: &str) -> Self {
         let answer = format!("“{}”", request::outcome(bar));
         Self([

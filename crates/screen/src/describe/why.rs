@@ -1,7 +1,7 @@
-//! Why a row of the Story is as it is: a few steps from a command to the outcome.
+//! Explains a row of the Story with a few steps that lead from a command to the outcome.
 //!
-//! Each step is a line of the Story, so the user can go to its moment. The steps come from the causes of
-//! the lines, and never from their sentences.
+//! Each step is a line of the Story, so the user can go to its moment. The steps come from the
+//! recorded causes of the lines, and never from their text.
 
 mod chain;
 mod requests;
@@ -18,7 +18,8 @@ use raft_simulator::__private::explain::{
     UnsafeStep, WaitReason, WaitReasonKind,
 };
 use raft_simulator::__private::story::{
-    ElectionSummary, LogRepairSummary, RequestStatus, RowContent, RowEventKind, StoryRow, text_of,
+    ElectionSummary, LogRepairSummary, RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest,
+    text_of,
 };
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Made, RoleView};
@@ -26,89 +27,91 @@ use raft_simulator::playground::{Made, RoleView};
 use self::chain::CauseChain;
 use crate::cluster::story::Story;
 
-/// A healthy cluster commits within this time.
-pub(super) const USUAL_TIME: Duration = Duration::from_millis(40);
+/// A healthy cluster commits a write within this time.
+pub(super) const USUAL_COMMIT_TIME: Duration = Duration::from_millis(40);
 
-/// The cause of a row.
+/// The causes of a row of the Story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RowExplanation {
     /// The index of the row.
     pub(crate) row: usize,
-    /// The number of lines after which the row is explained.
+    /// The row is explained as it is after this number of lines.
     pub(crate) passed: usize,
-    /// The words of the row, longest first.
+    /// The text of the row in several lengths, longest first.
     pub(crate) titles: Vec<String>,
-    /// True if the row is a command without an outcome, such as a crash. It has no cause to ask for.
+    /// True if the row is a command without an outcome, such as a crash. It has no cause to ask
+    /// for.
     pub(crate) is_command: bool,
-    /// In the order of time. There is at least one.
+    /// The steps in chronological order. There is at least one.
     pub(crate) steps: Vec<CauseStep>,
-    /// The line of the command without which it would not have happened.
+    /// The line of the command without which the outcome would not have happened.
     pub(crate) blamed: Option<usize>,
-    /// The sentence after the steps, for something that does not happen.
+    /// A sentence after the steps, which explains why something does not happen.
     pub(crate) verdict: Option<String>,
 }
 
 /// A step towards an outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CauseStep {
-    /// The index of its line.
+    /// The index of the step's line in the Story.
     pub(crate) line: usize,
     /// A sentence without a full stop.
     pub(crate) text: String,
-    /// The forms of a command for a narrow place, longest first.
+    /// For a command, its texts for a narrow pane, longest first.
     pub(crate) short_texts: Vec<String>,
-    /// The first source of its rule, such as `§5.2`. A command follows no rule.
+    /// The first source of the rule behind the step, such as `§5.2`. Empty for a command.
     pub(crate) section: String,
 }
 
 impl RowExplanation {
-    /// Explains a row as it is `now`, after `passed` lines. A later row is explained as it will end.
-    pub(crate) fn of(story: &Story, place: usize, passed: usize, now: &ClusterOutlook<'_>) -> Self {
-        let is_later = story.rows().all()[place].first >= passed;
-        let passed = if is_later {
-            subject::stop_of(story, place) + 1
+    /// Explains a row as it is after `passed_lines` lines, the moment that `outlook` describes. A
+    /// row that begins later is explained as it will end.
+    pub(crate) fn of(
+        story: &Story,
+        row_index: usize,
+        passed_lines: usize,
+        outlook: &ClusterOutlook<'_>,
+    ) -> Self {
+        let is_future_row = story.rows().all()[row_index].first >= passed_lines;
+        let passed_lines = if is_future_row {
+            subject::stop_of(story, row_index) + 1
         } else {
-            passed
+            passed_lines
         };
-        let place = subject::latest_word(story, place, passed);
-        let row = &story.rows().all()[place];
-        let deciding = row.deciding_line(passed);
+        let row_index = subject::find_last_row_of_same_request(story, row_index, passed_lines);
+        let row = &story.rows().all()[row_index];
+        let content = row.after(passed_lines);
+        let deciding_line = row.deciding_line(passed_lines);
 
+        // Collect the steps. Only elections and requests can have a verdict.
         let mut chain = CauseChain::new(story);
         let mut verdict = None;
-        match row.after(passed) {
-            RowContent::Election(election) => verdict = of_election(&mut chain, row, election, passed, now),
-            RowContent::Violation(violation) => of_violation(&mut chain, violation, deciding),
-            RowContent::Repair(repair) => of_repair(&mut chain, row, repair, passed),
-            RowContent::Event(RowEventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
-            content => match content.requests().last() {
+        match content {
+            RowContent::Election(election) => {
+                verdict = explain_election(&mut chain, row, election, passed_lines, outlook);
+            }
+            RowContent::Violation(violation) => explain_violation(&mut chain, violation, deciding_line),
+            RowContent::Repair(repair) => explain_log_repair(&mut chain, row, repair, passed_lines),
+            RowContent::Event(RowEventKind::NewServer(_), _) => explain_new_server(&mut chain, deciding_line),
+            _ => match content.requests().last() {
                 Some(request) => {
-                    let now = (!is_later).then_some(now);
-                    verdict = requests::explain(&mut chain, row, request, passed, now);
+                    let outlook = if is_future_row { None } else { Some(outlook) };
+                    verdict = requests::explain_request(&mut chain, row, request, passed_lines, outlook);
                 }
-                None => chain.follow(deciding),
+                None => chain.add_step_with_causes(deciding_line),
             },
         }
 
-        let (mut steps, blamed) = chain.finish(deciding);
-
-        // The line of a vote quotes the rule about logs, which a second vote does not break.
-        if let RowContent::Violation(ExplainedViolation {
-            unsafe_step: Some(UnsafeStep::TwoVotes { .. }),
-            line: Some(id),
-            ..
-        }) = row.after(passed)
-            && let Some(step) = steps
-                .iter_mut()
-                .find(|step| Some(step.line) == story.history().line_of(*id))
-        {
-            Rule::OneVotePerTerm.section().clone_into(&mut step.section);
+        let blamed = chain.blamed_line();
+        let mut steps = chain.into_steps(deciding_line);
+        if let RowContent::Violation(violation) = content {
+            correct_section_of_second_vote(&mut steps, violation, story);
         }
 
         Self {
-            row: place,
-            passed,
-            titles: titles_of(row, passed),
+            row: row_index,
+            passed: passed_lines,
+            titles: format_row_titles(row, passed_lines),
             is_command: matches!(row.latest(), RowContent::Actions(_)),
             steps,
             blamed,
@@ -116,7 +119,7 @@ impl RowExplanation {
         }
     }
 
-    /// Returns the place of a line among the steps.
+    /// Returns the index of the step for a line of the Story, if there is one.
     pub(crate) fn place_of(&self, line: usize) -> Option<usize> {
         self.steps.iter().position(|step| step.line == line)
     }
@@ -126,145 +129,216 @@ impl RowExplanation {
         self.steps[self.steps.len() - 1].line
     }
 
-    /// Names the blamed command, unless it is the row's own.
+    /// Names the blamed command, e.g. `cause: you crash S1`, unless it is in the explained row
+    /// itself.
     pub(crate) fn brief(&self, story: &Story) -> Option<String> {
-        let row = story.history().row_of_line(self.blamed?)?;
-        (row != self.row).then(|| format!("cause: {}", story.rows().all()[row].action()))
+        let blamed_row = story.history().row_of_line(self.blamed?)?;
+        if blamed_row == self.row {
+            return None;
+        }
+        Some(format!("cause: {}", story.rows().all()[blamed_row].action()))
     }
 }
 
-/// Leaves out the section of the paper at the end of a line. An explanation shows it apart.
-pub(crate) fn without_section(text: &str) -> &str {
-    let section = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (§"));
-    section.map_or(text, |(text, _)| text)
+/// If a server has voted twice, makes that step cite the rule of one vote per term. The line of a
+/// vote cites the rule about up-to-date logs, which a second vote does not break.
+fn correct_section_of_second_vote(steps: &mut [CauseStep], violation: &ExplainedViolation, story: &Story) {
+    if matches!(violation.unsafe_step, Some(UnsafeStep::TwoVotes { .. }))
+        && let Some(line_id) = violation.line
+        && let Some(vote_line) = story.history().line_of(line_id)
+        && let Some(step) = steps.iter_mut().find(|step| step.line == vote_line)
+    {
+        Rule::OneVotePerTerm.section().clone_into(&mut step.section);
+    }
 }
 
-/// Says why a row is stuck, or has gone wrong, after `passed` lines.
-pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &ClusterOutlook<'_>) -> Option<String> {
-    let row = &story.rows().all()[place];
-    if row.first >= passed {
+/// Strips a reference to the paper, such as ` (§5.2)`, from the end of a text. An explanation shows
+/// the section separately.
+pub(crate) fn without_section(text: &str) -> &str {
+    if let Some(unclosed_text) = text.strip_suffix(')')
+        && let Some((sentence, _section)) = unclosed_text.rsplit_once(" (§")
+    {
+        sentence
+    } else {
+        text
+    }
+}
+
+/// Says why a row is stuck or has gone wrong after `passed_lines` lines, e.g. `S2 is frozen`.
+pub(crate) fn reason(
+    story: &Story,
+    row_index: usize,
+    passed_lines: usize,
+    outlook: &ClusterOutlook<'_>,
+) -> Option<String> {
+    let row = &story.rows().all()[row_index];
+    if row.first >= passed_lines {
         return None;
     }
-    let waiting = row.after(passed).requests().last();
-    let Some(request) = waiting.filter(|request| request.status() == RequestStatus::Waits) else {
-        return row.reason(passed);
-    };
 
-    let words = |wait: WaitReason| wait.kind.words(story.names());
-    let is_stuck = |wait: &WaitReason| match wait.kind {
+    let request = match row.after(passed_lines).requests().last() {
+        Some(request) if request.status() == RequestStatus::Waits => request,
+        _ => return row.reason(passed_lines),
+    };
+    if row.is_open_after(passed_lines) {
+        return describe_why_stuck(request, outlook, story.names());
+    }
+
+    // A closed row describes its own moment, if a later row continues its request.
+    let past_wait = WaitReason::at_line(request, story.meaning(row.first));
+    let past_reason = past_wait.map(|wait| wait.kind.words(story.names()));
+    if subject::find_last_row_of_same_request(story, row_index, passed_lines) != row_index {
+        return past_reason;
+    }
+
+    // Otherwise the request still waits, and an old reason would mislead.
+    let current_reason = describe_why_stuck(request, outlook, story.names())?;
+    if past_reason.as_ref() == Some(&current_reason) {
+        Some(current_reason)
+    } else {
+        Some(format!("now: {current_reason}"))
+    }
+}
+
+/// Says what a pending request waits for, e.g. `there is no leader to commit it`. Returns `None` if
+/// the wait is normal so far.
+fn describe_why_stuck(
+    request: &TrackedRequest,
+    outlook: &ClusterOutlook<'_>,
+    names: &ServerNames,
+) -> Option<String> {
+    let wait = outlook.wait(request)?;
+    let is_stuck = match wait.kind {
         WaitReasonKind::OnTheWay => false,
         WaitReasonKind::HeldUp(..) | WaitReasonKind::Unconfirmed(_) => {
-            now.cluster.now.since(request.at) > USUAL_TIME
+            outlook.cluster.now.since(request.at) > USUAL_COMMIT_TIME
         }
         _ => true,
     };
-    let present = || now.wait(request).filter(is_stuck).map(words);
-    if row.is_open_after(passed) {
-        return present();
-    }
-
-    // A closed row tells its own moment. If its request still waits, an old reason would mislead.
-    let past = WaitReason::at_line(request, story.meaning(row.first)).map(words);
-    if subject::latest_word(story, place, passed) != place {
-        return past;
-    }
-    let present = present()?;
-    Some(if past.as_ref() == Some(&present) {
-        present
-    } else {
-        format!("now: {present}")
-    })
+    is_stuck.then(|| wait.kind.words(names))
 }
 
-fn titles_of(row: &StoryRow, passed: usize) -> Vec<String> {
-    // The copies in a closed row are those of its own moment, but the explanation is about the present.
-    if matches!(row.after(passed), RowContent::Request(own) if own.status() == RequestStatus::Waits)
-        && !row.is_open_after(passed)
+/// Returns the title of a row's explanation in several lengths, longest first.
+fn format_row_titles(row: &StoryRow, passed_lines: usize) -> Vec<String> {
+    // A closed row names the copies at its own moment, but the explanation is about the present.
+    if let RowContent::Request(request) = row.after(passed_lines)
+        && request.status() == RequestStatus::Waits
+        && !row.is_open_after(passed_lines)
     {
         return vec![format!("{}: pending", row.action())];
     }
 
-    // The long form of a failure begins with the name of a file.
-    let is_failure = matches!(row.latest(), RowContent::Event(RowEventKind::Failure, _));
-    let forms = row.sentences(passed).into_iter().skip(is_failure.into());
-    forms.map(|form| text_of(&form)).collect()
+    // Skip the longest form of a failure, which begins with a file name.
+    let sentences = row.sentences(passed_lines);
+    let titles = sentences.iter().map(|sentence| text_of(sentence));
+    if matches!(row.latest(), RowContent::Event(RowEventKind::Failure, _)) {
+        titles.skip(1).collect()
+    } else {
+        titles.collect()
+    }
 }
 
-fn of_election(
+/// Adds the steps that have led to an election, and returns the verdict on it, if there is one.
+fn explain_election(
     chain: &mut CauseChain<'_>,
     row: &StoryRow,
     election: &ElectionSummary,
-    passed: usize,
-    now: &ClusterOutlook<'_>,
+    passed_lines: usize,
+    outlook: &ClusterOutlook<'_>,
 ) -> Option<String> {
     let story = chain.story;
-    let names = story.names();
-    let of_outsider = election.outsider.map(|id| {
-        format!(
-            "{} was removed and doesn't know it, so it keeps forcing elections. CheckQuorum would stop that.",
-            names.of(id)
-        )
-    });
     if election.winner.is_some() {
-        let win = row.deciding_line(passed);
-        chain.follow(win);
-        chain.add_ends_of_faults(win);
-        return of_outsider;
+        let win_line = row.deciding_line(passed_lines);
+        chain.add_step_with_causes(win_line);
+        chain.add_ends_of_faults(win_line);
+        return describe_removed_candidate(election, story.names());
     }
 
-    // The attempt after a failed one knows why that has failed.
-    let lines = row.lines.iter().rev().copied().filter(|line| *line < passed);
-    let mut campaigns =
-        lines.filter(|line| matches!(story.meaning(*line).event, StoryEvent::Campaign { .. }));
-    let latest = campaigns.clone().next();
-    let has_failure = |line: &usize| {
+    // The fault that keeps the candidate from winning matters more than the one that began the
+    // elections, so it is added first.
+    let campaign_line = find_campaign_to_explain(story, row, election, passed_lines);
+    if let Some(timeout) = story.meaning(campaign_line).cause.timeout()
+        && !timeout.failure.is_some_and(was_decided_by_voters)
+    {
+        chain.add_cause(timeout.obstacle);
+    }
+    chain.add_step_with_causes(campaign_line);
+
+    match election.failure {
+        Some(failure) => explain_election_failure(chain, election, failure, campaign_line, outlook),
+        None => predict_defeat_by_old_log(election, outlook, story.names()),
+    }
+}
+
+/// Returns the line of the campaign that best explains an election without a winner.
+fn find_campaign_to_explain(
+    story: &Story,
+    row: &StoryRow,
+    election: &ElectionSummary,
+    passed_lines: usize,
+) -> usize {
+    let is_campaign = |line: usize| matches!(story.meaning(line).event, StoryEvent::Campaign { .. });
+    let campaigns_latest_first = || {
+        let lines = row.lines.iter().rev().copied();
+        lines.filter(|&line| line < passed_lines && is_campaign(line))
+    };
+
+    // The campaign after a failed one records why that one has failed.
+    let records_failure = |line: &usize| {
         let timeout = story.meaning(*line).cause.timeout();
         timeout.is_some_and(|timeout| timeout.failure == election.failure)
     };
-    let campaign = campaigns.find(has_failure).or(latest).unwrap_or(row.first);
+    campaigns_latest_first()
+        .find(records_failure)
+        .or_else(|| campaigns_latest_first().next())
+        .unwrap_or(row.first)
+}
 
-    // The fault that keeps it from winning matters more than the one that began the elections.
-    let timeout = story.meaning(campaign).cause.timeout();
-    let is_split = |failure: ElectionFailure| {
-        matches!(
-            failure.kind,
-            ElectionFailureKind::Split | ElectionFailureKind::Taken | ElectionFailureKind::OldLog
-        )
-    };
-    chain.follow_all([timeout
-        .filter(|own| !own.failure.is_some_and(is_split))
-        .and_then(|own| own.obstacle)]);
-    chain.follow(campaign);
+/// True if the candidate has lost to other candidates or to newer logs, and not to a fault.
+fn was_decided_by_voters(failure: ElectionFailure) -> bool {
+    matches!(
+        failure.kind,
+        ElectionFailureKind::Split | ElectionFailureKind::Taken | ElectionFailureKind::OldLog
+    )
+}
 
-    let Some(failure) = election.failure else {
-        return predict_refusal(election, now, names);
-    };
+/// Adds the faults behind a failed election. Returns a verdict if the steps leave something unsaid,
+/// e.g. `A timeout must be much longer than a round trip (§5.6).`
+fn explain_election_failure(
+    chain: &mut CauseChain<'_>,
+    election: &ElectionSummary,
+    failure: ElectionFailure,
+    campaign_line: usize,
+    outlook: &ClusterOutlook<'_>,
+) -> Option<String> {
+    let names = chain.story.names();
+    let campaign = chain.story.meaning(campaign_line);
+
     if let ElectionFailureKind::TooFew { .. } = failure.kind
-        && let Some(candidate) = now.cluster.node(failure.candidate)
+        && let Some(candidate) = outlook.cluster.node(failure.candidate)
     {
-        let reach = story
-            .meaning(campaign)
-            .faults
-            .reach(candidate.id, &now.members(candidate));
+        let reach = campaign.faults.reach(candidate.id, &outlook.members(candidate));
         if !reach.is_enough {
-            chain.follow_all(reach.origins.into_iter().map(Some));
+            chain.add_causes(reach.origins);
         }
     }
 
-    let is_told = timeout.is_some_and(|timeout| timeout.silence.is_none());
+    // The campaign's step names the failure only if it has no missed heartbeats to name.
+    let step_names_failure = campaign
+        .cause
+        .timeout()
+        .is_some_and(|timeout| timeout.silence.is_none());
     match failure.kind {
-        ElectionFailureKind::Removed => of_outsider,
-        _ if !is_told => Some(format!("There is no winner, because {}.", failure.words(names))),
+        ElectionFailureKind::Removed => describe_removed_candidate(election, names),
+        _ if !step_names_failure => Some(format!("There is no winner, because {}.", failure.words(names))),
         ElectionFailureKind::Split => {
-            let equal = story.meaning(campaign).faults.find(&FaultKind::EqualTimeouts);
-            chain.follow_all([equal.and_then(|fault| fault.origin)]);
-            let but = if equal.is_some() {
-                ", but here all are equal"
-            } else {
-                ""
-            };
+            let mut objection = "";
+            if let Some(equal_timeouts) = campaign.faults.find(&FaultKind::EqualTimeouts) {
+                chain.add_cause(equal_timeouts.origin);
+                objection = ", but here all are equal";
+            }
             Some(format!(
-                "Raft relies on random timeouts to break such a tie (§5.2){but}."
+                "Raft relies on random timeouts to break such a tie (§5.2){objection}."
             ))
         }
         ElectionFailureKind::ShortTimeout(_) | ElectionFailureKind::SlowNetwork => {
@@ -274,107 +348,144 @@ fn of_election(
     }
 }
 
-/// Says so if the only candidate of a running election can't win with its log.
-fn predict_refusal(
+/// Returns e.g. `S4 was removed and doesn't know it, so …` if a removed server forced the election.
+fn describe_removed_candidate(election: &ElectionSummary, names: &ServerNames) -> Option<String> {
+    let name = names.of(election.outsider?);
+    Some(format!(
+        "{name} was removed and doesn't know it, so it keeps forcing elections. CheckQuorum would stop that."
+    ))
+}
+
+/// Returns e.g. `S2 can't win, because …` if the only candidate of a running election has a log
+/// that is too old.
+fn predict_defeat_by_old_log(
     election: &ElectionSummary,
-    now: &ClusterOutlook<'_>,
+    outlook: &ClusterOutlook<'_>,
     names: &ServerNames,
 ) -> Option<String> {
-    let mut candidates = election.candidates.iter();
-    let (Some((id, term)), None) = (candidates.next(), candidates.next()) else {
+    if election.candidates.len() != 1 {
         return None;
-    };
+    }
+    let (&id, &term) = election.candidates.first_key_value()?;
+    let candidate = outlook.cluster.node(id)?;
 
-    let candidate = now.cluster.node(*id)?;
-    let is_running = candidate.term == *term && matches!(candidate.role, RoleView::Candidate { .. });
-    (is_running && now.is_too_old(candidate)).then(|| {
-        format!(
-            "{} can't win, because too many voters have a more up-to-date log (§5.4.1).",
-            names.of(*id)
-        )
-    })
+    let still_campaigns = candidate.term == term && matches!(candidate.role, RoleView::Candidate { .. });
+    if !still_campaigns || !outlook.is_too_old(candidate) {
+        return None;
+    }
+    Some(format!(
+        "{} can't win, because too many voters have a more up-to-date log (§5.4.1).",
+        names.of(id)
+    ))
 }
 
-fn of_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, deciding: usize) {
-    let story = chain.story;
-    // The title names the guarantee already.
+/// Adds the violation of a guarantee, the unsafe step behind it, and its causes.
+fn explain_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, violation_line: usize) {
+    // The title already names the guarantee, so the step only gives the detail.
     if violation.detail.is_empty() {
-        chain.add(deciding);
+        chain.add_step(violation_line);
     } else {
-        chain.add_as(deciding, violation.detail.clone());
+        chain.add_step_with_text(violation_line, violation.detail.clone());
     }
 
-    let line = match violation.unsafe_step {
-        Some(UnsafeStep::Other(_)) => violation.line.and_then(|id| story.history().lines_at(id).next()),
-        _ => chain.line(violation.line),
-    };
-    match (line, &violation.unsafe_step) {
-        (Some(line), Some(unsafe_step)) => chain.add_as(line, unsafe_step.words(story.names())),
-        (Some(line), None) => drop(chain.add(line)),
-        (None, _) => {}
-    }
-    chain.follow_all(story.meaning(deciding).cause.after.iter().copied().map(Some));
+    add_unsafe_step(chain, violation);
+    chain.add_causes_of_line(violation_line);
+
     if violation.property == Some(Property::ReadsSeeAcknowledged) {
-        stale::explain(chain, deciding);
+        stale::explain_stale_read(chain, violation_line);
     }
     if let Some(UnsafeStep::OldLog { candidate, .. }) = violation.unsafe_step {
-        add_missed_write(chain, candidate, deciding);
+        add_missed_write(chain, candidate, violation_line);
     }
 }
 
-/// Adds the latest committed write that a server lacks, and the fault that has kept it from that server.
-fn add_missed_write(chain: &mut CauseChain<'_>, server: NodeId, before: usize) -> Option<()> {
+/// Adds the step that has made a violation possible, e.g. a second vote.
+fn add_unsafe_step(chain: &mut CauseChain<'_>, violation: &ExplainedViolation) {
     let story = chain.story;
-    let mut requests = story.history().requests(before);
-    let write = requests.find(|request| request.is_committed() && !request.holders.contains(&server))?;
-
-    let appended = chain.line(write.lines.appended)?;
-    let fault = story
-        .meaning(appended)
-        .faults
-        .blocking(write.server()?, server)
-        .next()?;
-    chain.follow_all([fault.origin, Some(write.lines.sent)]);
-    Some(())
-}
-
-fn of_repair(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepairSummary, passed: usize) {
-    let deciding = row.deciding_line(passed);
-    let story = chain.story;
-    chain.follow_all(story.meaning(row.first).cause.after.iter().copied().map(Some));
-
-    let has_deleted = !repair.deleted.named.is_empty();
-    let wins = subject::wins_before(story, row.first + 1).next();
-    if let Some((_, line)) = wins.filter(|_| has_deleted) {
-        chain.follow_briefly(line);
-    }
-    chain.follow(row.first);
-    chain.follow(deciding);
-    of_snapshot(chain, row, repair, passed);
-}
-
-/// Adds the steps of a repair by a snapshot: the leader discards entries, sends it, and the follower installs it.
-fn of_snapshot(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepairSummary, passed: usize) {
-    let story = chain.story;
-    let mut lines = row.lines.iter().copied().filter(|line| *line < passed);
-    let sending = Made::Sending {
-        follower: repair.follower,
-    };
-    let Some(sent) = lines.find(|line| story[*line].made == Some(sending)) else {
+    let Some(line_id) = violation.line else {
         return;
     };
 
-    let taken = (0..sent).rfind(|line| {
-        story[*line].node == story[sent].node && story.meaning(*line).event == StoryEvent::Snapshot
-    });
-    let installed = lines.find(|line| matches!(story.meaning(*line).event, StoryEvent::Installed { .. }));
-    for line in [taken, Some(sent), installed].into_iter().flatten() {
-        chain.add(line);
+    // Several lines can share an ID: a violation has the ID of the next event.
+    let line = match violation.unsafe_step {
+        Some(UnsafeStep::Other(_)) => story.history().lines_at(line_id).next(),
+        _ => story.history().line_of(line_id),
+    };
+    let Some(line) = line else {
+        return;
+    };
+
+    match &violation.unsafe_step {
+        Some(unsafe_step) => chain.add_step_with_text(line, unsafe_step.words(story.names())),
+        None => chain.add_step(line),
     }
 }
 
-fn of_new_server(chain: &mut CauseChain<'_>, deciding: usize) {
-    let change = subject::last_change(chain.story, deciding + 1);
-    chain.follow_all([change.map(|change| change.lines.sent)]);
-    chain.follow(deciding);
+/// Adds the latest committed write that `server` lacks, and the fault that has kept it from that
+/// server. Adds nothing if there is no such fault.
+fn add_missed_write(chain: &mut CauseChain<'_>, server: NodeId, before_line: usize) {
+    let story = chain.story;
+    let missed_write = story
+        .history()
+        .requests(before_line)
+        .find(|request| request.is_committed() && !request.holders.contains(&server));
+
+    if let Some(write) = missed_write
+        && let Some(leader) = write.server()
+        && let Some(append_line) = chain.find_line(write.lines.appended)
+        && let Some(fault) = story.meaning(append_line).faults.blocking(leader, server).next()
+    {
+        chain.add_cause(fault.origin);
+        chain.add_cause(Some(write.lines.sent));
+    }
+}
+
+/// Adds the steps in which a leader brings a follower's log up to date, and their causes.
+fn explain_log_repair(
+    chain: &mut CauseChain<'_>,
+    row: &StoryRow,
+    repair: &LogRepairSummary,
+    passed_lines: usize,
+) {
+    let story = chain.story;
+    chain.add_causes_of_line(row.first);
+
+    let has_deleted_entries = !repair.deleted.named.is_empty();
+    if has_deleted_entries && let Some((_, win_line)) = subject::wins_before(story, row.first + 1).next() {
+        chain.add_step_with_root_cause(win_line);
+    }
+
+    chain.add_step_with_causes(row.first);
+    chain.add_step_with_causes(row.deciding_line(passed_lines));
+    add_snapshot_steps(chain, row, repair.follower, passed_lines);
+}
+
+/// If a repair has used a snapshot, adds its steps: the leader takes the snapshot and sends it, and
+/// the follower installs it.
+fn add_snapshot_steps(chain: &mut CauseChain<'_>, row: &StoryRow, follower: NodeId, passed_lines: usize) {
+    let story = chain.story;
+    let mut row_lines = row.lines.iter().copied().filter(|line| *line < passed_lines);
+    let Some(send_line) = row_lines.find(|line| story[*line].made == Some(Made::Sending { follower })) else {
+        return;
+    };
+
+    let leader = story[send_line].node;
+    let snapshot_line = (0..send_line)
+        .rfind(|line| story[*line].node == leader && story.meaning(*line).event == StoryEvent::Snapshot);
+    // The search continues after `send_line`.
+    let install_line =
+        row_lines.find(|line| matches!(story.meaning(*line).event, StoryEvent::Installed { .. }));
+
+    for line in [snapshot_line, Some(send_line), install_line]
+        .into_iter()
+        .flatten()
+    {
+        chain.add_step(line);
+    }
+}
+
+/// Adds the latest membership change, and the line at which the new server appears.
+fn explain_new_server(chain: &mut CauseChain<'_>, deciding_line: usize) {
+    chain.add_last_membership_change(deciding_line + 1);
+    chain.add_step_with_causes(deciding_line);
 }

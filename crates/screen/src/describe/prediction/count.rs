@@ -17,32 +17,41 @@ pub struct Count {
 /// The count for one set of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct QuorumCount {
+    /// The number of voters that were counted.
     pub(crate) has: usize,
+    /// The size of a majority.
     pub(crate) needs: usize,
+    /// The number of all voters.
     pub(crate) of: usize,
 }
 
 impl QuorumCount {
-    fn of(electorate: &BTreeSet<NodeId>, nodes: &BTreeSet<NodeId>) -> Self {
+    /// Counts how many of `voters` are among `nodes`.
+    fn new(voters: &BTreeSet<NodeId>, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
-            has: electorate.intersection(nodes).count(),
-            needs: majority_of(electorate),
-            of: electorate.len(),
+            has: voters.intersection(nodes).count(),
+            needs: majority_of(voters),
+            of: voters.len(),
         }
     }
 
     pub(crate) fn is_enough(self) -> bool {
         self.has >= self.needs
     }
+
+    fn has_all_voters(self) -> bool {
+        self.has == self.of
+    }
 }
 
 impl Count {
-    /// Counts the voters among `nodes`, according to the latest configuration in the log of `by`.
-    pub fn of(nodes: &BTreeSet<NodeId>, by: &NodeView, cluster: &ClusterView) -> Self {
-        let Some(configuration) = cluster.configuration_of(by) else {
-            let all = cluster.nodes.iter().map(|node| node.id).collect();
+    /// Counts the voters among `nodes`, according to the latest configuration in the log of
+    /// `counting_node`. If that configuration is unknown, every server counts as a voter.
+    pub fn of(nodes: &BTreeSet<NodeId>, counting_node: &NodeView, cluster: &ClusterView) -> Self {
+        let Some(configuration) = cluster.configuration_of(counting_node) else {
+            let all_servers = cluster.nodes.iter().map(|node| node.id).collect();
             return Self {
-                voters: QuorumCount::of(&all, nodes),
+                voters: QuorumCount::new(&all_servers, nodes),
                 outgoing: None,
             };
         };
@@ -52,15 +61,16 @@ impl Count {
     /// Counts the voters of a configuration among `nodes`.
     pub(crate) fn within(configuration: &Configuration, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
-            voters: QuorumCount::of(&configuration.voters, nodes),
+            voters: QuorumCount::new(&configuration.voters, nodes),
             outgoing: configuration
                 .outgoing
                 .as_ref()
-                .map(|old| QuorumCount::of(old, nodes)),
+                .map(|old_voters| QuorumCount::new(old_voters, nodes)),
         }
     }
 
-    /// Returns the number of voters that count.
+    /// Returns the number of voters that were counted. During joint consensus, these are the new
+    /// ones.
     pub fn has(&self) -> usize {
         self.voters.has
     }
@@ -81,12 +91,9 @@ impl Count {
         self.voters.is_enough() && self.outgoing.is_none_or(QuorumCount::is_enough)
     }
 
-    /// True if no voter is missing, also of the old ones.
+    /// True if no voter is missing. During joint consensus, that includes the old voters.
     pub(crate) fn is_all(&self) -> bool {
-        self.outgoing
-            .iter()
-            .chain([&self.voters])
-            .all(|count| count.has == count.of)
+        self.voters.has_all_voters() && self.outgoing.is_none_or(QuorumCount::has_all_voters)
     }
 
     /// Returns true during joint consensus.
@@ -96,37 +103,41 @@ impl Count {
 
     /// Formats the count as `2 of 5`, or as `4 of 5 old and 1 of 3 new` during joint consensus.
     pub(crate) fn of_all(&self) -> String {
-        let QuorumCount { has, of, .. } = self.voters;
+        let counted = self.voters.has;
+        let total = self.voters.of;
         match self.outgoing {
-            None => format!("{has} of {of}"),
-            Some(old) => format!("{} of {} old and {has} of {of} new", old.has, old.of),
+            None => format!("{counted} of {total}"),
+            Some(old) => format!("{} of {} old and {counted} of {total} new", old.has, old.of),
         }
     }
 
-    /// Formats the count as `2/5`, or as `4 old, 1 new`.
+    /// Formats the count as `2/5`, or as `4 old, 1 new` during joint consensus.
     pub(crate) fn brief(&self) -> String {
-        let QuorumCount { has, of, .. } = self.voters;
+        let counted = self.voters.has;
         match self.outgoing {
-            None => format!("{has}/{of}"),
-            Some(old) => format!("{} old, {has} new", old.has),
+            None => format!("{counted}/{}", self.voters.of),
+            Some(old) => format!("{} old, {counted} new", old.has),
         }
     }
 
-    /// Formats the count as `2 votes`, or as `votes from 4 old and 1 new voters`.
-    pub(crate) fn with_noun(&self, one: &str, many: &str) -> String {
-        match (self.outgoing, self.voters.has) {
-            (Some(old), new) => format!("{many} from {} old and {new} new voters", old.has),
-            (None, 1) => format!("1 {one}"),
-            (None, has) => format!("{has} {many}"),
+    /// Formats the count as `2 votes`, or as `votes from 4 old and 1 new voters` during joint
+    /// consensus.
+    pub(crate) fn with_noun(&self, singular: &str, plural: &str) -> String {
+        let counted = self.voters.has;
+        match self.outgoing {
+            None if counted == 1 => format!("1 {singular}"),
+            None => format!("{counted} {plural}"),
+            Some(old) => format!("{plural} from {} old and {counted} new voters", old.has),
         }
     }
 
-    /// Formats the majority as `needs 3`, or as `needs 3 old and 2 new`.
+    /// Formats the size of a majority as `needs 3`, or as `needs 3 old and 2 new` during joint
+    /// consensus.
     pub(crate) fn goal(&self) -> String {
-        let needs = self.voters.needs;
+        let majority = self.voters.needs;
         match self.outgoing {
-            None => format!("needs {needs}"),
-            Some(old) => format!("needs {} old and {needs} new", old.needs),
+            None => format!("needs {majority}"),
+            Some(old) => format!("needs {} old and {majority} new", old.needs),
         }
     }
 }
@@ -140,7 +151,8 @@ mod tests {
     use super::*;
     use crate::testing::fixture::{ids, stable};
 
-    fn in_force(configuration: &Configuration) -> ClusterView {
+    /// Returns five servers whose logs have only this configuration.
+    fn cluster_with_configuration(configuration: &Configuration) -> ClusterView {
         let mut cluster = stable(5);
         for node in &mut cluster.nodes {
             let entry = Entry::configuration(Term::new(1), configuration.clone());
@@ -158,7 +170,7 @@ mod tests {
             learners: ids([4, 5]),
             ..Configuration::of_voters(ids([1, 2, 3]))
         };
-        let cluster = in_force(&configuration);
+        let cluster = cluster_with_configuration(&configuration);
         let count = Count::of(&ids([1, 4, 5]), &cluster.nodes[0], &cluster);
         assert_eq!(count.short(), "1/3");
         assert_eq!(count.full("vote", "votes"), "1 vote, needs 2");
@@ -169,28 +181,35 @@ mod tests {
     /// its own.
     #[test]
     fn every_node_counts_by_the_configuration_in_its_own_log() {
-        let mut cluster = in_force(&Configuration::of_voters(ids([1, 2, 3, 4, 5])));
-        let smaller = in_force(&Configuration::of_voters(ids([1, 2, 3])));
+        let mut cluster = cluster_with_configuration(&Configuration::of_voters(ids([1, 2, 3, 4, 5])));
+        let smaller = cluster_with_configuration(&Configuration::of_voters(ids([1, 2, 3])));
         cluster.nodes[0].log = smaller.nodes[0].log.clone();
-        let counted = |node: usize| Count::of(&ids([1, 2]), &cluster.nodes[node], &cluster).short();
-        assert_eq!((counted(0), counted(1)), ("2/3".to_owned(), "2/5".to_owned()));
+
+        let count_at = |position: usize| Count::of(&ids([1, 2]), &cluster.nodes[position], &cluster).short();
+        assert_eq!(count_at(0), "2/3");
+        assert_eq!(count_at(1), "2/5");
     }
 
     #[test]
-    fn a_joint_configuration_asks_the_old_and_the_new() {
-        let configuration = || Configuration {
+    fn joint_configuration_needs_majorities_of_old_and_new_voters() {
+        let configuration = Configuration {
             outgoing: Some(ids([1, 2, 3])),
             ..Configuration::of_voters(ids([3, 4, 5]))
         };
-        let cluster = in_force(&configuration());
-        for (nodes, short, enough) in [
+        let cluster = cluster_with_configuration(&configuration);
+
+        for (nodes, short_text, is_majority) in [
             (ids([1, 2]), "2/3>0/3", false),
             (ids([3, 4, 5]), "1/3>3/3", false),
             (ids([1, 3, 4]), "2/3>2/3", true),
         ] {
             let count = Count::of(&nodes, &cluster.nodes[0], &cluster);
-            assert_eq!((count.short().as_str(), count.is_enough()), (short, enough));
+            assert_eq!(
+                (count.short().as_str(), count.is_enough()),
+                (short_text, is_majority)
+            );
         }
+
         let count = Count::of(&ids([1, 3, 4]), &cluster.nodes[0], &cluster);
         assert_eq!(count.full("vote", "votes"), "2/3 of old, 2/3 of new");
     }

@@ -49,37 +49,41 @@ pub enum Round {
 pub fn reads(node: &NodeView, cluster: &ClusterView) -> ReadOutlook {
     match &node.role {
         RoleView::Leader { lease_end, .. } => {
-            let left = lease_end.map(|end| end.since(cluster.now));
-            let own = node.log.term_at(node.commit) == Some(node.term);
+            let lease_time_left = lease_end.map(|end| end.since(cluster.now));
+            let has_committed_in_term = node.log.term_at(node.commit) == Some(node.term);
+            let waits_for_first_commit = cluster.settings.rules.keeps(Rule::NoopBeforeReads);
             ReadOutlook::Here {
-                is_new: !own && cluster.settings.rules.keeps(Rule::NoopBeforeReads),
-                round: round(node, cluster),
-                lease: left.filter(|left| !left.is_zero()),
+                is_new: waits_for_first_commit && !has_committed_in_term,
+                round: predict_heartbeat_round(node, cluster),
+                lease: lease_time_left.filter(|time_left| !time_left.is_zero()),
                 entry: node.log.last_index().next(),
             }
         }
-        RoleView::Follower { leader } => elsewhere(*leader, cluster),
-        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => elsewhere(None, cluster),
+        RoleView::Follower { leader } => predict_read_at_non_leader(*leader, cluster),
+        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => {
+            predict_read_at_non_leader(None, cluster)
+        }
     }
 }
 
-fn elsewhere(leader: Option<NodeId>, cluster: &ClusterView) -> ReadOutlook {
+fn predict_read_at_non_leader(known_leader: Option<NodeId>, cluster: &ClusterView) -> ReadOutlook {
     ReadOutlook::Elsewhere {
-        leader,
+        leader: known_leader,
         is_passed_on: cluster.settings.reroute,
     }
 }
 
 /// Predicts which voters would confirm the leadership: those that are connected to the leader and
 /// know no later term.
-fn round(leader: &NodeView, cluster: &ClusterView) -> Round {
+fn predict_heartbeat_round(leader: &NodeView, cluster: &ClusterView) -> Round {
     if !cluster.settings.rules.keeps(Rule::ReadIndexQuorum) {
         return Round::Unasked;
     }
-    let confirming = ClusterOutlook::of(cluster).confirming(leader);
-    let count = Count::of(&confirming, leader, cluster);
+
+    let confirming_voters = ClusterOutlook::of(cluster).confirming(leader);
+    let count = Count::of(&confirming_voters, leader, cluster);
     if count.is_enough() {
-        Round::Confirmed(confirming)
+        Round::Confirmed(confirming_voters)
     } else {
         Round::Unconfirmed(count)
     }
@@ -95,11 +99,11 @@ mod tests {
     use super::*;
     use crate::testing::fixture::{id, ids, minority_leader, stable};
 
-    fn at(number: u64, cluster: &ClusterView) -> ReadOutlook {
-        reads(cluster.node(id(number)).unwrap(), cluster)
+    fn predict_reads_at(server_number: u64, cluster: &ClusterView) -> ReadOutlook {
+        reads(cluster.node(id(server_number)).unwrap(), cluster)
     }
 
-    fn round_of(outlook: ReadOutlook) -> Round {
+    fn expect_round(outlook: ReadOutlook) -> Round {
         match outlook {
             ReadOutlook::Here { round, .. } => round,
             ReadOutlook::Elsewhere { .. } => panic!("it leads"),
@@ -107,9 +111,12 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_that_all_hear_is_confirmed_by_all() {
+    fn fully_connected_leader_is_confirmed_by_all_voters() {
         let cluster = stable(5);
-        assert_eq!(round_of(at(1, &cluster)), Round::Confirmed(ids([1, 2, 3, 4, 5])));
+        assert_eq!(
+            expect_round(predict_reads_at(1, &cluster)),
+            Round::Confirmed(ids([1, 2, 3, 4, 5]))
+        );
     }
 
     #[test]
@@ -120,37 +127,43 @@ mod tests {
             ..Configuration::default()
         };
         let leader = &mut cluster.nodes[0];
-        let (base, entries) = (leader.log.base(), leader.log.iter());
-        let entries: Vec<Entry> = entries.map(|(_, entry)| entry.clone()).collect();
+        let base = leader.log.base();
+        let entries: Vec<Entry> = leader.log.iter().map(|(_, entry)| entry.clone()).collect();
         let entries = Entries::new(base.index.next(), entries);
         leader.log = Log::recovered(base, Arc::new(configuration), entries);
-        assert_eq!(round_of(at(1, &cluster)), Round::Confirmed(ids([1, 2, 3, 4])));
+        assert_eq!(
+            expect_round(predict_reads_at(1, &cluster)),
+            Round::Confirmed(ids([1, 2, 3, 4]))
+        );
     }
 
     #[test]
     fn a_stale_leader_is_confirmed_by_too_few_unless_the_rule_is_broken() {
         let mut cluster = minority_leader();
-        let Round::Unconfirmed(count) = round_of(at(1, &cluster)) else {
+        let Round::Unconfirmed(count) = expect_round(predict_reads_at(1, &cluster)) else {
             panic!("only S2 hears S1");
         };
         assert_eq!((count.has(), count.is_enough()), (2, false));
         cluster.settings.rules = cluster.settings.rules.without(Rule::ReadIndexQuorum);
-        assert_eq!(round_of(at(1, &cluster)), Round::Unasked);
+        assert_eq!(expect_round(predict_reads_at(1, &cluster)), Round::Unasked);
     }
 
     #[test]
-    fn who_knows_of_a_later_term_confirms_nothing() {
+    fn voters_in_a_later_term_do_not_confirm_the_leader() {
         let mut cluster = stable(3);
         for node in &mut cluster.nodes[1..] {
             node.term = node.term.next();
         }
-        assert!(matches!(round_of(at(1, &cluster)), Round::Unconfirmed(_)));
+        assert!(matches!(
+            expect_round(predict_reads_at(1, &cluster)),
+            Round::Unconfirmed(_)
+        ));
     }
 
     #[test]
     fn a_leader_that_has_committed_nothing_of_its_term_makes_reads_wait() {
         let mut cluster = stable(3);
-        let is_new = |cluster: &ClusterView| match at(1, cluster) {
+        let is_new = |cluster: &ClusterView| match predict_reads_at(1, cluster) {
             ReadOutlook::Here { is_new, .. } => is_new,
             ReadOutlook::Elsewhere { .. } => panic!("it leads"),
         };
@@ -160,12 +173,12 @@ mod tests {
     }
 
     #[test]
-    fn a_follower_refuses_or_passes_on() {
+    fn follower_forwards_reads_only_if_rerouting_is_on() {
         let mut cluster = stable(3);
         let leader = Some(id(1));
         let expected = |is_passed_on| ReadOutlook::Elsewhere { leader, is_passed_on };
-        assert_eq!(at(2, &cluster), expected(false));
+        assert_eq!(predict_reads_at(2, &cluster), expected(false));
         cluster.settings.reroute = true;
-        assert_eq!(at(2, &cluster), expected(true));
+        assert_eq!(predict_reads_at(2, &cluster), expected(true));
     }
 }

@@ -1,4 +1,5 @@
-//! The trouble of a cluster that looks healthy at this moment, because its leader can reach a majority.
+//! Finds problems in a cluster that looks healthy, because its leader can reach a majority right
+//! now.
 
 use std::collections::BTreeSet;
 
@@ -9,51 +10,59 @@ use raft_simulator::__private::explain::{
 use raft_simulator::__private::story::{RequestStatus, RowContent, StoryRow};
 
 use crate::cluster::story::Story;
-use crate::describe::why::USUAL_TIME;
+use crate::describe::why::USUAL_COMMIT_TIME;
 
-/// The number of rows or requests that are searched in each frame, so that it costs the same in a long run.
-const SEARCHED: usize = 40;
+/// The number of rows or requests to search. The limit keeps a frame cheap in a long run.
+const SEARCH_LIMIT: usize = 40;
 
-/// Returns a clause such as `but x=1 is pending: the network is slow`, or `None` if the cluster works.
-pub(super) fn find(outlook: &ClusterOutlook<'_>, story: &Story, passed: usize) -> Option<String> {
-    describe_repeated_elections(outlook, story, passed)
-        .or_else(|| describe_stuck_write(outlook, story, passed))
+/// Returns a clause such as `but x=1 is pending: the network is slow`, or `None` if the cluster
+/// works.
+pub(super) fn describe_trouble(
+    outlook: &ClusterOutlook<'_>,
+    story: &Story,
+    passed_lines: usize,
+) -> Option<String> {
+    describe_repeated_elections(outlook, story, passed_lines)
+        .or_else(|| describe_stuck_write(outlook, story, passed_lines))
 }
 
-fn describe_stuck_write(outlook: &ClusterOutlook<'_>, story: &Story, passed: usize) -> Option<String> {
-    let mut seen = BTreeSet::new();
-    for request in story.history().requests(passed).take(SEARCHED) {
-        // Earlier rows have outdated states of the same request.
-        let is_current = seen.insert(request.id);
-        let is_late = outlook.cluster.now.since(request.at) > USUAL_TIME;
-        if !is_current || !is_late || request.status() != RequestStatus::Waits {
+/// Describes the latest write that takes unusually long, e.g. `but x=1 is pending: S2 is frozen`.
+fn describe_stuck_write(outlook: &ClusterOutlook<'_>, story: &Story, passed_lines: usize) -> Option<String> {
+    let mut visited_requests = BTreeSet::new();
+    for request in story.history().requests(passed_lines).take(SEARCH_LIMIT) {
+        // The latest row comes first. Earlier rows have outdated states of the same request.
+        let is_latest_state = visited_requests.insert(request.id);
+        let is_overdue = outlook.cluster.now.since(request.at) > USUAL_COMMIT_TIME;
+        if !is_latest_state || !is_overdue || request.status() != RequestStatus::Waits {
             continue;
         }
 
-        if let RequestContent::Write(name) | RequestContent::InSession(name) | RequestContent::Retry(name) =
-            &request.content
-            && let Some(wait) = outlook.wait(request)
-            && wait.kind != WaitReasonKind::OnTheWay
+        if let RequestContent::Write(command)
+        | RequestContent::InSession(command)
+        | RequestContent::Retry(command) = &request.content
+            && let Some(wait_reason) = outlook.wait(request)
+            && wait_reason.kind != WaitReasonKind::OnTheWay
         {
-            return Some(format!(
-                "but {name} is pending: {}",
-                wait.kind.words(story.names())
-            ));
+            let reason = wait_reason.kind.words(story.names());
+            return Some(format!("but {command} is pending: {reason}"));
         }
     }
     None
 }
 
-/// An election that a timeout has begun, although no command had asked for it.
+/// An election that began with a timeout, although no command had provoked it.
 struct UnpromptedElection {
     won_at: VirtualTime,
+    /// Why the server that timed out had not heard from a leader.
     silence: Option<MissedHeartbeatReason>,
 }
 
 impl UnpromptedElection {
-    fn from_row(row: &StoryRow, story: &Story, passed: usize) -> Option<Self> {
-        let won_at = row.after(passed).winner()?.at;
+    /// Returns `None` unless the row is such an election, and has a winner.
+    fn from_row(row: &StoryRow, story: &Story, passed_lines: usize) -> Option<Self> {
+        let won_at = row.after(passed_lines).winner()?.at;
         let silence = story.meaning(row.first).cause.timeout()?.silence;
+
         let is_expected = matches!(
             silence,
             Some(
@@ -63,26 +72,34 @@ impl UnpromptedElection {
                     | MissedHeartbeatReason::Frozen(_)
             )
         );
-        (!is_expected).then_some(Self { won_at, silence })
+        if is_expected {
+            None
+        } else {
+            Some(Self { won_at, silence })
+        }
     }
 }
 
-fn describe_repeated_elections(outlook: &ClusterOutlook<'_>, story: &Story, passed: usize) -> Option<String> {
-    // A command may have ended the trouble, so only the elections since the last one count.
-    let rows = story.rows().all()[..story.history().begun(passed)]
-        .iter()
-        .rev()
-        .take(SEARCHED);
-    let mut elections = rows
+/// Returns e.g. `after repeated elections: heartbeats got lost` if there were at least two
+/// unprompted elections recently.
+fn describe_repeated_elections(
+    outlook: &ClusterOutlook<'_>,
+    story: &Story,
+    passed_lines: usize,
+) -> Option<String> {
+    // A command may have ended the trouble, so only the elections since the last command count.
+    let begun_rows = &story.rows().all()[..story.history().begun(passed_lines)];
+    let recent_rows = begun_rows.iter().rev().take(SEARCH_LIMIT);
+    let mut elections = recent_rows
         .take_while(|row| !matches!(row.latest(), RowContent::Actions(_)))
-        .filter_map(|row| UnpromptedElection::from_row(row, story, passed));
+        .filter_map(|row| UnpromptedElection::from_row(row, story, passed_lines));
     let latest = elections.next()?;
     let previous = elections.next()?;
 
-    // A leader that lasts much longer than the one before it has ended the series.
+    // A leader that lasts much longer than its predecessor has ended the series.
     let cluster = outlook.cluster;
-    let usual_reign = latest.won_at.since(previous.won_at) + cluster.settings.election_timeout.max();
-    if cluster.now.since(latest.won_at) > 2 * usual_reign {
+    let expected_duration = latest.won_at.since(previous.won_at) + cluster.settings.election_timeout.max();
+    if cluster.now.since(latest.won_at) > 2 * expected_duration {
         return None;
     }
 
@@ -93,6 +110,6 @@ fn describe_repeated_elections(outlook: &ClusterOutlook<'_>, story: &Story, pass
         Some(MissedHeartbeatReason::Cut(_)) => ": a server could not hear the leader",
         _ => "",
     };
-    // This leader may last, so the words are about the past.
+    // The current leader may last, so the text is about the past.
     Some(format!("after repeated elections{reason}"))
 }

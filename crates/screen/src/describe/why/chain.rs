@@ -1,9 +1,16 @@
-//! Collects the steps of an explanation, by following the causes of lines.
+//! Collects the steps of an explanation by following the causes of lines.
+//!
+//! A *line* is an index into the Story. Causes are recorded as [`StoryLineId`]s, and the Story can
+//! have dropped the line of an ID.
 
-use raft_consensus::types::NodeId;
+use std::collections::BTreeSet;
+
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{AppendPurpose, EventReason, StoryEvent, StoryLineId, list_of};
-use raft_simulator::__private::story::{RowContent, of_event, text_of};
+use raft_simulator::__private::story::{RowContent, StoryRow, of_event, text_of};
 
+use super::subject::find_last_membership_change;
 use super::{CauseStep, without_section};
 use crate::cluster::story::Story;
 
@@ -12,29 +19,42 @@ const STEPS_MAX: usize = 8;
 /// From this distance to the outcome on, only the command at the beginning is a step.
 const DEPTH_MAX: usize = 4;
 
-/// The steps so far.
+/// The steps of an explanation that have been found so far.
 pub(super) struct CauseChain<'a> {
     pub(super) story: &'a Story,
-    /// In the order in which they were found, each with its words if those are not the usual ones.
-    found: Vec<(usize, Option<String>)>,
-    /// The first command that a cause has led to.
-    blamed: Option<usize>,
+    /// The steps in the order in which they were found.
+    steps: Vec<DraftStep>,
+    /// The line of the first command that following a cause has led to.
+    blamed_line: Option<usize>,
+}
+
+/// A step that is not formatted yet.
+struct DraftStep {
+    line: usize,
+    /// Replaces the usual description of the line.
+    custom_text: Option<String>,
 }
 
 impl<'a> CauseChain<'a> {
     pub(super) const fn new(story: &'a Story) -> Self {
         Self {
             story,
-            found: Vec::new(),
-            blamed: None,
+            steps: Vec::new(),
+            blamed_line: None,
         }
     }
 
-    /// Returns the line of a position in the trace.
-    pub(super) fn line(&self, ordinal: Option<StoryLineId>) -> Option<usize> {
-        self.story.history().line_of(ordinal?)
+    /// Returns the line of the command without which the outcome would not have happened.
+    pub(super) const fn blamed_line(&self) -> Option<usize> {
+        self.blamed_line
     }
 
+    /// Returns the line with this ID, if there is an ID and the Story still has that line.
+    pub(super) fn find_line(&self, line_id: Option<StoryLineId>) -> Option<usize> {
+        self.story.history().line_of(line_id?)
+    }
+
+    /// True if the line is a user's action, such as a crash, or a client's request.
     fn is_command(&self, line: usize) -> bool {
         matches!(
             self.story.meaning(line).event,
@@ -42,184 +62,231 @@ impl<'a> CauseChain<'a> {
         )
     }
 
-    /// Adds a step without its causes. Returns false if the chain has it. Commands of one row are one step.
-    pub(super) fn add(&mut self, line: usize) -> bool {
-        let is_action = |line| matches!(self.story.meaning(line).event, StoryEvent::Action(_));
-        let is_same = |own: usize| {
-            own == line
-                || (is_action(own) && is_action(line) && self.story.row_at(own) == self.story.row_at(line))
-        };
-
-        let is_new = !self.found.iter().any(|(own, _)| is_same(*own));
-        if is_new {
-            self.found.push((line, None));
-        }
-        is_new
-    }
-
-    /// Adds the end of each fault in the chain that was over before a line. Without it, a server that is cut off
-    /// would seem to take part.
-    pub(super) fn add_ends_of_faults(&mut self, before: usize) {
-        for (fault, end) in self
-            .story
-            .meaning(before)
-            .faults
-            .ended_after(StoryLineId::default())
-        {
-            let origin = self.line(fault.origin);
-            if self.found.iter().any(|(line, _)| Some(*line) == origin)
-                && let Some(end) = self.line(Some(end))
-            {
-                self.add(end);
-            }
-        }
-    }
-
-    /// Removes some of the user's actions. Requests stay.
-    pub(super) fn drop_actions(&mut self, is_dropped: impl Fn(StoryLineId) -> bool) {
+    /// True if the chain has a step for this line. All user actions in one row count as one step.
+    fn has_step(&self, line: usize) -> bool {
         let story = self.story;
-        let stays = |line: usize| {
-            let is_action = matches!(story.meaning(line).event, StoryEvent::Action(_));
-            !(is_action && is_dropped(StoryLineId(story[line].ordinal)))
-        };
-        self.found.retain(|(line, _)| stays(*line));
-        self.blamed = self.blamed.filter(|line| stays(*line));
+        self.steps.iter().any(|step| {
+            let are_both_actions = is_user_action(story, step.line) && is_user_action(story, line);
+            step.line == line || (are_both_actions && story.row_at(step.line) == story.row_at(line))
+        })
     }
 
-    /// Adds a step with these words.
-    pub(super) fn add_as(&mut self, line: usize, text: String) {
-        self.add(line);
-        if let Some((_, own)) = self.found.iter_mut().find(|(own, _)| *own == line) {
-            *own = Some(text);
+    /// Adds a step without its causes, unless the chain already has it.
+    pub(super) fn add_step(&mut self, line: usize) {
+        if !self.has_step(line) {
+            self.steps.push(DraftStep {
+                line,
+                custom_text: None,
+            });
         }
     }
 
-    /// Adds a step and its causes.
-    pub(super) fn follow(&mut self, line: usize) {
-        self.visit(line, 0);
-    }
-
-    /// Like [`follow`](Self::follow), for positions in the trace that are only causes of the outcome.
-    pub(super) fn follow_all(&mut self, ordinals: impl IntoIterator<Item = Option<StoryLineId>>) {
-        for ordinal in ordinals {
-            if let Some(line) = self.line(ordinal) {
-                self.visit(line, 1);
-            }
+    /// Adds a step if the chain lacks it, and replaces its usual description with `text`.
+    pub(super) fn add_step_with_text(&mut self, line: usize, text: String) {
+        self.add_step(line);
+        if let Some(step) = self.steps.iter_mut().find(|step| step.line == line) {
+            step.custom_text = Some(text);
         }
     }
 
-    /// Adds a step, and the command at the beginning of its main causes.
-    pub(super) fn follow_briefly(&mut self, line: usize) {
-        self.add(line);
-        self.add_root(line);
+    /// Adds the step of an outcome, and its direct and indirect causes.
+    pub(super) fn add_step_with_causes(&mut self, line: usize) {
+        self.add_recursively(line, 0);
     }
 
-    pub(super) fn add_root(&mut self, mut line: usize) {
+    /// Adds a step and the command that has started it, but no steps in between.
+    pub(super) fn add_step_with_root_cause(&mut self, line: usize) {
+        self.add_step(line);
+        self.add_root_cause(line);
+    }
+
+    /// Adds a cause of the outcome, and the causes behind it. Does nothing if the line is unknown.
+    pub(super) fn add_cause(&mut self, line_id: Option<StoryLineId>) {
+        if let Some(line) = self.find_line(line_id) {
+            self.add_recursively(line, 1);
+        }
+    }
+
+    /// Calls [`add_cause`](Self::add_cause) for each ID.
+    pub(super) fn add_causes(&mut self, line_ids: impl IntoIterator<Item = StoryLineId>) {
+        for line_id in line_ids {
+            self.add_cause(Some(line_id));
+        }
+    }
+
+    /// Adds the recorded causes of a line, but not the line itself.
+    pub(super) fn add_causes_of_line(&mut self, line: usize) {
+        let causes = &self.story.meaning(line).cause.after;
+        self.add_causes(causes.iter().copied());
+    }
+
+    /// Adds the request for the latest membership change within `passed_lines` lines as a cause.
+    pub(super) fn add_last_membership_change(&mut self, passed_lines: usize) {
+        if let Some(change) = find_last_membership_change(self.story, passed_lines) {
+            self.add_cause(Some(change.lines.sent));
+        }
+    }
+
+    /// Follows the main cause of each line back to a command, and adds only that command.
+    pub(super) fn add_root_cause(&mut self, mut line: usize) {
         while !self.is_command(line) {
-            let Some(cause) = self.causes(line).next() else {
+            let Some(main_cause) = self.direct_causes(line).next() else {
                 return;
             };
-            line = cause;
+            line = main_cause;
         }
-        self.visit(line, 0);
+        self.add_recursively(line, 0);
+    }
+
+    /// Adds the end of each fault in the chain that was over before `before_line`. Without that
+    /// step, a server would seem to take part while it is cut off.
+    pub(super) fn add_ends_of_faults(&mut self, before_line: usize) {
+        let faults = &self.story.meaning(before_line).faults;
+        for (fault, end_id) in faults.ended_after(StoryLineId::default()) {
+            if let Some(start_line) = self.find_line(fault.origin)
+                && self.steps.iter().any(|step| step.line == start_line)
+                && let Some(end_line) = self.find_line(Some(end_id))
+            {
+                self.add_step(end_line);
+            }
+        }
+    }
+
+    /// Removes the user actions for which `should_remove` is true. Client requests always stay.
+    pub(super) fn remove_user_actions(&mut self, should_remove: impl Fn(StoryLineId) -> bool) {
+        let story = self.story;
+        let is_removed = |line: usize| is_user_action(story, line) && should_remove(id_of_line(story, line));
+
+        self.steps.retain(|step| !is_removed(step.line));
+        if self.blamed_line.is_some_and(is_removed) {
+            self.blamed_line = None;
+        }
     }
 
     /// Returns the causes of a line that the Story still has, the main one first.
-    fn causes(&self, line: usize) -> impl Iterator<Item = usize> + use<'a> {
+    fn direct_causes(&self, line: usize) -> impl Iterator<Item = usize> + use<'a> {
         let story = self.story;
-        let causes = story.meaning(line).cause.after.iter();
-        // The lines of a real server can share a position.
-        causes.filter_map(move |cause| story.history().line_of(*cause).filter(|cause| *cause < line))
+        let cause_ids = story.meaning(line).cause.after.iter();
+        let cause_lines = cause_ids.filter_map(|cause_id| story.history().line_of(*cause_id));
+
+        // The lines of a real server can share an ID, so a cause can resolve to a line that is too
+        // late.
+        cause_lines.filter(move |cause_line| *cause_line < line)
     }
 
-    fn visit(&mut self, line: usize, depth: usize) {
-        let is_new = self.add(line);
+    /// Adds a line and its causes. `depth` is the line's distance from the outcome.
+    fn add_recursively(&mut self, line: usize, depth: usize) {
+        let is_new = !self.has_step(line);
+        self.add_step(line);
+
+        // A command has no cause. The first one that is reached gets the blame.
         if self.is_command(line) {
-            self.blamed = self.blamed.or(is_new.then_some(line));
+            if is_new && self.blamed_line.is_none() {
+                self.blamed_line = Some(line);
+            }
             return;
         }
 
-        // An election on the way to the outcome has an explanation of its own.
-        let is_other_win = depth > 0 && matches!(self.story.meaning(line).event, StoryEvent::Won { .. });
-        if is_other_win || depth >= DEPTH_MAX {
-            self.add_root(line);
+        // An election on the way to the outcome has a separate explanation, so skip its details.
+        let is_earlier_win = depth > 0 && matches!(self.story.meaning(line).event, StoryEvent::Won { .. });
+        if is_earlier_win || depth >= DEPTH_MAX {
+            self.add_root_cause(line);
         } else if is_new {
-            for cause in self.causes(line) {
-                self.visit(cause, depth + 1);
+            for cause in self.direct_causes(line) {
+                self.add_recursively(cause, depth + 1);
             }
         }
     }
 
-    /// Returns the steps in the order of time, and the blamed command. Without steps, `fallback` is one.
-    pub(super) fn finish(mut self, fallback: usize) -> (Vec<CauseStep>, Option<usize>) {
-        if self.found.is_empty() {
-            self.add(fallback);
+    /// Formats the most important steps, in chronological order. If the chain is empty,
+    /// `fallback_line` is the only step.
+    pub(super) fn into_steps(mut self, fallback_line: usize) -> Vec<CauseStep> {
+        if self.steps.is_empty() {
+            self.add_step(fallback_line);
         }
+        let mut steps = std::mem::take(&mut self.steps);
 
-        let last = self.found.iter().map(|(line, _)| *line).max();
-        let mut found = std::mem::take(&mut self.found);
+        // Keep the last step and the blamed command, then other commands and failed servers. The
+        // sort is stable, so among the rest, the steps that were found first stay.
+        let last_line = steps.iter().map(|step| step.line).max();
+        steps.sort_by_key(|step| {
+            let is_essential = Some(step.line) == last_line || Some(step.line) == self.blamed_line;
+            let is_failure = self.story.meaning(step.line).event == StoryEvent::Failed;
+            let is_important = is_failure || self.is_command(step.line);
+            (!is_essential, !is_important)
+        });
+        steps.truncate(STEPS_MAX);
 
-        // Commands and failed servers matter most, and among other causes those that were found first.
-        let matters = |line| self.is_command(line) || self.story.meaning(line).event == StoryEvent::Failed;
-        found.sort_by_key(|(line, _)| (![last, self.blamed].contains(&Some(*line)), !matters(*line)));
-        found.truncate(STEPS_MAX);
-        found.sort_by_key(|(line, _)| *line);
+        steps.sort_by_key(|step| step.line);
+        steps.into_iter().map(|step| self.format_step(step)).collect()
+    }
 
-        let step = |(line, text): (usize, Option<String>)| CauseStep {
+    fn format_step(&self, DraftStep { line, custom_text }: DraftStep) -> CauseStep {
+        CauseStep {
             line,
-            text: text.unwrap_or_else(|| self.words(line)),
-            short_texts: self.short_texts(line),
-            section: self.section(line).to_owned(),
-        };
-        (found.into_iter().map(step).collect(), self.blamed)
-    }
-
-    fn short_texts(&self, line: usize) -> Vec<String> {
-        let row = self.story.history().row_of_line(line);
-        match row.map(|row| &self.story.rows().all()[row]) {
-            Some(row) if matches!(row.latest(), RowContent::Actions(_)) && self.is_command(line) => row
-                .sentences(usize::MAX)
-                .iter()
-                .map(|form| text_of(form))
-                .collect(),
-            _ => Vec::new(),
+            text: custom_text.unwrap_or_else(|| self.describe_line(line)),
+            short_texts: self.format_action_texts(line),
+            section: self.first_cited_section(line).to_owned(),
         }
     }
 
-    fn section(&self, line: usize) -> &str {
-        let first = self.story[line].why.section.split(',').next();
-        first.filter(|_| !self.is_command(line)).unwrap_or_default()
+    fn row_containing(&self, line: usize) -> Option<&'a StoryRow> {
+        let row_index = self.story.history().row_of_line(line)?;
+        Some(&self.story.rows().all()[row_index])
     }
 
-    fn words(&self, line: usize) -> String {
-        let story = self.story;
-        let (facts, names) = (story.meaning(line), story.names());
-        let row = story
-            .history()
-            .row_of_line(line)
-            .map(|row| &story.rows().all()[row]);
-        let own_row = row.filter(|row| matches!(row.latest(), RowContent::Actions(_)) || row.first == line);
+    /// For a command in a row of user actions, returns that row's text in several lengths, longest
+    /// first. Returns no texts for other lines.
+    fn format_action_texts(&self, line: usize) -> Vec<String> {
+        if self.is_command(line)
+            && let Some(row) = self.row_containing(line)
+            && matches!(row.latest(), RowContent::Actions(_))
+        {
+            let final_sentences = row.sentences(usize::MAX);
+            return final_sentences.iter().map(|sentence| text_of(sentence)).collect();
+        }
+        Vec::new()
+    }
 
-        if let Some(row) = own_row.filter(|_| self.is_command(line)) {
+    /// Returns the first source that a line cites for its rule, e.g. `§5.2`. A command has none.
+    fn first_cited_section(&self, line: usize) -> &str {
+        if self.is_command(line) {
+            return "";
+        }
+
+        let sections = &self.story[line].why.section;
+        sections.split(',').next().unwrap_or_default()
+    }
+
+    /// Describes a line as a step, e.g. `S1 appends x=1 to its log, and sends it`.
+    fn describe_line(&self, line: usize) -> String {
+        let facts = self.story.meaning(line);
+        let story_line = &self.story[line];
+        let names = self.story.names();
+
+        // A command that has a row to itself reads like that row.
+        if self.is_command(line)
+            && let Some(row) = self.row_containing(line)
+            && (row.first == line || matches!(row.latest(), RowContent::Actions(_)))
+        {
             return row.action();
         }
-        match (&facts.event, facts.cause.reason.as_deref(), story[line].node) {
-            (_, Some(EventReason::Timeout(timeout)), Some(own)) => timeout.words(own, names),
-            (_, Some(EventReason::Refusal(reason)), Some(own)) => {
-                format!("{} refuses, because {reason}", names.of(own))
+
+        // A recorded reason says more than the event does.
+        match (facts.cause.reason.as_deref(), story_line.node) {
+            (Some(EventReason::Timeout(timeout)), Some(server)) => return timeout.words(server, names),
+            (Some(EventReason::Refusal(reason)), Some(server)) => {
+                return format!("{} refuses, because {reason}", names.of(server));
             }
-            (_, Some(EventReason::Violation(violation)), _) if violation.is_side_effect => {
-                violation.detail.clone()
+            (Some(EventReason::Violation(violation)), _) if violation.is_side_effect => {
+                return violation.detail.clone();
             }
-            (StoryEvent::Won { term, votes }, _, Some(own)) if votes.iter().any(|id| *id != own) => {
-                let others: Vec<NodeId> = votes.iter().copied().filter(|id| *id != own).collect();
-                let voters = match others[..] {
-                    [one] => format!("the vote of {}", names.of(one)),
-                    [one, other] => format!("the votes of {} and {}", names.of(one), names.of(other)),
-                    _ => format!("the votes of {}", list_of(names, &others)),
-                };
-                let besides = if votes.contains(&own) { ", and its own" } else { "" };
-                format!("{} wins term {term} with {voters}{besides}", names.of(own))
+            _ => {}
+        }
+
+        match (&facts.event, story_line.node) {
+            (StoryEvent::Won { term, votes }, Some(winner)) if votes.iter().any(|voter| *voter != winner) => {
+                describe_win(winner, *term, votes, names)
             }
             (
                 StoryEvent::Appended {
@@ -227,18 +294,44 @@ impl<'a> CauseChain<'a> {
                     purpose: AppendPurpose::Request(_),
                     ..
                 },
-                _,
-                Some(own),
-            ) => {
-                format!(
-                    "{} appends {} to its log, and sends it",
-                    names.of(own),
-                    entry.name
-                )
+                Some(leader),
+            ) => format!(
+                "{} appends {} to its log, and sends it",
+                names.of(leader),
+                entry.name
+            ),
+            // The long text begins with a file name, which would hide the reason.
+            (StoryEvent::Failed, _) => story_line.short.clone(),
+            _ => {
+                let longest_text = text_of(&of_event(story_line, facts)[0]);
+                without_section(&longest_text).to_owned()
             }
-            // The name of the file would hide the reason.
-            (StoryEvent::Failed, ..) => story[line].short.clone(),
-            _ => without_section(&text_of(&of_event(&story[line], facts)[0])).to_owned(),
         }
     }
+}
+
+/// Returns the ID by which causes refer to a line.
+pub(super) fn id_of_line(story: &Story, line: usize) -> StoryLineId {
+    StoryLineId(story[line].ordinal)
+}
+
+fn is_user_action(story: &Story, line: usize) -> bool {
+    matches!(story.meaning(line).event, StoryEvent::Action(_))
+}
+
+/// Returns e.g. `S1 wins term 3 with the votes of S2 and S3, and its own`.
+fn describe_win(winner: NodeId, term: Term, votes: &BTreeSet<NodeId>, names: &ServerNames) -> String {
+    let other_voters: Vec<NodeId> = votes.iter().copied().filter(|voter| *voter != winner).collect();
+    let support = match other_voters[..] {
+        [only] => format!("the vote of {}", names.of(only)),
+        [first, second] => format!("the votes of {} and {}", names.of(first), names.of(second)),
+        _ => format!("the votes of {}", list_of(names, &other_voters)),
+    };
+
+    let self_vote = if votes.contains(&winner) {
+        ", and its own"
+    } else {
+        ""
+    };
+    format!("{} wins term {term} with {support}{self_vote}", names.of(winner))
 }

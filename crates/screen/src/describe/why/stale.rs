@@ -1,77 +1,125 @@
-//! The steps to a read that has missed an acknowledged write.
+//! Explains a stale read: one that has missed an acknowledged write.
 
 use raft_consensus::ReadWay;
+use raft_consensus::types::{NodeId, Term};
 use raft_simulator::__private::explain::{RequestAnswer, RequestContent, StoryEvent};
 use raft_simulator::__private::story::TrackedRequest;
 use raft_simulator::playground::Command;
 
 use super::chain::CauseChain;
 use super::subject::wins_before;
+use crate::cluster::story::Story;
 
-/// Adds the steps before the violation in `deciding`. Returns `None` if its read has no row of its own.
-pub(super) fn explain(chain: &mut CauseChain<'_>, deciding: usize) -> Option<()> {
+/// Adds the steps that have led to the stale read reported in `violation_line`. Adds nothing if
+/// that read has no row in the Story.
+pub(super) fn explain_stale_read(chain: &mut CauseChain<'_>, violation_line: usize) {
     let story = chain.story;
-    let answered = |request: &TrackedRequest| {
-        let line = story.history().line_of(request.lines.answered?)?;
-        matches!(request.answer, Some(RequestAnswer::Done(_))).then_some(line)
+    let Some((answer_line, read)) = find_offending_read(story, violation_line) else {
+        return;
     };
-    let requests = || story.history().requests(deciding + 1);
-
-    let reads = requests().filter(|request| matches!(request.content, RequestContent::Read(..)));
-    let (answer, read) = reads
-        .filter_map(|read| Some((answered(read)?, read)))
-        .filter(|(line, _)| story[*line].at == story[deciding].at)
-        .max_by_key(|(line, _)| *line)?;
-    let sent = chain.line(Some(read.lines.sent))?;
-    let server = story[answer].node?;
-    chain.add(sent);
-
-    // This line tells why the server has thought that it still leads.
-    let is_its_check = |line: &usize| {
-        story[*line].node == Some(server) && story.meaning(*line).event == StoryEvent::OfRequest(None)
+    let Some(request_line) = chain.find_line(Some(read.lines.sent)) else {
+        return;
     };
-    chain.add((sent..answer).rfind(is_its_check).unwrap_or(answer));
+    let Some(server) = story[answer_line].node else {
+        return;
+    };
+    chain.add_step(request_line);
 
-    let own = story
-        .meaning(answer)
-        .lifelines
-        .iter()
-        .find(|own| own.id == server)?;
-    let (_, win) = wins_before(story, sent)
-        .take_while(|(winner, _)| winner.term > own.term)
-        .last()?;
-    chain.follow_briefly(win);
+    // The server's last step before its answer tells why it thought that it still leads.
+    let leadership_check_line = (request_line..answer_line).rfind(|&line| {
+        story[line].node == Some(server) && story.meaning(line).event == StoryEvent::OfRequest(None)
+    });
+    chain.add_step(leadership_check_line.unwrap_or(answer_line));
 
-    // These faults have kept the news of that term from the server.
-    let then = story.meaning(sent);
-    let reach = then.faults.reach(server, &read.voters(&then.lifelines));
+    // Add the first election that the server has missed.
+    let lifelines = &story.meaning(answer_line).lifelines;
+    let Some(server_state) = lifelines.iter().find(|lifeline| lifeline.id == server) else {
+        return;
+    };
+    let missed_wins =
+        wins_before(story, request_line).take_while(|(winner, _)| winner.term > server_state.term);
+    let Some((_, first_win_line)) = missed_wins.last() else {
+        return;
+    };
+    chain.add_step_with_root_cause(first_win_line);
+
+    // These faults have kept the server from learning of the later term.
+    let request_facts = story.meaning(request_line);
+    let reach = request_facts
+        .faults
+        .reach(server, &read.voters(&request_facts.lifelines));
     if !reach.is_enough {
-        chain.follow_all(reach.origins.into_iter().map(Some));
+        chain.add_causes(reach.origins);
     }
 
-    // The server has never heard of a later term, so it lacks all entries of one.
-    let missed = requests().filter(|write| {
-        write
-            .entry
-            .as_ref()
-            .is_some_and(|entry| entry.position.term > own.term)
-    });
-    let confirmed = missed.filter_map(|write| Some((answered(write)?, &write.entry.as_ref()?.name)));
-    if let Some((line, name)) = confirmed.filter(|(line, _)| *line < sent).max() {
-        chain.add(line);
-        let server = story.names().of(server);
-        chain.add_as(
-            deciding,
-            format!("{server} answers without {name}, which was confirmed before"),
+    // The server has never heard of a later term, so it lacks all entries of such a term.
+    let missed_write = find_last_confirmed_write(story, server_state.term, request_line, violation_line);
+    if let Some((confirmation_line, write_name)) = missed_write {
+        chain.add_step(confirmation_line);
+        let server_name = story.names().of(server);
+        chain.add_step_with_text(
+            violation_line,
+            format!("{server_name} answers without {write_name}, which was confirmed before"),
         );
     }
 
-    let drift = (0..sent).rev().find_map(|line| match story.meaning(line).event {
-        StoryEvent::Action(Command::Drift { node, ppm }) if node == server => Some((line, ppm)),
-        _ => None,
-    });
-    if let (Some((line, ..0)), RequestContent::Read(_, ReadWay::Lease)) = (drift, &read.content) {
-        chain.add(line);
+    if matches!(read.content, RequestContent::Read(_, ReadWay::Lease))
+        && let Some(drift_line) = find_clock_slowdown(story, server, request_line)
+    {
+        chain.add_step(drift_line);
     }
-    Some(())
+}
+
+/// Returns the line at which a request was answered, if it has succeeded.
+fn find_success_line(story: &Story, request: &TrackedRequest) -> Option<usize> {
+    if !matches!(request.answer, Some(RequestAnswer::Done(_))) {
+        return None;
+    }
+    story.history().line_of(request.lines.answered?)
+}
+
+/// Returns the last read that has succeeded at the time of a violation, with the line of its
+/// answer.
+fn find_offending_read(story: &Story, violation_line: usize) -> Option<(usize, &TrackedRequest)> {
+    let requests = story.history().requests(violation_line + 1);
+    requests
+        .filter(|request| matches!(request.content, RequestContent::Read(..)))
+        .filter_map(|read| Some((find_success_line(story, read)?, read)))
+        .filter(|(answer_line, _)| story[*answer_line].at == story[violation_line].at)
+        .max_by_key(|(answer_line, _)| *answer_line)
+}
+
+/// Among the writes up to `violation_line` with a term above `after_term`, finds the last one that
+/// was confirmed before `read_line`. Returns the line of its confirmation, and its name.
+fn find_last_confirmed_write(
+    story: &Story,
+    after_term: Term,
+    read_line: usize,
+    violation_line: usize,
+) -> Option<(usize, &str)> {
+    let mut confirmed_writes = Vec::new();
+    for write in story.history().requests(violation_line + 1) {
+        if let Some(entry) = &write.entry
+            && entry.position.term > after_term
+            && let Some(confirmation_line) = find_success_line(story, write)
+            && confirmation_line < read_line
+        {
+            confirmed_writes.push((confirmation_line, entry.name.as_str()));
+        }
+    }
+    confirmed_writes.into_iter().max()
+}
+
+/// Returns the line of the last `drift` command for a server, if that command has made its clock
+/// slow.
+fn find_clock_slowdown(story: &Story, server: NodeId, before_line: usize) -> Option<usize> {
+    for line in (0..before_line).rev() {
+        if let StoryEvent::Action(Command::Drift { node, ppm }) = story.meaning(line).event
+            && node == server
+        {
+            let is_slow = ppm < 0;
+            return is_slow.then_some(line);
+        }
+    }
+    None
 }

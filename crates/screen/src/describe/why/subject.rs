@@ -1,4 +1,4 @@
-//! Chooses the row that the user most likely asks about.
+//! Finds the row of the Story that the user most likely wants explained.
 
 use raft_simulator::__private::explain::{LifelineRole, RequestContent};
 use raft_simulator::__private::story::{
@@ -7,46 +7,68 @@ use raft_simulator::__private::story::{
 
 use crate::cluster::story::{Step, Story};
 
-/// The number of rows that are searched in each frame, so that it costs the same in a long run.
-const SEARCHED: usize = 40;
+/// The number of rows to search. The limit keeps a frame cheap in a long run.
+const SEARCH_LIMIT: usize = 40;
 
-/// Returns the line at which the cursor stops on a row.
-pub(crate) fn stop_of(story: &Story, place: usize) -> usize {
-    let row = &story.rows().all()[place];
+/// Returns the line at which the cursor stops on a row: the line that decides its outcome.
+pub(crate) fn stop_of(story: &Story, row_index: usize) -> usize {
+    let row = &story.rows().all()[row_index];
     row.deciding_line(story.len()).max(row.first)
 }
 
-/// Returns the winners among the first `passed` lines, each with its line. The latest is first.
-pub(crate) fn wins_before(story: &Story, passed: usize) -> impl Iterator<Item = (&ElectionWinner, usize)> {
-    let rows = story.rows().all()[..story.history().begun(passed)].iter().rev();
-    rows.filter_map(move |row| Some((row.after(passed).winner()?, row.deciding_line(passed))))
+/// Returns the rows that have begun within the first `passed_lines` lines.
+fn begun_rows(story: &Story, passed_lines: usize) -> &[StoryRow] {
+    &story.rows().all()[..story.history().begun(passed_lines)]
 }
 
-/// Returns the latest change of the members that a leader has appended within `passed` lines.
-pub(super) fn last_change(story: &Story, passed: usize) -> Option<&TrackedRequest> {
-    let rows = story.rows().all()[..story.history().begun(passed)].iter().rev();
-    let mut requests = rows.flat_map(|row| row.after(passed).requests());
+/// Returns the indices of the last [`SEARCH_LIMIT`] rows that have begun, the latest first.
+fn recent_row_indices(story: &Story, passed_lines: usize) -> impl Iterator<Item = usize> {
+    (0..story.history().begun(passed_lines)).rev().take(SEARCH_LIMIT)
+}
+
+/// Returns the election winners within the first `passed_lines` lines, the latest first. Each comes
+/// with the line of its win.
+pub(crate) fn wins_before(
+    story: &Story,
+    passed_lines: usize,
+) -> impl Iterator<Item = (&ElectionWinner, usize)> {
+    begun_rows(story, passed_lines)
+        .iter()
+        .rev()
+        .filter_map(move |row| {
+            let winner = row.after(passed_lines).winner()?;
+            Some((winner, row.deciding_line(passed_lines)))
+        })
+}
+
+/// Returns the latest membership change that a leader has appended within `passed_lines` lines.
+pub(super) fn find_last_membership_change(story: &Story, passed_lines: usize) -> Option<&TrackedRequest> {
+    let rows = begun_rows(story, passed_lines).iter().rev();
+    let mut requests = rows.flat_map(|row| row.after(passed_lines).requests());
     requests.find(|request| matches!(request.content, RequestContent::Members(_)) && request.entry.is_some())
 }
 
-/// Returns the last row about the same request after `passed` lines, or else the row itself.
-pub(super) fn latest_word(story: &Story, place: usize, passed: usize) -> usize {
+/// Returns the last row within `passed_lines` lines that is about the same request as the row at
+/// `row_index`. Returns `row_index` if that row has no request, or no later row continues it.
+pub(super) fn find_last_row_of_same_request(story: &Story, row_index: usize, passed_lines: usize) -> usize {
     let rows = story.rows().all();
-    let Some(request) = rows[place].after(passed).requests().last() else {
-        return place;
+    let requests_in = |row_index: usize| rows[row_index].after(passed_lines).requests();
+    let Some(request) = requests_in(row_index).last() else {
+        return row_index;
     };
-    let tells_of_it = |later: &usize| {
-        rows[*later]
-            .after(passed)
-            .requests()
-            .iter()
-            .any(|own| own.id == request.id)
-    };
-    (place..story.history().begun(passed))
-        .rfind(tells_of_it)
-        .unwrap_or(place)
+
+    (row_index..story.history().begun(passed_lines))
+        .rfind(|&later_row| requests_in(later_row).iter().any(|other| other.id == request.id))
+        .unwrap_or(row_index)
 }
 
+/// True if no later row continues the request of the row at `row_index`.
+fn is_last_row_of_request(story: &Story, row_index: usize, passed_lines: usize) -> bool {
+    find_last_row_of_same_request(story, row_index, passed_lines) == row_index
+}
+
+/// True for housekeeping that needs no explanation, e.g. a finished repair that only appended
+/// entries.
 fn is_routine(content: &RowContent) -> bool {
     match content {
         RowContent::Repair(repair) => {
@@ -59,79 +81,110 @@ fn is_routine(content: &RowContent) -> bool {
     }
 }
 
-/// True if a user would ask why: a change of the leader, a violation, or a request that waits or is lost. A
-/// refusal has its reason in its row, and elections that have failed are a part of the next win.
-pub(crate) fn is_notable(story: &Story, place: usize, passed: usize) -> bool {
+fn is_election(row: &StoryRow) -> bool {
+    matches!(row.latest(), RowContent::Election(_))
+}
+
+/// True if a user would ask why this row has happened: a change of leader, a violation, or a
+/// request that is pending or lost.
+fn is_worth_explaining(story: &Story, row_index: usize, passed_lines: usize) -> bool {
     let rows = story.rows().all();
-    let is_election = |row: &StoryRow| matches!(row.latest(), RowContent::Election(_));
-    let is_open = |request: &TrackedRequest| {
+    // A refusal needs no explanation, because its row gives the reason.
+    let is_pending_or_lost = |request: &TrackedRequest| {
         !matches!(
             request.status(),
             RequestStatus::Committed | RequestStatus::Done | RequestStatus::Refused
         )
     };
 
-    match rows[place].after(passed) {
+    match rows[row_index].after(passed_lines) {
+        // A failed election is explained as part of the next win, so only the last one counts.
         RowContent::Election(election) => {
-            election.winner.is_some() || !rows[place + 1..].iter().any(is_election)
+            election.winner.is_some() || !rows[row_index + 1..].iter().any(is_election)
         }
         RowContent::Violation(_) | RowContent::Event(RowEventKind::Deposed, _) => true,
-        content => content.requests().iter().any(is_open) && latest_word(story, place, passed) == place,
+        content => {
+            content.requests().iter().any(is_pending_or_lost)
+                && is_last_row_of_request(story, row_index, passed_lines)
+        }
     }
 }
 
-/// Returns the last row that is not routine after `passed` lines. A command explains itself, so whatever
-/// is still stuck comes before it.
-pub(crate) fn latest(story: &Story, passed: usize) -> Option<usize> {
+/// Returns the row to explain if the user has selected none: usually the last row that is not
+/// routine.
+pub(crate) fn latest(story: &Story, passed_lines: usize) -> Option<usize> {
     let rows = story.rows().all();
-    let begun = story.history().begun(passed);
-    let recent = || (0..begun).rev().take(SEARCHED);
-    let last = recent().find(|place| !is_routine(rows[*place].after(passed)));
-    let last = last.or(begun.checked_sub(1))?;
-    if !matches!(rows[last].latest(), RowContent::Actions(_)) {
-        return Some(last);
+    let last_row = story.history().begun(passed_lines).checked_sub(1)?;
+    let latest_row = recent_row_indices(story, passed_lines)
+        .find(|&row_index| !is_routine(rows[row_index].after(passed_lines)))
+        .unwrap_or(last_row);
+    if !matches!(rows[latest_row].latest(), RowContent::Actions(_)) {
+        return Some(latest_row);
     }
 
-    let waits = |place: &usize| {
-        let mut requests = rows[*place].after(passed).requests().iter();
-        requests.any(|request| request.status() == RequestStatus::Waits)
-            && latest_word(story, *place, passed) == *place
-    };
-    let lifelines = &story.meaning(passed - 1).lifelines;
-    let has_leader = lifelines.iter().any(|own| own.role == LifelineRole::Leader);
-    let election = recent().find(|place| matches!(rows[*place].latest(), RowContent::Election(_)));
-    let failing = election.filter(|place| !has_leader && rows[*place].after(passed).winner().is_none());
-    Some(failing.or_else(|| recent().find(waits)).unwrap_or(last))
+    // A command explains itself, so prefer whatever is still stuck.
+    let stuck_row =
+        find_undecided_election(story, passed_lines).or_else(|| find_pending_request(story, passed_lines));
+    Some(stuck_row.unwrap_or(latest_row))
 }
 
-/// Returns the last row about a violation after `passed` lines.
-pub(crate) fn violation(story: &Story, passed: usize) -> Option<usize> {
+/// Returns the row of the latest election, if it has no winner and the cluster has no leader.
+fn find_undecided_election(story: &Story, passed_lines: usize) -> Option<usize> {
+    let lifelines = &story.meaning(passed_lines - 1).lifelines;
+    let has_leader = lifelines
+        .iter()
+        .any(|lifeline| lifeline.role == LifelineRole::Leader);
+    if has_leader {
+        return None;
+    }
+
     let rows = story.rows().all();
-    let mut recent = (0..story.history().begun(passed)).rev().take(SEARCHED);
-    recent.find(|place| matches!(rows[*place].latest(), RowContent::Violation(_)))
+    let election_row =
+        recent_row_indices(story, passed_lines).find(|&row_index| is_election(&rows[row_index]))?;
+    let is_undecided = rows[election_row].after(passed_lines).winner().is_none();
+    is_undecided.then_some(election_row)
 }
 
-/// Returns the notable rows beyond one, the nearest first.
+/// Returns the latest row with a request that is still pending.
+fn find_pending_request(story: &Story, passed_lines: usize) -> Option<usize> {
+    let rows = story.rows().all();
+    recent_row_indices(story, passed_lines).find(|&row_index| {
+        let requests = rows[row_index].after(passed_lines).requests();
+        let has_pending_request = requests
+            .iter()
+            .any(|request| request.status() == RequestStatus::Waits);
+        has_pending_request && is_last_row_of_request(story, row_index, passed_lines)
+    })
+}
+
+/// Returns the last row about a violation, if it is among the recent rows.
+pub(crate) fn violation(story: &Story, passed_lines: usize) -> Option<usize> {
+    let rows = story.rows().all();
+    recent_row_indices(story, passed_lines)
+        .find(|&row_index| matches!(rows[row_index].latest(), RowContent::Violation(_)))
+}
+
+/// Returns the rows before or after `start_row` that are worth explaining, the nearest first.
 pub(crate) fn neighbours(
     story: &Story,
-    place: usize,
-    step: Step,
-    passed: usize,
+    start_row: usize,
+    direction: Step,
+    passed_lines: usize,
 ) -> Box<dyn Iterator<Item = usize> + '_> {
-    let is_it = move |other: &usize| is_notable(story, *other, passed);
-    match step {
-        Step::Back => Box::new((0..place).rev().filter(is_it)),
-        Step::Forward => Box::new((place + 1..story.rows().all().len()).filter(is_it)),
+    let is_notable = move |row_index: &usize| is_worth_explaining(story, *row_index, passed_lines);
+    match direction {
+        Step::Back => Box::new((0..start_row).rev().filter(is_notable)),
+        Step::Forward => Box::new((start_row + 1..story.rows().all().len()).filter(is_notable)),
     }
 }
 
-/// Returns the rows that a line begins or decides, those that a user would ask about first.
+/// Returns the rows that a line begins or decides. Rows that are worth explaining come first.
 pub(crate) fn rows_of(story: &Story, line: usize) -> Vec<usize> {
     let rows = story.rows().all();
-    let near = (0..story.history().begun(line + 1)).rev().take(SEARCHED);
-    let mut found: Vec<usize> = near
-        .filter(|place| rows[*place].first == line || stop_of(story, *place) == line)
+    let mut row_indices: Vec<usize> = recent_row_indices(story, line + 1)
+        .filter(|&row_index| rows[row_index].first == line || stop_of(story, row_index) == line)
         .collect();
-    found.sort_by_key(|place| !is_notable(story, *place, story.len()));
-    found
+
+    row_indices.sort_by_key(|&row_index| !is_worth_explaining(story, row_index, story.len()));
+    row_indices
 }
