@@ -1,4 +1,5 @@
-//! The meaning of a line of the story, as data. Outcomes are found from these, never from texts.
+//! The meaning of a line of the Story, as data. Outcomes are derived from these facts, and never
+//! from the text of a line.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,55 +13,55 @@ use crate::explain::faults::FaultHistory;
 use crate::playground::Command;
 use crate::playground::names::ServerNames;
 
-/// The content of a line of the story.
+/// The facts that a line of the Story describes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LineFacts {
     /// The event.
     pub event: StoryEvent,
     /// The server's decision, if a rule of Figure 2 gave it a choice.
     pub decision: Option<ServerDecision>,
-    /// The earlier lines that led to it.
+    /// The earlier lines that led to the event.
     pub cause: StoryLineCause,
-    /// The faults after it.
+    /// The faults after the event.
     pub faults: Arc<FaultHistory>,
-    /// The answer that a client got with it.
+    /// The request that the event answers, and the answer that its client got.
     pub answer: Option<(ProposalId, RequestAnswer)>,
-    /// All servers after it, by ID.
+    /// The state of all servers after the event, sorted by ID.
     pub lifelines: Arc<[LifelineServerState]>,
-    /// The names that the line has for the servers.
+    /// The server names that the line uses.
     pub names: Arc<ServerNames>,
-    /// True for a command that is not the user's own.
+    /// True for a command that came from a script, and not from the user.
     pub is_scripted: bool,
 }
 
-/// An event. Its server is the `node` of its line.
+/// The event of a line. "The server" below is the `node` of that line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum StoryEvent {
-    /// It is no part of anything larger.
+    /// An event that is not part of a larger outcome.
     #[default]
     Other,
     /// The server stops by itself, or can't start.
     Failed,
-    /// It matters only as a part of whatever happened last.
+    /// An event that only matters as a part of the latest outcome.
     Detail,
     /// A command that gets no answer.
     Action(Command),
     /// A command that sends a request.
     Request {
-        /// Its identity.
+        /// The request's ID.
         id: ProposalId,
-        /// Its content.
+        /// What the request asks for.
         content: RequestContent,
     },
     /// A client of the workload sends a request.
     OfWorkload(ProposalId),
-    /// A step of a request. Without an ID, it is the latest one.
+    /// A step of the request with this ID, or of the latest request if there is no ID.
     OfRequest(Option<ProposalId>),
     /// The server asks for votes.
     Campaign {
-        /// The term that it wants to lead.
+        /// The term that the server wants to lead.
         term: Term,
-        /// True if it only asks whether it would win.
+        /// True if the server only asks whether it would win.
         is_pre_vote: bool,
     },
     /// A step of this candidate's election.
@@ -74,16 +75,16 @@ pub enum StoryEvent {
     },
     /// The server becomes the leader.
     Won {
-        /// Its term.
+        /// The term that the server leads.
         term: Term,
-        /// The votes that it has counted. Empty for a log that does not name them.
+        /// The votes that the server has counted. Empty for a log that does not name them.
         votes: BTreeSet<NodeId>,
     },
     /// The leader appends an entry.
     Appended {
         /// The entry.
         entry: LabelledLogEntry,
-        /// Its reason.
+        /// Why the leader appends the entry.
         purpose: AppendPurpose,
         /// The leader's configuration from this entry on, if it is known.
         members: Option<Arc<Configuration>>,
@@ -96,9 +97,9 @@ pub enum StoryEvent {
     Saved {
         /// The entries.
         entries: LabelledEntryRange,
-        /// The last entry of a snapshot that the server has got, and has saved with them.
+        /// The last index of a snapshot that the server has received, and has saved with them.
         snapshot: Option<LogIndex>,
-        /// True if the server now has an entry of its leader's term, and all committed ones.
+        /// True if the server has an entry of its leader's term, and all committed entries.
         is_caught_up: bool,
     },
     /// The server starts.
@@ -112,7 +113,7 @@ pub enum StoryEvent {
     Deleted(LabelledEntryRange),
     /// The server decides or learns that these entries are committed.
     Committed(LabelledEntryRange),
-    /// This follower's log lacks entries of the leader, or has others.
+    /// This follower's log lacks entries of the leader, or has conflicting ones.
     Behind(NodeId),
     /// Another step in the repair of this follower's log.
     OfRepair(NodeId),
@@ -127,22 +128,23 @@ pub enum StoryEvent {
     Snapshot,
 }
 
-/// The content of a request.
+/// What a request asks for, with a label for the Story.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RequestContent {
-    /// A command for the state machine, in a few characters.
+    /// A command for the state machine, e.g. `x=4`.
     Write(String),
-    /// Such a command with a session and a serial number.
+    /// A command for the state machine that has a session and a serial number.
     InSession(String),
-    /// The latest command once more.
+    /// A repetition of the latest command.
     Retry(String),
-    /// A question for the state machine.
+    /// A query for the state machine, and the way in which it is served.
     Read(String, ReadWay),
-    /// A change of the members, by its name: `The removal of S3`.
+    /// A membership change, e.g. `The removal of S3`.
     Members(String),
-    /// A transfer of the leadership, by its name. The leader answers when it begins that.
+    /// A leadership transfer, e.g. `The transfer to S3`. The leader answers when it begins the
+    /// transfer.
     Transfer(String),
-    /// The beginning or the end of a session, by its name.
+    /// The opening or closing of a session, e.g. `The new session`.
     Other(String),
 }
 
@@ -160,78 +162,85 @@ pub enum RequestAnswer {
 /// Why a leader appends an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AppendPurpose {
-    /// It is the no-op of a new leader.
+    /// The entry is the no-op of a new leader.
     Election,
-    /// A client has asked for it.
+    /// A client has requested the entry.
     Request(ProposalId),
-    /// It is the entry of a read through the log.
+    /// The entry serves a read through the log.
     Read,
-    /// It changes the members. Without a request, it ends a joint configuration or promotes a learner.
+    /// The entry changes the members. If no request asked for it, it ends a joint configuration or
+    /// promotes a learner.
     Members(Option<ProposalId>),
 }
 
-/// An entry, with its command in a few characters.
+/// A log entry with a short label.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LabelledLogEntry {
-    /// Its identity.
+    /// The entry's index and term.
     pub position: LogPosition,
-    /// Its command, or else `entry 7 (term 2)`. It is `entry 7` if its content is unknown.
+    /// The entry's command, e.g. `x=4`. A no-op is called `entry 7 (term 2)`, and an entry with
+    /// unknown content `entry 7`.
     pub name: String,
-    /// True if it is known to have no command.
+    /// True if the entry is known to be a no-op.
     pub is_empty: bool,
 }
 
 /// Consecutive entries of a log, as far as the narrator knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LabelledEntryRange {
-    /// For each term, the index of its first entry and its last entry.
+    /// For each term, the index of its first entry and the position of its last entry.
     pub terms: Vec<(LogIndex, LogPosition)>,
-    /// All entries if they are few, or else the first and the last one.
+    /// All entries of a short range, or the first and the last entry of a long one.
     pub named: Vec<LabelledLogEntry>,
 }
 
 impl LabelledEntryRange {
-    /// Returns the last entry.
+    /// Returns the position of the last entry, or `None` if the range is empty.
     pub fn last(&self) -> Option<LogPosition> {
         self.terms.last().map(|(_, last)| *last)
     }
 
-    /// Returns the term of the entry at this index.
+    /// Returns the term of the entry at `index`, or `None` if the range doesn't include it.
     pub fn term_at(&self, index: LogIndex) -> Option<Term> {
-        let mut terms = self.terms.iter();
-        let (_, last) = terms.find(|(first, last)| (*first..=last.index).contains(&index))?;
-        Some(last.term)
+        for (first_index, last) in &self.terms {
+            if (*first_index..=last.index).contains(&index) {
+                return Some(last.term);
+            }
+        }
+        None
     }
 
     /// Returns the number of entries.
     pub fn count(&self) -> u64 {
-        let length = |(first, last): &(LogIndex, LogPosition)| last.index.number() - first.number() + 1;
-        self.terms.iter().map(length).sum()
+        self.terms
+            .iter()
+            .map(|(first_index, last)| last.index.number() - first_index.number() + 1)
+            .sum()
     }
 }
 
-/// A server at one moment.
+/// The state of a server at one moment, as its lifeline beside the Story shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LifelineServerState {
     /// The server.
     pub id: NodeId,
-    /// Its term.
+    /// The server's current term.
     pub term: Term,
-    /// Its role.
+    /// The server's role.
     pub role: LifelineRole,
-    /// True while it does nothing, but keeps its role.
+    /// True while the server does nothing, but keeps its role.
     pub is_frozen: bool,
 }
 
-/// The role of a server, if it runs.
+/// The role of a server, or that it is down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LifelineRole {
-    /// It is stopped.
+    /// The server is stopped.
     Down,
-    /// It follows.
+    /// The server is a follower.
     Follower,
-    /// It asks for votes or for pre-votes.
+    /// The server asks for votes or for pre-votes.
     Candidate,
-    /// It leads.
+    /// The server is a leader.
     Leader,
 }

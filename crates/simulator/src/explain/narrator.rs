@@ -10,8 +10,8 @@
 //! index or a timer. The narrator remembers the earlier records, or takes the values from the
 //! [`ClusterView`] that it starts with. It leaves out what it doesn't know.
 //!
-//! A function that puts a server into words takes a `ServerName`, and never a bare ID. So a user's own names
-//! for the servers need no second pass over the finished text, which could not tell them from values.
+//! A function that mentions a server takes a `ServerName`, and never a bare ID. So custom server
+//! names need no second pass over the finished text, which could not tell names from values.
 
 use std::sync::Arc;
 
@@ -45,39 +45,42 @@ use crate::playground::names::released_texts::configuration_with_names;
 use crate::playground::names::{ServerName, ServerNames};
 use crate::playground::{ClusterView, Command, Record, Settings, Stop, Switch, Timer, TraceEvent};
 
-/// How servers, entries and answers are put into words.
+/// The settings for formatting servers, entries and answers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wording<'a> {
     pub(super) names: &'a ServerNames,
     pub(super) machine_vtable: &'static MachineVtable,
     /// Describes a command in a few characters.
     pub(super) command: fn(&[u8]) -> String,
-    /// It knows what each change of the members has replaced.
+    /// Knows which configuration each membership change has replaced.
     memory: &'a NarratorMemory,
-    /// True if an entry without a command is named by its index and term. The released output of `run`
-    /// calls it a no-op.
+    /// True if an entry without a command is named by its index and term. The released output of
+    /// `run` calls it a no-op.
     pub(super) names_terms: bool,
-    /// True if members, sessions and reads are told in words. That output has a notation for them.
+    /// True if members, sessions and reads are described in words. The released output of `run`
+    /// uses a compact notation instead, such as `{1 2}` and `s4#1`.
     pub(super) has_words: bool,
 }
 
 impl<'a> Wording<'a> {
-    /// Describes the command that a typed line means, as a part of a sentence.
-    pub(super) fn typed(self, line: &str) -> String {
-        self.entry(&Payload::Command(self.machine_vtable.encode_command(line)))
+    /// Describes a command that a user has typed, e.g. `x=4` for `set x 4`.
+    pub(super) fn typed(self, typed_command: &str) -> String {
+        let command = self.machine_vtable.encode_command(typed_command);
+        self.entry(&Payload::Command(command))
     }
 
-    /// Describes the content of an entry, as a part of a sentence.
+    /// Describes the content of an entry as a part of a sentence, e.g. `x=4` or `new session`.
     pub(super) fn entry(self, payload: &Payload) -> String {
-        let command = |command: &[u8]| self.machine_vtable.abbreviated((self.command)(command));
-        if self.has_words {
-            self.label(&content_of(payload, self.names, command))
+        let format_command = |command: &[u8]| self.machine_vtable.abbreviated((self.command)(command));
+        let description = if self.has_words {
+            content_of(payload, self.names, format_command)
         } else {
-            self.label(&payload.brief(command))
-        }
+            payload.brief(format_command)
+        };
+        self.label(&description)
     }
 
-    /// Names a change of the members.
+    /// Describes a membership change, e.g. `add S3`. The compact notation lists the new members.
     pub(super) fn change(self, before: Option<&Configuration>, after: &Configuration) -> String {
         if self.has_words {
             change_of_members(before, after, self.names)
@@ -86,12 +89,14 @@ impl<'a> Wording<'a> {
         }
     }
 
-    /// Like [`change`](Self::change), for an entry of a log.
+    /// Like [`change`](Self::change), for the log entry at `position`. Looks up the configuration
+    /// that the entry has replaced.
     pub(super) fn change_at(self, position: LogPosition, after: &Configuration) -> String {
         self.change(self.memory.replaced_by(position), after)
     }
 
-    /// Returns the ID of a session, as it stands after that word. `s4` would look like a server.
+    /// Formats a session's ID to follow the word "session": `4`, or `s4` in the compact notation.
+    /// In a sentence, `s4` would look like a server.
     pub(super) fn session(self, id: SessionId) -> String {
         if self.has_words {
             id.number().to_string()
@@ -100,7 +105,7 @@ impl<'a> Wording<'a> {
         }
     }
 
-    /// Makes a command or an answer short enough for a part of a sentence.
+    /// Shortens a command or an answer to fit into a sentence. A custom machine gets more room.
     pub(super) fn label(self, text: &str) -> String {
         if self.machine_vtable.is_custom_machine() {
             words::wide_label(text)
@@ -109,10 +114,17 @@ impl<'a> Wording<'a> {
         }
     }
 
-    /// Returns the sender and the receiver of a message.
+    /// Returns the names of a message's sender and receiver.
     pub(super) fn ends(self, envelope: &Envelope) -> (ServerName<'a>, ServerName<'a>) {
         (self.names.of(envelope.from), self.names.of(envelope.to))
     }
+}
+
+/// A line with the facts that follow from its record alone, before its causes are known.
+struct InterpretedLine {
+    line: StoryLine,
+    event: StoryEvent,
+    decision: Option<ServerDecision>,
 }
 
 /// Tells the story of one cluster.
@@ -120,14 +132,14 @@ impl<'a> Wording<'a> {
 pub struct Narrator {
     describe: fn(&[u8]) -> String,
     machine_vtable: &'static MachineVtable,
-    /// The meanings of all lines share them.
+    /// Shared with the facts of all lines.
     names: Arc<ServerNames>,
     memory: NarratorMemory,
     /// See [`keep_notation`].
     keeps_notation: bool,
-    /// Only the Story needs them, so [`tell`](Self::tell) does not keep them up to date.
+    /// Only the Story needs causes, so [`tell`](Self::tell) does not keep them up to date.
     causes: CauseTracker,
-    /// Those of the last line. Lines share them until a server changes.
+    /// The server states of the last line. Lines share them until a server changes.
     lifelines: Arc<[LifelineServerState]>,
 }
 
@@ -161,6 +173,7 @@ impl Narrator {
         }
     }
 
+    /// Sets the state machine whose commands and answers the narrator describes.
     pub(crate) fn playing(self, vtable: &'static MachineVtable) -> Self {
         Self {
             machine_vtable: vtable,
@@ -172,20 +185,22 @@ impl Narrator {
         &self.names
     }
 
-    /// Takes over the settings of a run that has had no command yet, and the faults that no `ClusterView` shows.
+    /// Adopts a run's settings, and the faults that a `ClusterView` doesn't show. Does nothing if
+    /// the run has already had a command.
     pub(crate) fn knowing_settings(
         mut self,
         settings: &Settings,
-        hidden: impl Iterator<Item = FaultKind>,
+        hidden_faults: impl Iterator<Item = FaultKind>,
     ) -> Self {
         if !self.causes.has_begun() {
-            self.memory.assume(settings, hidden);
+            self.memory.assume(settings, hidden_faults);
         }
         self
     }
 
-    pub(crate) fn knowing_disks(mut self, knows: bool) -> Self {
-        self.memory.are_disks_unknown = !knows;
+    /// Sets whether the trace says when servers save. The log of another implementation does not.
+    pub(crate) fn knowing_disks(mut self, are_disks_known: bool) -> Self {
+        self.memory.are_disks_unknown = !are_disks_known;
         self
     }
 
@@ -199,7 +214,7 @@ impl Narrator {
     /// important. Must be called for every record in order, because later lines depend on earlier
     /// records.
     pub fn tell(&mut self, record: &Record) -> Option<StoryLine> {
-        let draft = self.line(record, self.released_words());
+        let draft = self.draft_line(record, self.released_wording());
         self.memory.note(record);
         draft.map(|draft| draft.of(record))
     }
@@ -207,11 +222,12 @@ impl Narrator {
     /// Describes a command that was given to real servers, and does not expect its effect: they can
     /// refuse the command, and other clients give commands, too.
     pub fn tell_command(&self, record: &Record) -> Option<StoryLine> {
-        self.line(record, self.released_words())
-            .map(|draft| draft.of(record))
+        let draft = self.draft_line(record, self.released_wording())?;
+        Some(draft.of(record))
     }
 
-    fn released_words(&self) -> Wording<'_> {
+    /// Returns the wording of [`tell`](Self::tell), which the released output of `run` must keep.
+    fn released_wording(&self) -> Wording<'_> {
         Wording {
             names: &self.names,
             machine_vtable: self.machine_vtable,
@@ -222,54 +238,132 @@ impl Narrator {
         }
     }
 
-    fn story_words(&self) -> Wording<'_> {
+    /// Returns the wording of the Story, which prefers words to the compact notation.
+    fn story_wording(&self) -> Wording<'_> {
         Wording {
             names_terms: true,
             has_words: !self.keeps_notation,
-            ..self.released_words()
+            ..self.released_wording()
         }
     }
 
-    fn finder(&self) -> StoryEventTranslator<'_> {
+    fn event_translator(&self) -> StoryEventTranslator<'_> {
         StoryEventTranslator {
             memory: &self.memory,
-            wording: self.story_words(),
+            wording: self.story_wording(),
         }
     }
 
-    fn lifelines(&mut self) -> Arc<[LifelineServerState]> {
-        if !self.memory.lifelines().eq(self.lifelines.iter().copied()) {
+    /// Returns the current state of all servers. Reuses the last allocation if nothing has changed.
+    fn refresh_lifelines(&mut self) -> Arc<[LifelineServerState]> {
+        let is_up_to_date = self.memory.lifelines().eq(self.lifelines.iter().copied());
+        if !is_up_to_date {
             self.lifelines = self.memory.lifelines().collect();
         }
         Arc::clone(&self.lifelines)
     }
 
-    /// Returns the line of a record in the Story, or `None` if it is routine.
-    fn story_line(&self, record: &Record) -> Option<LineDraft> {
-        let line = self.line(record, self.story_words())?;
-        let line = line.under_rules(|rule| self.memory.keeps(rule));
-        if let TraceEvent::Delivered { envelope, .. } = &record.what
-            && decision::of_late_request(&self.memory, envelope).is_some()
-        {
-            return Some(replication::late_request(self.story_words(), envelope));
-        }
-        let TraceEvent::Node { node, event } = &record.what else {
-            return (!line.is_routine()).then_some(line);
-        };
+    /// Converts a record into a Story line with its facts, and updates the narrator's memory.
+    /// Returns `None` if the Story leaves the record out.
+    fn narrate_record(&mut self, record: &Record, request_ids: &[(u64, ProposalId)]) -> Option<NarratedLine> {
+        let mut draft = self.draft_story_line(record);
 
-        // A repair tells each check once, and also the one that succeeds.
-        let node = self.memory.node(*node);
-        match event {
-            Event::CheckFailed { previous, .. } if node.repeats_refusal(*previous) => None,
-            Event::Stored { .. } if node.ends_repair() => Some(line.shown()),
-            _ if node.refuses_new_stale_leader(event) => Some(line.shown()),
-            _ => (!line.is_routine()).then_some(line),
+        // The rows track every answer, so an answer always gets a line.
+        let mut request_answer = None;
+        if let TraceEvent::Answered {
+            node,
+            proposal,
+            answer,
+        } = &record.what
+        {
+            if draft.is_none() {
+                draft = Some(client::decision_sent(self.names.of(*node), answer));
+            }
+            let answer =
+                story_events::translate_client_answer(&self.memory, self.story_wording(), *node, answer);
+            request_answer = Some((*proposal, answer));
+        }
+
+        let rule = draft.as_ref().and_then(LineDraft::quoted_rule);
+        let interpreted = draft.map(|draft| self.interpret_draft(draft, record, request_ids));
+
+        // The cause tracker sees every record, including those without a line.
+        let line_for_causes = interpreted.as_ref().map(|interpreted| TraceRecordStoryLine {
+            words: &interpreted.line,
+            event: &interpreted.event,
+            rule,
+        });
+        let cause = self
+            .causes
+            .note(record, line_for_causes, &self.memory, &self.names);
+
+        // No outcome depends on a detail of manual mode, so the cause tracker doesn't get its line.
+        let interpreted = interpreted.or_else(|| self.narrate_manual_step(record));
+
+        // Everything above reads the memory before the record, and everything below after it.
+        self.memory.note(record);
+
+        let InterpretedLine {
+            mut line,
+            event,
+            decision,
+        } = interpreted?;
+        append_command_side_effects(&mut line, &event, &self.memory.faults, &self.names);
+        let facts = LineFacts {
+            event,
+            decision,
+            cause,
+            answer: request_answer,
+            ..plain_meaning(self)
+        };
+        Some((line, facts))
+    }
+
+    /// Completes the draft for a record, and derives the record's event and the server's decision.
+    fn interpret_draft(
+        &self,
+        draft: LineDraft,
+        record: &Record,
+        request_ids: &[(u64, ProposalId)],
+    ) -> InterpretedLine {
+        let request_id = find_request_id(request_ids, record.ordinal);
+        InterpretedLine {
+            line: reword_for_story(draft.of(record), record, &self.names),
+            event: self
+                .event_translator()
+                .translate_trace_event(&record.what, request_id),
+            decision: decision::of(&self.memory, &record.what),
         }
     }
 
-    /// Returns the line of a routine step that a server takes in manual mode. The user has chosen that event, and
-    /// wants to see its effect.
-    fn manual_detail(&self, record: &Record) -> Option<(StoryLine, StoryEvent, Option<ServerDecision>)> {
+    /// Drafts the Story's line for a record, or returns `None` if the record is routine.
+    fn draft_story_line(&self, record: &Record) -> Option<LineDraft> {
+        let draft = self.draft_line(record, self.story_wording())?;
+        let draft = draft.under_rules(|rule| self.memory.keeps(rule));
+
+        if let TraceEvent::Delivered { envelope, .. } = &record.what
+            && decision::of_late_request(&self.memory, envelope).is_some()
+        {
+            return Some(replication::late_request(self.story_wording(), envelope));
+        }
+
+        if let TraceEvent::Node { node, event } = &record.what {
+            let server = self.memory.node(*node);
+            match event {
+                // A log repair reports each failed check once, and also the check that succeeds.
+                Event::CheckFailed { previous, .. } if server.repeats_refusal(*previous) => return None,
+                Event::Stored { .. } if server.ends_repair() => return Some(draft.shown()),
+                _ if server.refuses_new_stale_leader(event) => return Some(draft.shown()),
+                _ => {}
+            }
+        }
+
+        if draft.is_routine() { None } else { Some(draft) }
+    }
+
+    /// Returns the line for a routine step in manual mode, or `None` in any other case. The user
+    /// has chosen that step, and wants to see its effect.
+    fn narrate_manual_step(&self, record: &Record) -> Option<InterpretedLine> {
         let is_step = matches!(
             record.what,
             TraceEvent::Node { .. }
@@ -277,20 +371,23 @@ impl Narrator {
                 | TraceEvent::Lost { .. }
                 | TraceEvent::Applied { .. }
         );
-        if !(self.memory.is_manual && is_step) {
+        if !self.memory.is_manual || !is_step {
             return None;
         }
 
-        let draft = self.line(record, self.story_words())?;
-        let line = draft
-            .under_rules(|rule| self.memory.keeps(rule))
-            .shown()
-            .of(record);
-        Some((line, StoryEvent::Detail, decision::of(&self.memory, &record.what)))
+        let draft = self.draft_line(record, self.story_wording())?;
+        let draft = draft.under_rules(|rule| self.memory.keeps(rule));
+        Some(InterpretedLine {
+            line: draft.shown().of(record),
+            event: StoryEvent::Detail,
+            decision: decision::of(&self.memory, &record.what),
+        })
     }
 
-    fn line(&self, record: &Record, wording: Wording<'_>) -> Option<LineDraft> {
-        let (memory, at) = (&self.memory, record.at);
+    /// Dispatches a record to the function in `words` that drafts its line. Returns `None` if the
+    /// record has no line, not even a routine one.
+    fn draft_line(&self, record: &Record, wording: Wording<'_>) -> Option<LineDraft> {
+        let memory = &self.memory;
         let name = |id: &NodeId| wording.names.of(*id);
         match &record.what {
             TraceEvent::Commanded(command) => commands::commanded(memory, wording, command),
@@ -307,14 +404,14 @@ impl Narrator {
             TraceEvent::Routes { node, event } => Some(gossip::event(name(node), event)),
             TraceEvent::JoinSentOn { seed, leader } => Some(gossip::join_sent_on(name(seed), name(leader))),
             TraceEvent::TimerFired { node, timer, .. } => match timer {
-                // The event of the election reports this.
+                // The line about the start of the election reports this timeout.
                 Timer::Election => None,
                 Timer::Heartbeat => Some(replication::heartbeat_due(name(node))),
             },
             TraceEvent::Sent { envelope, .. } => election::asks(memory, wording.names, envelope),
             TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, wording, envelope),
             TraceEvent::Handled { envelope, how, .. } => {
-                Some(manual_delivery::handled(wording, at, envelope, *how))
+                Some(manual_delivery::handled(wording, record.at, envelope, *how))
             }
             TraceEvent::Lost { envelope, reason, .. } => {
                 Some(fault::message_lost(memory, wording, envelope, *reason))
@@ -323,7 +420,7 @@ impl Narrator {
             TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(name(node), reason)),
             // The write is reported when it is on disk.
             TraceEvent::WriteBegun { .. } => None,
-            // The log of another implementation tells only what it has committed. Applying that is our own doing.
+            // Another implementation's log only reports commits. Our replay does the applying.
             TraceEvent::Applied { .. } if memory.are_disks_unknown => None,
             TraceEvent::Applied {
                 node,
@@ -348,9 +445,13 @@ impl Narrator {
     }
 }
 
-/// Returns what a narrator knows about the present beyond a [`ClusterView`]. `None` for a foreign log.
+/// Returns what a narrator knows about the present beyond a [`ClusterView`]. Returns `None` for the
+/// log of another implementation.
 pub fn trace_facts_of(narrator: &Narrator) -> Option<TraceFacts> {
-    (!narrator.memory.are_disks_unknown).then(|| TraceFacts::of(&narrator.memory))
+    if narrator.memory.are_disks_unknown {
+        return None;
+    }
+    Some(TraceFacts::of(&narrator.memory))
 }
 
 /// Makes a narrator use these names for the servers.
@@ -359,157 +460,148 @@ pub fn with_names(narrator: Narrator, names: ServerNames) -> Narrator {
     Narrator { names, ..narrator }
 }
 
-/// Makes the Story write members and sessions as `{1 2}` and `s4#1`, as `run` prints them for a recording.
+/// Makes the Story write members and sessions in the compact notation that `run` prints for a
+/// recording, such as `{1 2}` and `s4#1`.
 pub const fn keep_notation(narrator: &mut Narrator) {
     narrator.keeps_notation = true;
 }
 
-/// Converts records into lines with their meanings, and leaves out routine ones.
+/// Converts records into lines of the Story with their facts, and leaves out routine ones.
 ///
-/// `requests` has the ID of each request, by the ordinal of its record.
+/// `request_ids` pairs the ordinal of each request's record with the request's ID. It must be
+/// sorted by ordinal.
 pub fn tell_with_meanings(
     narrator: &mut Narrator,
     records: &[Record],
-    requests: &[(u64, ProposalId)],
+    request_ids: &[(u64, ProposalId)],
 ) -> Vec<NarratedLine> {
-    let mut told: Vec<NarratedLine> = Vec::new();
+    let mut lines: Vec<NarratedLine> = Vec::new();
     for record in records {
-        let mut line = narrator.story_line(record);
-        let mut told_answer = None;
-        if let TraceEvent::Answered {
-            node,
-            proposal,
-            answer,
-        } = &record.what
-        {
-            line = line.or_else(|| Some(client::decision_sent(narrator.names.of(*node), answer)));
-            let told = story_events::answer(&narrator.memory, narrator.story_words(), *node, answer);
-            told_answer = Some((*proposal, told));
+        if let Some(line) = narrator.narrate_record(record, request_ids) {
+            lines.push(line);
         }
 
-        let rule = line.as_ref().and_then(LineDraft::quoted_rule);
-        let line = line.map(|line| {
-            let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
-            let request = request.ok().map(|place| requests[place].1);
-            (
-                for_story(line.of(record), record, &narrator.names),
-                narrator.finder().of(&record.what, request),
-                decision::of(&narrator.memory, &record.what),
-            )
-        });
-        let own = line
-            .as_ref()
-            .map(|(words, event, _)| TraceRecordStoryLine { words, event, rule });
-        let cause = narrator
-            .causes
-            .note(record, own, &narrator.memory, &narrator.names);
-        // No outcome depends on such a detail, so it comes after the causes.
-        let line = line.or_else(|| narrator.manual_detail(record));
-        narrator.memory.note(record);
-
-        if let Some((mut line, event, decision)) = line {
-            tell_side_effects(&mut line, &event, &narrator.memory.faults, &narrator.names);
-            let facts = LineFacts {
-                event,
-                decision,
-                cause,
-                answer: told_answer,
-                ..plain_meaning(narrator)
-            };
-            told.push((line, facts));
-        }
-
-        // A server with an empty disk starts without a line.
+        // A server with an empty disk starts without a line, so show it in the last line of the
+        // same moment.
         if let TraceEvent::Started { .. } = record.what
-            && let Some((_, facts)) = told.last_mut().filter(|(line, _)| line.at == record.at)
+            && let Some((last_line, facts)) = lines.last_mut()
+            && last_line.at == record.at
         {
-            facts.lifelines = narrator.lifelines();
+            facts.lifelines = narrator.refresh_lifelines();
         }
     }
 
-    // The commands in the log of another implementation are those of its tester.
+    // The commands in the log of another implementation come from its tester, not from the user.
     if narrator.memory.are_disks_unknown {
-        credit_to_script(&mut told);
+        credit_to_script(&mut lines);
     }
-    told
+    lines
 }
 
-/// Corrects the words that the released output of `run`, and the hash of a trace, must keep.
-fn for_story(mut line: StoryLine, record: &Record, names: &ServerNames) -> StoryLine {
-    let (old, new) = match &record.what {
-        // The groups of a partition are separated as the user types them.
-        _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
+/// Looks up the ID of the request that the record at `ordinal` sent, in a list sorted by ordinal.
+fn find_request_id(request_ids: &[(u64, ProposalId)], ordinal: u64) -> Option<ProposalId> {
+    let index = request_ids
+        .binary_search_by_key(&ordinal, |(ordinal, _)| *ordinal)
+        .ok()?;
+    let (_, id) = request_ids[index];
+    Some(id)
+}
+
+/// Improves a few wordings for the Story, e.g. `S1 | S2` instead of `S1 ▒ S2`. The drafts can't
+/// change, because the released output of `run` and the hash of a trace depend on them.
+fn reword_for_story(mut line: StoryLine, record: &Record, names: &ServerNames) -> StoryLine {
+    match &record.what {
+        // Separate the groups of a partition as the user types them.
+        _ if line.mark == Some(Mark::Cut) => replace_in_line(&mut line, "▒", "|"),
         // That leader can have stopped since.
         TraceEvent::Node {
             event: Event::Stayed { .. },
             ..
-        } => ("it hears a leader", "it just heard a leader"),
-        // Its row adds the result to this sentence.
-        TraceEvent::Commanded(Command::Join) => (". It joins", ""),
-        // The short form would end before it says what happens to the messages.
+        } => replace_in_line(&mut line, "it hears a leader", "it just heard a leader"),
+        // The request's row adds the result to this sentence.
+        TraceEvent::Commanded(Command::Join) => replace_in_line(&mut line, ". It joins", ""),
+        // The usual short form would end before it says what happens to the messages.
         TraceEvent::Commanded(Command::Link { .. }) => {
             line.short = words::fit(line.long.replace("of messages ", ""), words::SHORT_WIDTH);
-            return line;
         }
-        // The check counts one vote of each voter in a term. The leader has counted all that it got.
+        // The check counts one vote per voter and term, but the leader has counted all that it got.
         TraceEvent::Violated { property, .. } if property == Property::ElectedByMajority.name() => {
-            (" votes", " votes, not counting second votes")
+            replace_in_line(&mut line, " votes", " votes, not counting second votes");
         }
         TraceEvent::Stopped {
             node,
             how: Stop::Failed { reason },
         } => {
-            let node = names.of(*node);
-            line.short = format!("{node} fails: {}", readable(without_log_file(reason).as_bytes()));
-            return line;
+            let cause = readable(without_log_file(reason).as_bytes());
+            line.short = format!("{} fails: {cause}", names.of(*node));
         }
-        _ => return line,
-    };
-    for text in [&mut line.short, &mut line.long]
-        .into_iter()
-        .chain(&mut line.why.values)
-    {
-        *text = text.replace(old, new);
+        _ => {}
     }
     line
 }
 
-/// Adds what a command does besides, and keeps the line of a repair from promising too much.
-fn tell_side_effects(line: &mut StoryLine, event: &StoryEvent, faults: &FaultHistory, names: &ServerNames) {
+/// Replaces `old` by `new` in a line's short text, its long text and the values that explain it.
+fn replace_in_line(line: &mut StoryLine, old: &str, new: &str) {
+    line.short = line.short.replace(old, new);
+    line.long = line.long.replace(old, new);
+    for value in &mut line.why.values {
+        *value = value.replace(old, new);
+    }
+}
+
+/// Extends the line of a command by what the command leaves unrepaired, or changes in addition,
+/// e.g. `, but the partition stays` or `, which includes CheckQuorum`.
+fn append_command_side_effects(
+    line: &mut StoryLine,
+    event: &StoryEvent,
+    faults: &FaultHistory,
+    names: &ServerNames,
+) {
     let StoryEvent::Action(command) = event else {
         return;
     };
-    if let Some(left) = faults.left_by(command) {
-        line.short = format!("{}; {left}", line.short);
-        line.long = format!("{}, but {left}", line.long);
+
+    // Keep the line of a repair from promising too much.
+    if let Some(remaining_fault) = faults.left_by(command) {
+        line.short = format!("{}; {remaining_fault}", line.short);
+        line.long = format!("{}, but {remaining_fault}", line.long);
     }
 
-    let id = StoryLineId(line.ordinal);
-    let disks = faults.replaced_disks(id);
-    let effect = match command {
-        Command::Disk { node: None, .. } if !disks.is_empty() => {
-            format!("replaces the setting of {}", words::list_of(names, &disks))
+    // Mention the other settings that the command replaces or switches on.
+    let line_id = StoryLineId(line.ordinal);
+    let servers_with_replaced_setting = faults.replaced_disks(line_id);
+    let side_effect = match command {
+        Command::Disk { node: None, .. } if !servers_with_replaced_setting.is_empty() => {
+            let servers = words::list_of(names, &servers_with_replaced_setting);
+            format!("replaces the setting of {servers}")
         }
         Command::Link {
             from: None, to: None, ..
-        } if faults.has_replaced_links(id) => "replaces the settings of single links".to_owned(),
+        } if faults.has_replaced_links(line_id) => "replaces the settings of single links".to_owned(),
         Command::Lease(Switch::On) => "includes CheckQuorum".to_owned(),
         _ => return,
     };
-    line.long = format!("{}, which {effect}", line.long);
+    line.long = format!("{}, which {side_effect}", line.long);
 }
 
-/// Shortens the error of a disk for a narrow place, where the name of the file would hide the cause.
+/// Strips the log file's name from a disk error, e.g. `wal/1.log: disk full` becomes `disk full`.
+/// In a narrow place, the name would hide the cause.
 pub fn without_log_file(error: &str) -> &str {
-    error.split_once(".log: ").map_or(error, |(_, cause)| cause)
+    match error.split_once(".log: ") {
+        Some((_, cause)) => cause,
+        None => error,
+    }
 }
 
-/// Marks the commands among these lines as those of a script. "You" are only the user's own actions.
-pub fn credit_to_script(told: &mut [NarratedLine]) {
-    let is_command = |(_, facts): &&mut NarratedLine| {
-        matches!(facts.event, StoryEvent::Action(_) | StoryEvent::Request { .. })
-    };
-    for (line, facts) in told.iter_mut().filter(is_command) {
+/// Marks the commands among `lines` as those of a script, e.g. `script: heal the network` instead
+/// of `you heal the network`. The Story says "you" only for what the user did.
+pub fn credit_to_script(lines: &mut [NarratedLine]) {
+    for (line, facts) in lines {
+        let is_command = matches!(facts.event, StoryEvent::Action(_) | StoryEvent::Request { .. });
+        if !is_command {
+            continue;
+        }
+
         facts.is_scripted = true;
         for text in [&mut line.short, &mut line.long] {
             if let Some(command) = text.strip_prefix("you ") {
@@ -519,19 +611,23 @@ pub fn credit_to_script(told: &mut [NarratedLine]) {
     }
 }
 
-/// Like [`Narrator::tell_command`], with the meaning of the line.
+/// Like [`Narrator::tell_command`], but also returns the facts of the line.
 pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<NarratedLine> {
     let facts = LineFacts {
-        event: narrator.finder().of(&record.what, None),
+        event: narrator
+            .event_translator()
+            .translate_trace_event(&record.what, None),
         ..plain_meaning(narrator)
     };
-    Some((narrator.tell_command(record)?, facts))
+    let line = narrator.tell_command(record)?;
+    Some((line, facts))
 }
 
-/// Returns the meaning of a line that is no part of anything larger.
+/// Returns the facts for a line that is not part of a larger outcome. They contain only the current
+/// servers, faults and names.
 pub fn plain_meaning(narrator: &mut Narrator) -> LineFacts {
     LineFacts {
-        lifelines: narrator.lifelines(),
+        lifelines: narrator.refresh_lifelines(),
         event: StoryEvent::default(),
         decision: None,
         cause: StoryLineCause::default(),

@@ -1,14 +1,15 @@
 //! The Story: what happened, in words.
 //!
-//! The narrator turns each event into a line. The modules here sort the lines into rows of outcomes,
-//! which the screen, the comparison, the diagram and `run --story` all show.
+//! The narrator turns each event into a line. The modules here sort the lines into rows of
+//! outcomes, which the screen, the comparison, the diagram and `run --story` all show.
 //!
-//! Each line has a `LineFacts`, and rows are found by identities such as the index and term of an entry. No
-//! code reads a sentence.
+//! Each line has its `LineFacts`. A line finds its row by an identity in those facts, such as the
+//! index and term of an entry, and not by its text.
 //!
-//! A row says what was true at its time. Any command but a request, a failure, and a change of the leaders or the
-//! members close all rows above them. A closed row never changes, so `run` prints it and drops it. On the
-//! screen, a row keeps its states, so a frame in the past only looks them up.
+//! A row says what was true at its time. Three things close all rows above them: a command that is
+//! not a request, a failure, and a change of the leaders or the members. A closed row never
+//! changes, so `run` prints it and drops it. On the screen, a row keeps its earlier states, so a
+//! frame in the past only has to look them up.
 
 pub(crate) mod history;
 pub(crate) mod row;

@@ -1,4 +1,7 @@
-//! Finds the fact of a record. Like the texts, it reads the memory before that has noted the record.
+//! Translates trace records into [`StoryEvent`]s.
+//!
+//! Like the wording of a line, the translation reads the narrator's memory as it was before the
+//! record.
 
 use std::sync::Arc;
 
@@ -18,29 +21,39 @@ use super::words::naming::{NAMED_MAX, answer_for, named_entry};
 use super::words::{label, last_label};
 use crate::playground::{Command, Handling, Loss, Stop, TraceEvent};
 
+/// Derives the [`StoryEvent`] of a record from the record and the narrator's memory.
 pub(super) struct StoryEventTranslator<'a> {
     pub(super) memory: &'a NarratorMemory,
     pub(super) wording: Wording<'a>,
 }
 
 impl StoryEventTranslator<'_> {
-    /// `request` is the ID that the world has given to a command.
-    pub(super) fn of(&self, what: &TraceEvent, request: Option<ProposalId>) -> StoryEvent {
-        match what {
-            TraceEvent::Commanded(command) => match request {
+    /// Converts an event of the trace into its event in the Story. `request_id` is the ID that the
+    /// world has assigned, if the event sends a request.
+    pub(super) fn translate_trace_event(
+        &self,
+        trace_event: &TraceEvent,
+        request_id: Option<ProposalId>,
+    ) -> StoryEvent {
+        match trace_event {
+            TraceEvent::Commanded(command) => match request_id {
                 Some(id) => StoryEvent::Request {
                     id,
-                    content: self.ask(command),
+                    content: self.to_request_content(command),
                 },
                 None => StoryEvent::Action(command.clone()),
             },
-            // A foreign log says that a client has asked, but not what it was told.
-            TraceEvent::ClientAsked(_) => request.map_or(StoryEvent::Detail, StoryEvent::OfWorkload),
-            TraceEvent::Node { node, event } => self.of_event(*node, event),
+            TraceEvent::ClientAsked(_) => match request_id {
+                Some(id) => StoryEvent::OfWorkload(id),
+                // A foreign log says that a client has asked, but not what it was told.
+                None => StoryEvent::Detail,
+            },
+
+            TraceEvent::Node { node, event } => self.translate_server_event(*node, event),
             TraceEvent::Started { node, last, .. } => {
-                let unsynced = self.memory.node(*node).durable.next();
+                let first_unsynced = self.memory.node(*node).durable.next();
                 StoryEvent::Started {
-                    unsynced: self.stretch(*node, unsynced, last.index),
+                    unsynced: self.label_log_range(*node, first_unsynced, last.index),
                     last: *last,
                 }
             }
@@ -49,10 +62,14 @@ impl StoryEventTranslator<'_> {
                 Stop::PowerCut { .. } => StoryEvent::Other,
                 Stop::Failed { .. } => StoryEvent::Failed,
             },
+
             TraceEvent::Sent { envelope, .. } | TraceEvent::Delivered { envelope, .. } => {
-                self.of_message(envelope)
+                self.translate_message(envelope)
             }
-            TraceEvent::Lost { envelope, reason, .. } if *reason != Loss::ByHand => self.of_message(envelope),
+            TraceEvent::Lost { envelope, reason, .. } if *reason != Loss::ByHand => {
+                self.translate_message(envelope)
+            }
+            // A message that is dropped or handled by hand counts as a command.
             TraceEvent::Lost { message, .. } => StoryEvent::Action(Command::Drop(*message)),
             TraceEvent::Handled { message, how, .. } => StoryEvent::Action(match how {
                 Handling::Held => Command::Hold(*message),
@@ -60,8 +77,9 @@ impl StoryEventTranslator<'_> {
                 Handling::Delivered => Command::Deliver(*message),
                 Handling::Duplicated { .. } => Command::Duplicate(*message),
             }),
+
             TraceEvent::Applied { node, position, .. } => {
-                StoryEvent::OfEntries(self.stretch(*node, position.index, position.index))
+                StoryEvent::OfEntries(self.label_log_range(*node, position.index, position.index))
             }
             TraceEvent::Answered { proposal, .. } => StoryEvent::OfRequest(Some(*proposal)),
             TraceEvent::Routes { .. }
@@ -76,14 +94,15 @@ impl StoryEventTranslator<'_> {
         }
     }
 
-    fn ask(&self, command: &Command) -> RequestContent {
+    /// Classifies the request that a command sends, and labels it, e.g. `The removal of S3`.
+    fn to_request_content(&self, command: &Command) -> RequestContent {
         let name = |id: &NodeId| self.wording.names.of(*id);
         match command {
             Command::Propose { command, .. } => RequestContent::Write(self.wording.typed(command)),
             Command::Read { query, way, .. } => {
                 RequestContent::Read(label(&readable(query.as_bytes())), *way)
             }
-            Command::Via { command, .. } => self.ask(command),
+            Command::Via { command, .. } => self.to_request_content(command),
             Command::Join | Command::JoinVia(_) => {
                 RequestContent::Members("The addition of a server".to_owned())
             }
@@ -101,20 +120,23 @@ impl StoryEventTranslator<'_> {
                 RequestContent::Other(format!("The end of session {}", session.number()))
             }
             Command::ProposeIn { command, .. } => RequestContent::InSession(self.wording.typed(command)),
-            Command::Retry { .. } => {
-                let name = self.memory.last_proposed().map(|last| self.wording.entry(last));
-                RequestContent::Retry(name.unwrap_or_else(|| "the last command".to_owned()))
-            }
+            Command::Retry { .. } => match self.memory.last_proposed() {
+                Some(payload) => RequestContent::Retry(self.wording.entry(payload)),
+                None => RequestContent::Retry("the last command".to_owned()),
+            },
             _ => RequestContent::Other("The request".to_owned()),
         }
     }
 
-    fn of_message(&self, envelope: &Envelope) -> StoryEvent {
+    /// Classifies a message as a step of a replication, a log repair, an election or a request.
+    fn translate_message(&self, envelope: &Envelope) -> StoryEvent {
         let Envelope { from, to, .. } = *envelope;
         match &envelope.message {
-            Message::AppendEntries(request) => StoryEvent::OfEntries(self.of_entries(request.entries.iter())),
+            Message::AppendEntries(request) => {
+                StoryEvent::OfEntries(self.label_entries(request.entries.iter()))
+            }
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-                StoryEvent::OfEntries(self.stretch(from, *through, *through))
+                StoryEvent::OfEntries(self.label_log_range(from, *through, *through))
             }
             Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => {
                 StoryEvent::OfRepair(from)
@@ -130,21 +152,12 @@ impl StoryEventTranslator<'_> {
         }
     }
 
+    /// Converts an event in a server's Raft core into its event in the Story.
     #[expect(clippy::too_many_lines, reason = "one arm for each kind of event")]
-    fn of_event(&self, own: NodeId, event: &Event) -> StoryEvent {
-        let node = self.memory.node(own);
-        let named = |index, name: Option<String>| LabelledLogEntry {
-            position: LogPosition::new(index, node.term),
-            name: name.unwrap_or_else(|| format!("entry {index}")),
-            is_empty: false,
-        };
-        let noop = |index, purpose| StoryEvent::Appended {
-            entry: named_entry(self.wording, index, &Entry::noop(node.term)),
-            purpose,
-            members: node.members.clone(),
-        };
-
+    fn translate_server_event(&self, server: NodeId, event: &Event) -> StoryEvent {
+        let node = self.memory.node(server);
         match event {
+            // Elections.
             Event::ElectionStarted { term, .. } | Event::PreVoteStarted { asked: term, .. } => {
                 StoryEvent::Campaign {
                     term: *term,
@@ -179,27 +192,16 @@ impl StoryEventTranslator<'_> {
             | Event::RecognisedLeader { .. }
             | Event::OwnVoteCounted { .. }
             | Event::VoteCounted { .. }
-            | Event::PreVoteCounted { .. } => StoryEvent::OfElection(own),
+            | Event::PreVoteCounted { .. } => StoryEvent::OfElection(server),
 
-            Event::Proposed {
-                index,
-                proposal: None,
-            } => noop(*index, AppendPurpose::Election),
-            Event::Proposed {
-                index,
-                proposal: Some(id),
-            } => {
-                // The entry itself is known only if a real server was observed.
-                let request = self.memory.request_at(own, *index);
-                let request = request.or_else(|| self.memory.proposal_for(own));
-                let name = request.map(|request| self.wording.entry(request));
-                StoryEvent::Appended {
-                    entry: named(*index, name),
-                    purpose: AppendPurpose::Request(*id),
-                    members: node.members.clone(),
-                }
+            // Appending, saving and committing entries.
+            Event::Proposed { index, proposal } => match proposal {
+                Some(id) => self.translate_appended_request(server, *index, *id),
+                None => self.translate_appended_noop(server, *index, AppendPurpose::Election),
+            },
+            Event::ReadAppended { index } => {
+                self.translate_appended_noop(server, *index, AppendPurpose::Read)
             }
-            Event::ReadAppended { index } => noop(*index, AppendPurpose::Read),
             Event::ConfigurationAppended {
                 index,
                 before,
@@ -212,27 +214,30 @@ impl StoryEventTranslator<'_> {
                 };
                 let name = self.wording.change(Some(before), after);
                 StoryEvent::Appended {
-                    entry: named(*index, Some(name)),
+                    entry: self.label_new_entry(server, *index, name),
                     purpose,
                     members: Some(Arc::clone(after)),
                 }
             }
             Event::Flushed { through, .. } => StoryEvent::Saved {
-                entries: self.stretch(own, node.durable.next(), *through),
-                snapshot: node.installing.filter(|last| last <= through),
-                is_caught_up: self.is_caught_up(own, *through),
+                entries: self.label_log_range(server, node.durable.next(), *through),
+                snapshot: node.installing.filter(|snapshot_last| snapshot_last <= through),
+                is_caught_up: self.is_caught_up(server, *through),
             },
-            Event::Truncated { from, through, .. } => StoryEvent::Deleted(self.stretch(own, *from, *through)),
+            Event::Truncated { from, through, .. } => {
+                StoryEvent::Deleted(self.label_log_range(server, *from, *through))
+            }
             Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } => {
-                StoryEvent::Committed(self.stretch(own, node.commit.next(), *through))
+                StoryEvent::Committed(self.label_log_range(server, node.commit.next(), *through))
             }
             Event::CommitWithheld { position } => {
-                StoryEvent::Withheld(self.stretch(own, node.commit.next(), position.index))
+                StoryEvent::Withheld(self.label_log_range(server, node.commit.next(), position.index))
             }
 
-            Event::CheckFailed { .. } | Event::PieceReceived { .. } => StoryEvent::Behind(own),
+            // Log repairs and snapshots.
+            Event::CheckFailed { .. } | Event::PieceReceived { .. } => StoryEvent::Behind(server),
             Event::SnapshotNeeded { follower, .. } => StoryEvent::Behind(*follower),
-            Event::SnapshotNotNeeded { .. } | Event::Stored { .. } => StoryEvent::OfRepair(own),
+            Event::SnapshotNotNeeded { .. } | Event::Stored { .. } => StoryEvent::OfRepair(server),
             Event::Backed { follower, .. }
             | Event::SnapshotProgressed { follower, .. }
             | Event::SnapshotResumed { follower, .. } => StoryEvent::OfRepair(*follower),
@@ -242,6 +247,7 @@ impl StoryEventTranslator<'_> {
             },
             Event::SnapshotTaken { .. } => StoryEvent::Snapshot,
 
+            // Steps of requests.
             Event::ProposalRefused { proposal: id, .. }
             | Event::PassedOn { id, .. }
             | Event::AnswerCame { id, .. }
@@ -269,65 +275,111 @@ impl StoryEventTranslator<'_> {
         }
     }
 
-    fn is_caught_up(&self, own: NodeId, last: LogIndex) -> bool {
+    /// Returns the event of a leader that appends a no-op at `index`.
+    fn translate_appended_noop(&self, leader: NodeId, index: LogIndex, purpose: AppendPurpose) -> StoryEvent {
+        let node = self.memory.node(leader);
+        StoryEvent::Appended {
+            entry: named_entry(self.wording, index, &Entry::noop(node.term)),
+            purpose,
+            members: node.members.clone(),
+        }
+    }
+
+    /// Returns the event of a leader that appends the entry for a client's request at `index`.
+    fn translate_appended_request(&self, leader: NodeId, index: LogIndex, id: ProposalId) -> StoryEvent {
+        // The entry itself is known only if a real server was observed. Otherwise, its content is
+        // taken from the proposal that was sent to the leader.
+        let observed_payload = self.memory.request_at(leader, index);
+        let payload = observed_payload.or_else(|| self.memory.proposal_for(leader));
+        let name = match payload {
+            Some(payload) => self.wording.entry(payload),
+            None => format!("entry {index}"),
+        };
+
+        StoryEvent::Appended {
+            entry: self.label_new_entry(leader, index, name),
+            purpose: AppendPurpose::Request(id),
+            members: self.memory.node(leader).members.clone(),
+        }
+    }
+
+    /// Labels an entry with content, which a leader appends at `index` in its current term.
+    fn label_new_entry(&self, leader: NodeId, index: LogIndex, name: String) -> LabelledLogEntry {
+        LabelledLogEntry {
+            position: LogPosition::new(index, self.memory.node(leader).term),
+            name,
+            is_empty: false,
+        }
+    }
+
+    /// True if a server that has saved its log up to `last_saved` has an entry of its leader's
+    /// term, and all entries that the leader has committed.
+    fn is_caught_up(&self, server: NodeId, last_saved: LogIndex) -> bool {
         let memory = self.memory;
-        let term = memory.node(own).term;
-        let is_of_this_term = memory.entry(own, last).is_none_or(|entry| entry.term == term);
-
-        // A stale leader, too, saves entries of its own term.
-        let has_reached = |leader: NodeId| {
-            let known = memory.node(leader);
-            leader != own && known.term == term && known.commit <= last
+        let term = memory.node(server).term;
+        let last_entry = memory.entry(server, last_saved);
+        let has_entry_of_current_term = last_entry.is_none_or(|entry| entry.term == term);
+        let Some(leader) = memory.leader() else {
+            return has_entry_of_current_term;
         };
 
-        // In plain Figure 2, or with typed logs, a leader can lack an entry of its own term.
-        let has_all = |leader: NodeId| {
-            memory.entry(leader, last) == memory.entry(own, last)
-                && memory.entry(leader, last.next()).is_none()
-        };
-        (is_of_this_term || memory.leader().is_some_and(has_all)) && memory.leader().is_none_or(has_reached)
+        // In plain Figure 2, or with typed logs, the leader itself can lack an entry of its term.
+        // Then it is enough that both logs end with the same entry.
+        if !has_entry_of_current_term {
+            let has_whole_leader_log = memory.entry(leader, last_saved) == last_entry
+                && memory.entry(leader, last_saved.next()).is_none();
+            if !has_whole_leader_log {
+                return false;
+            }
+        }
+
+        // A stale leader also saves entries of its current term, so compare with the real leader.
+        let leader_state = memory.node(leader);
+        leader != server && leader_state.term == term && leader_state.commit <= last_saved
     }
 
-    fn stretch(&self, own: NodeId, first: LogIndex, last: LogIndex) -> LabelledEntryRange {
-        self.of_entries(self.memory.entries(own, first, last))
+    /// Labels the entries `first..=last` of a server's log, as far as the narrator remembers them.
+    fn label_log_range(&self, server: NodeId, first: LogIndex, last: LogIndex) -> LabelledEntryRange {
+        self.label_entries(self.memory.entries(server, first, last))
     }
 
-    fn of_entries<'e>(&self, entries: impl Iterator<Item = (LogIndex, &'e Entry)>) -> LabelledEntryRange {
+    /// Summarizes consecutive entries: the index range of each term, and labels for a few entries.
+    fn label_entries<'e>(&self, entries: impl Iterator<Item = (LogIndex, &'e Entry)>) -> LabelledEntryRange {
         let entries: Vec<_> = entries.collect();
-        let position = |(index, entry): (LogIndex, &Entry)| LogPosition {
-            term: entry.term,
-            index,
+
+        let entries_by_term = entries.chunk_by(|(_, entry), (_, next)| entry.term == next.term);
+        let terms = entries_by_term.map(|entries_of_term| {
+            let (first_index, _) = entries_of_term[0];
+            let (last_index, last_entry) = entries_of_term[entries_of_term.len() - 1];
+            (first_index, LogPosition::new(last_index, last_entry.term))
+        });
+
+        // Label all entries of a short range, but only the first and the last of a long one.
+        let label = |&(index, entry): &(LogIndex, &Entry)| named_entry(self.wording, index, entry);
+        let labelled_entries = match &entries[..] {
+            [first, .., last] if entries.len() > NAMED_MAX => vec![label(first), label(last)],
+            _ => entries.iter().map(label).collect(),
         };
 
-        let terms = entries.chunk_by(|one, other| one.1.term == other.1.term);
-        let terms = terms.map(|run| (run[0].0, position(run[run.len() - 1])));
-
-        let step = if entries.len() <= NAMED_MAX {
-            1
-        } else {
-            entries.len() - 1
-        };
-        let named = entries.iter().step_by(step);
-        let named = named.map(|&(index, entry)| named_entry(self.wording, index, entry));
         LabelledEntryRange {
             terms: terms.collect(),
-            named: named.collect(),
+            named: labelled_entries,
         }
     }
 }
 
-pub(super) fn answer(
+/// Reduces a server's answer to what the Story needs: done with a short text, refused, or unknown.
+pub(super) fn translate_client_answer(
     memory: &NarratorMemory,
     wording: Wording<'_>,
-    own: NodeId,
+    server: NodeId,
     answer: &ClientAnswer,
 ) -> RequestAnswer {
     match answer {
-        ClientAnswer::Done { index, answer } => RequestAnswer::Done(last_label(&answer_for(
-            wording,
-            memory.entry(own, *index),
-            answer,
-        ))),
+        ClientAnswer::Done { index, answer } => {
+            let text = answer_for(wording, memory.entry(server, *index), answer);
+            RequestAnswer::Done(last_label(&text))
+        }
         ClientAnswer::Read { answer, .. } => {
             RequestAnswer::Done(last_label(&wording.machine_vtable.answer_text(answer)))
         }

@@ -34,7 +34,7 @@ fn node(number: u64) -> NodeId {
     NodeId::new(number)
 }
 
-fn set(numbers: &[u64]) -> BTreeSet<NodeId> {
+fn node_set(numbers: &[u64]) -> BTreeSet<NodeId> {
     numbers.iter().copied().map(NodeId::new).collect()
 }
 
@@ -42,8 +42,8 @@ fn index(number: u64) -> LogIndex {
     LogIndex::new(number)
 }
 
-fn position(at: u64, term: u64) -> LogPosition {
-    LogPosition::new(index(at), Term::new(term))
+fn position(index_number: u64, term: u64) -> LogPosition {
+    LogPosition::new(index(index_number), Term::new(term))
 }
 
 fn envelope(from: u64, to: u64, term: u64, message: Message) -> Envelope {
@@ -55,7 +55,13 @@ fn envelope(from: u64, to: u64, term: u64, message: Message) -> Envelope {
     }
 }
 
-fn append(from: u64, to: u64, term: u64, previous: LogPosition, entries: Vec<Entry>) -> Envelope {
+fn append_entries_envelope(
+    from: u64,
+    to: u64,
+    term: u64,
+    previous: LogPosition,
+    entries: Vec<Entry>,
+) -> Envelope {
     let request = AppendEntries {
         previous,
         entries: Entries::new(previous.index.next(), entries),
@@ -65,12 +71,12 @@ fn append(from: u64, to: u64, term: u64, previous: LogPosition, entries: Vec<Ent
     envelope(from, to, term, Message::AppendEntries(request))
 }
 
-fn delivered(envelope: Envelope) -> TraceEvent {
+fn delivered_event(envelope: Envelope) -> TraceEvent {
     let message = MessageId(0);
     TraceEvent::Delivered { message, envelope }
 }
 
-fn sent(envelope: Envelope) -> TraceEvent {
+fn sent_event(envelope: Envelope) -> TraceEvent {
     TraceEvent::Sent {
         message: MessageId(0),
         envelope,
@@ -78,7 +84,7 @@ fn sent(envelope: Envelope) -> TraceEvent {
     }
 }
 
-fn lost(envelope: Envelope, reason: Loss) -> TraceEvent {
+fn lost_event(envelope: Envelope, reason: Loss) -> TraceEvent {
     TraceEvent::Lost {
         message: MessageId(0),
         envelope,
@@ -86,17 +92,18 @@ fn lost(envelope: Envelope, reason: Loss) -> TraceEvent {
     }
 }
 
-fn event(number: u64, event: Event) -> TraceEvent {
+fn node_event(server: u64, event: Event) -> TraceEvent {
     TraceEvent::Node {
-        node: node(number),
+        node: node(server),
         event,
     }
 }
 
-fn flushed(number: u64, through: u64) -> TraceEvent {
+/// Returns the event of a server that has its log on disk up to the index `through`.
+fn flushed_event(server: u64, through: u64) -> TraceEvent {
     let sequence = WriteSequence::new(1);
-    event(
-        number,
+    node_event(
+        server,
         Event::Flushed {
             sequence,
             through: index(through),
@@ -104,18 +111,18 @@ fn flushed(number: u64, through: u64) -> TraceEvent {
     )
 }
 
-fn tally(term: u64, granted: &[u64], refused: &[u64]) -> Tally {
+fn tally_of_five_voters(term: u64, granted: &[u64], refused: &[u64]) -> Tally {
     Tally {
         term: Term::new(term),
-        granted: set(granted),
-        refused: set(refused),
-        configuration: Configuration::of_voters(set(&[1, 2, 3, 4, 5])),
+        granted: node_set(granted),
+        refused: node_set(refused),
+        configuration: Configuration::of_voters(node_set(&[1, 2, 3, 4, 5])),
     }
 }
 
-fn started(number: u64, term: u64, last: LogPosition) -> TraceEvent {
+fn started_event(server: u64, term: u64, last: LogPosition) -> TraceEvent {
     TraceEvent::Started {
-        node: node(number),
+        node: node(server),
         term: Term::new(term),
         last,
         snapshot: LogIndex::GENESIS,
@@ -123,40 +130,47 @@ fn started(number: u64, term: u64, last: LogPosition) -> TraceEvent {
     }
 }
 
-fn record(ordinal: usize, what: TraceEvent) -> Record {
+fn trace_record(ordinal: usize, event: TraceEvent) -> Record {
     Record {
         at: VirtualTime::default(),
         ordinal: ordinal as u64,
-        what,
+        what: event,
     }
 }
 
-fn tell(happenings: Vec<TraceEvent>) -> Vec<StoryLine> {
+/// Returns all lines that a new narrator writes for `events`, including the routine ones.
+fn narrate_events(events: Vec<TraceEvent>) -> Vec<StoryLine> {
     let mut narrator = Narrator::new(KeyValue::describe);
-    let told = |(ordinal, what)| narrator.tell(&record(ordinal, what));
-    happenings.into_iter().enumerate().filter_map(told).collect()
+    let mut lines = Vec::new();
+    for (ordinal, event) in events.into_iter().enumerate() {
+        if let Some(line) = narrator.tell(&trace_record(ordinal, event)) {
+            lines.push(line);
+        }
+    }
+    lines
 }
 
 /// Returns the long and the short forms of all lines that are not routine.
-fn story(happenings: Vec<TraceEvent>) -> (Vec<String>, Vec<String>) {
-    let lines = tell(happenings).into_iter();
+fn narrate_long_and_short_texts(events: Vec<TraceEvent>) -> (Vec<String>, Vec<String>) {
+    let lines = narrate_events(events).into_iter();
     lines
         .filter(|line| line.weight > Weight::Routine)
         .map(|line| (line.long, line.short))
         .unzip()
 }
 
-/// Five servers in term 3 with four entries each. S1 and S2 are separated from the others.
-fn minority_leader() -> Vec<TraceEvent> {
-    let start = |number| started(number, 3, position(4, 3));
-    let parted = vec![vec![node(1), node(2)], vec![node(3), node(4), node(5)]];
-    (1..=5)
-        .map(start)
-        .chain([TraceEvent::Commanded(Command::Partition(parted))])
-        .collect()
+/// Starts five servers in term 3 with four entries each, and separates S1 and S2 from the others.
+fn partitioned_cluster_events() -> Vec<TraceEvent> {
+    let start = |server| started_event(server, 3, position(4, 3));
+    let mut events: Vec<TraceEvent> = (1..=5).map(start).collect();
+
+    let groups = vec![vec![node(1), node(2)], vec![node(3), node(4), node(5)]];
+    events.push(TraceEvent::Commanded(Command::Partition(groups)));
+    events
 }
 
-fn election() -> Vec<TraceEvent> {
+/// S3 times out, wins term 4 with the votes of S4 and S5, and appends its no-op.
+fn s3_wins_election_events() -> Vec<TraceEvent> {
     let request = || {
         Message::RequestVote(RequestVote {
             last: position(4, 3),
@@ -175,27 +189,27 @@ fn election() -> Vec<TraceEvent> {
             timer: Timer::Election,
             after: Duration::from_millis(187),
         },
-        event(
+        node_event(
             3,
             Event::ElectionStarted {
                 origin: ElectionOrigin::Timeout,
                 term: Term::new(4),
                 last: position(4, 3),
-                asked: set(&[1, 2, 4, 5]),
+                asked: node_set(&[1, 2, 4, 5]),
             },
         ),
-        event(
+        node_event(
             3,
             Event::OwnVoteCounted {
-                tally: tally(4, &[3], &[]),
+                tally: tally_of_five_voters(4, &[3], &[]),
             },
         ),
-        sent(envelope(3, 1, 4, request())),
-        lost(envelope(3, 1, 4, request()), Loss::Cut),
-        sent(envelope(3, 4, 4, request())),
-        delivered(envelope(3, 4, 4, request())),
-        event(4, adopted),
-        event(
+        sent_event(envelope(3, 1, 4, request())),
+        lost_event(envelope(3, 1, 4, request()), Loss::Cut),
+        sent_event(envelope(3, 4, 4, request())),
+        delivered_event(envelope(3, 4, 4, request())),
+        node_event(4, adopted),
+        node_event(
             4,
             Event::VoteGranted {
                 candidate: node(3),
@@ -203,22 +217,22 @@ fn election() -> Vec<TraceEvent> {
                 own: position(4, 3),
             },
         ),
-        event(
+        node_event(
             3,
             Event::VoteCounted {
                 from: node(4),
                 verdict: Verdict::Granted,
-                tally: tally(4, &[3, 4], &[]),
+                tally: tally_of_five_voters(4, &[3, 4], &[]),
             },
         ),
-        event(
+        node_event(
             3,
             Event::BecameLeader {
-                tally: tally(4, &[3, 4, 5], &[]),
+                tally: tally_of_five_voters(4, &[3, 4, 5], &[]),
                 last: position(4, 3),
             },
         ),
-        event(
+        node_event(
             3,
             Event::Proposed {
                 index: index(5),

@@ -1,4 +1,8 @@
-//! A Story that can be read at any of its moments.
+//! The lines and rows of a run, stored so that the Story can be shown as of any earlier line.
+//!
+//! A long Story drops old routine lines. So a line has an *index* among the retained lines, and a
+//! *number* among all lines of the run. A `line_count` parameter counts retained lines, and a
+//! `run_line_count` parameter includes the dropped ones.
 
 pub(crate) mod summary;
 
@@ -11,13 +15,14 @@ use super::{Mark, StoryLine};
 use crate::explain::cause::StoryLineId;
 use crate::explain::line_facts::{LifelineServerState, LineFacts};
 
-/// The number of rows in which a request is searched, so that a frame costs the same in a long run.
+/// Number of recent rows that are searched for requests. The limit keeps the cost of a frame
+/// constant in a long run.
 const SEARCHED_ROWS: usize = 400;
 
-/// A line with its meaning.
+/// A line of the Story, with the facts that it describes.
 pub type NarratedLine = (StoryLine, LineFacts);
 
-/// The lines of a run, oldest first, with their meanings and their rows.
+/// The lines of a run, oldest first, with their facts and the rows that group them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoryHistory {
     lines: Vec<StoryLine>,
@@ -25,23 +30,23 @@ pub struct StoryHistory {
     row_of_line: Vec<usize>,
     rows: StoryRows,
     /// For each line, the number of lines of the run before it, including the dropped ones.
-    numbers: Vec<u64>,
-    /// The number of all lines of the run.
-    told: u64,
-    /// The shortened beginning, on its own. It has no summary itself.
+    line_numbers: Vec<u64>,
+    /// Number of lines of the run, including the dropped ones.
+    run_line_count: u64,
+    /// A separate copy of the shortened beginning. That copy has no summary itself.
     summary: Option<Arc<Self>>,
 }
 
 impl Extend<NarratedLine> for StoryHistory {
     fn extend<T: IntoIterator<Item = NarratedLine>>(&mut self, lines: T) {
-        for told in lines {
-            self.push(told);
+        for line in lines {
+            self.push(line);
         }
     }
 }
 
 impl StoryHistory {
-    /// Creates a Story that goes on after a shortened beginning.
+    /// Creates a Story that continues from a shortened beginning.
     pub fn after(summary: Arc<Self>) -> Self {
         let beginning = Self::clone(&summary);
         Self {
@@ -50,33 +55,39 @@ impl StoryHistory {
         }
     }
 
-    /// Returns the shortened beginning. `None` while the Story is complete.
+    /// Returns the shortened beginning, or `None` if the Story has never been shortened.
     pub const fn summary(&self) -> Option<&Arc<Self>> {
         self.summary.as_ref()
     }
 
-    /// Returns the number of all lines of the run, including the dropped ones.
+    /// Returns the number of lines of the run, including the dropped ones.
     pub const fn told(&self) -> u64 {
-        self.told
+        self.run_line_count
     }
 
-    /// Returns the number of lines of the run before the line with this index.
-    pub fn number_of(&self, line: usize) -> u64 {
-        let beyond = || self.told.saturating_add((line - self.lines.len()) as u64);
-        self.numbers.get(line).copied().unwrap_or_else(beyond)
+    /// Converts a line's index to its number in the run, which also counts the dropped lines.
+    /// An index past the end gets the number that a future line at that index would have.
+    pub fn number_of(&self, line_index: usize) -> u64 {
+        if let Some(number) = self.line_numbers.get(line_index) {
+            return *number;
+        }
+
+        let distance_past_end = (line_index - self.lines.len()) as u64;
+        self.run_line_count.saturating_add(distance_past_end)
     }
 
-    /// Returns how many of the first `told` lines of the run are still there.
-    pub fn passed(&self, told: u64) -> usize {
-        self.numbers.partition_point(|number| *number < told)
+    /// Returns how many of the first `run_line_count` lines of the run have not been dropped.
+    pub fn passed(&self, run_line_count: u64) -> usize {
+        self.line_numbers
+            .partition_point(|number| *number < run_line_count)
     }
 
-    /// Returns all lines.
+    /// Returns all retained lines.
     pub fn lines(&self) -> &[StoryLine] {
         &self.lines
     }
 
-    /// Returns the meaning of each line.
+    /// Returns the facts of each retained line.
     pub fn line_facts(&self) -> &[LineFacts] {
         &self.line_facts
     }
@@ -86,85 +97,89 @@ impl StoryHistory {
         &self.rows
     }
 
-    /// Returns the row beneath which a line is folded.
-    pub fn row_of_line(&self, line: usize) -> Option<usize> {
-        self.row_of_line.get(line).copied()
+    /// Returns the index of the row beneath which a line is folded.
+    pub fn row_of_line(&self, line_index: usize) -> Option<usize> {
+        self.row_of_line.get(line_index).copied()
     }
 
-    /// Returns the index of a line, unless it is forgotten.
+    /// Returns the index of the line with this ID, or `None` if the line was dropped.
     pub fn line_of(&self, id: StoryLineId) -> Option<usize> {
-        let mut lines = self.lines_at(id);
-        let first = lines.clone().next();
-        lines
-            .find(|line| self.lines[*line].mark != Some(Mark::Violation))
-            .or(first)
+        // A violation shares its ID with the next event. Prefer the line of that event.
+        let mut indices = self.lines_at(id);
+        let first_index = indices.clone().next();
+        let event_index = indices.find(|index| self.lines[*index].mark != Some(Mark::Violation));
+        event_index.or(first_index)
     }
 
-    /// Returns the lines at a position of the trace. A violation shares its position with the next event.
+    /// Returns the indices of the lines at a position of the trace. There can be several, because
+    /// a violation shares its position with the next event.
     pub fn lines_at(&self, StoryLineId(ordinal): StoryLineId) -> Range<usize> {
-        self.lines.partition_point(|line| line.ordinal < ordinal)
-            ..self.lines.partition_point(|line| line.ordinal <= ordinal)
+        let start = self.lines.partition_point(|line| line.ordinal < ordinal);
+        let end = self.lines.partition_point(|line| line.ordinal <= ordinal);
+        start..end
     }
 
-    /// Returns the number of rows that have begun after `passed` lines.
-    pub fn begun(&self, passed: usize) -> usize {
-        self.rows.all().partition_point(|row| row.first < passed)
+    /// Returns the number of rows that begin within the first `line_count` lines.
+    pub fn begun(&self, line_count: usize) -> usize {
+        self.rows.all().partition_point(|row| row.first < line_count)
     }
 
-    /// Returns the servers beside a row. A row that has begun shows nothing after `passed` lines.
-    pub fn lifelines(&self, row: usize, passed: usize) -> &[LifelineServerState] {
-        if row + 1 == self.begun(passed) {
-            return &self.line_facts[passed - 1].lifelines;
+    /// Returns the server states to draw beside a row when `line_count` lines have happened.
+    pub fn lifelines(&self, row_index: usize, line_count: usize) -> &[LifelineServerState] {
+        // A row stores the states at its end. For the newest row, that can be in the future.
+        let is_newest_row = row_index + 1 == self.begun(line_count);
+        if is_newest_row {
+            return &self.line_facts[line_count - 1].lifelines;
         }
-        &self.rows.all()[row].lifelines
+        &self.rows.all()[row_index].lifelines
     }
 
-    /// Returns the requests that the rows tell of after `passed` lines, the latest first. So a request
-    /// comes first with its current status.
-    pub fn requests(&self, passed: usize) -> impl Iterator<Item = &TrackedRequest> {
-        let rows = self.rows.all()[..self.begun(passed)]
-            .iter()
-            .rev()
-            .take(SEARCHED_ROWS);
-        rows.flat_map(move |row| row.after(passed).requests())
+    /// Returns the requests in the recent rows after `line_count` lines, newest row first. If a
+    /// request appears in several rows, its first occurrence has its current status.
+    pub fn requests(&self, line_count: usize) -> impl Iterator<Item = &TrackedRequest> {
+        let begun_rows = &self.rows.all()[..self.begun(line_count)];
+        let recent_rows = begun_rows.iter().rev().take(SEARCHED_ROWS);
+        recent_rows.flat_map(move |row| row.after(line_count).requests())
     }
 
-    /// Appends a line.
+    /// Appends a line, and sorts it into a row.
     pub fn push(&mut self, (line, facts): NarratedLine) {
-        self.row_of_line.push(self.rows.add(&line, &facts));
-        self.numbers.push(self.told);
-        self.told += 1;
+        let row_index = self.rows.add(&line, &facts);
+        self.row_of_line.push(row_index);
+
+        self.line_numbers.push(self.run_line_count);
+        self.run_line_count += 1;
+
         self.lines.push(line);
         self.line_facts.push(facts);
     }
 
-    /// Keeps only what is left of the first `told` lines of the run.
-    pub fn truncate(&mut self, told: u64) {
-        if told >= self.told {
+    /// Removes everything after the first `run_line_count` lines of the run.
+    pub fn truncate(&mut self, run_line_count: u64) {
+        if run_line_count >= self.run_line_count {
             return;
         }
 
-        let passed = self.passed(told);
-        let (mut old, mut complete) = std::mem::take(self).into_parts();
-        complete.truncate(passed.saturating_sub(old.lines.len()));
-        if told < old.told {
-            old.cut_summary(told);
+        // Cut off the complete lines, and also the summary if the new end lies within it.
+        let line_count = self.passed(run_line_count);
+        let (mut summary, mut complete_lines) = std::mem::take(self).into_summary_and_complete_lines();
+        complete_lines.truncate(line_count.saturating_sub(summary.lines.len()));
+        if run_line_count < summary.run_line_count {
+            summary.truncate_summary(run_line_count);
         }
-        if old.told > 0 {
-            *self = Self::after(Arc::new(old));
+
+        // Rebuild the rows from what is left.
+        if summary.run_line_count > 0 {
+            *self = Self::after(Arc::new(summary));
         }
-        self.extend(complete);
+        self.extend(complete_lines);
     }
 
-    /// Returns the shortened beginning, and the lines after it.
-    fn into_parts(self) -> (Self, Vec<NarratedLine>) {
-        let old = self.summary.map(Arc::unwrap_or_clone).unwrap_or_default();
-        let complete = self
-            .lines
-            .into_iter()
-            .zip(self.line_facts)
-            .skip(old.lines.len())
-            .collect();
-        (old, complete)
+    /// Splits the Story into its shortened beginning, which can be empty, and the lines after it.
+    fn into_summary_and_complete_lines(self) -> (Self, Vec<NarratedLine>) {
+        let summary = self.summary.map(Arc::unwrap_or_clone).unwrap_or_default();
+        let all_lines = self.lines.into_iter().zip(self.line_facts);
+        let complete_lines = all_lines.skip(summary.lines.len()).collect();
+        (summary, complete_lines)
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 
-use super::row_content::{RequestStatus, RowContent};
+use super::row_content::{RequestStatus, RowContent, TrackedRequest};
 use super::{StoryLine, Weight};
 use crate::explain::cause::StoryLineId;
 use crate::explain::faults::FaultHistory;
@@ -12,52 +12,63 @@ use crate::explain::faults::side_effects::RepartitionSideEffect;
 use crate::explain::line_facts::LifelineServerState;
 use crate::playground::names::ServerNames;
 
-/// An outcome at its place. It keeps its earlier states, so that a frame in the past only looks them up.
+/// A group of lines with one outcome, such as an election or a request.
+///
+/// A row keeps its earlier states, so that a frame in the past only has to look them up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoryRow {
-    /// The index of the line that has begun it. One line can begin several rows.
+    /// Index of the line that began the row. One line can begin several rows.
     pub first: usize,
-    /// That line.
+    /// A copy of the line that began the row.
     pub head: StoryLine,
-    /// The lines that are folded beneath it, by index. Each line is in one row.
+    /// Indices of the lines that are folded beneath the row. Each line is in exactly one row.
     pub lines: Vec<usize>,
-    /// The servers as they are when the next row begins.
+    /// The state of the servers when the next row begins.
     pub lifelines: Arc<[LifelineServerState]>,
     pub(super) names: Arc<ServerNames>,
-    /// The faults after its first line.
+    /// The faults after the row's first line.
     pub(super) faults: Arc<FaultHistory>,
-    /// True if a script has given its command, and not the user.
+    /// True if the row's command came from a script, and not from the user.
     pub(super) is_scripted: bool,
-    /// The index of the line that has closed it.
+    /// Index of the line that closed the row.
     pub(super) closed_by: Option<usize>,
-    /// Each state with the line that caused it. There is at least one.
+    /// Each state of the row, with the index of the line that caused it. Never empty.
     pub(super) states: Vec<(usize, RowContent)>,
 }
 
 impl StoryRow {
-    /// Returns its state when this number of lines had happened. A later row has its last state.
-    pub fn after(&self, passed: usize) -> &RowContent {
-        let known = self.states.partition_point(|(line, _)| *line < passed);
-        &self.states[known.checked_sub(1).unwrap_or(self.states.len() - 1)].1
+    /// Returns the row's content when `line_count` lines had happened. A row that had not begun by
+    /// then returns its final content.
+    pub fn after(&self, line_count: usize) -> &RowContent {
+        let reached_state_count = self.states.partition_point(|(line, _)| *line < line_count);
+        if reached_state_count == 0 {
+            return self.latest();
+        }
+
+        let (_, content) = &self.states[reached_state_count - 1];
+        content
     }
 
-    /// True if it can still change after this number of lines.
-    pub fn is_open_after(&self, passed: usize) -> bool {
-        self.closed_by.is_none_or(|line| line >= passed)
+    /// True if the row can still change after `line_count` lines.
+    pub fn is_open_after(&self, line_count: usize) -> bool {
+        self.closed_by.is_none_or(|line| line >= line_count)
     }
 
-    /// Returns the servers that its partition has reconnected.
+    /// Returns the servers that the row's partition command reconnected, by replacing an earlier
+    /// partition.
     pub(super) fn repartition_side_effect(&self) -> Option<RepartitionSideEffect> {
-        let all: Vec<NodeId> = self.lifelines.iter().map(|own| own.id).collect();
-        self.faults.reconnection(StoryLineId(self.head.ordinal), &all)
+        let servers: Vec<NodeId> = self.lifelines.iter().map(|server| server.id).collect();
+        self.faults.reconnection(StoryLineId(self.head.ordinal), &servers)
     }
 
-    /// Returns its last state.
+    /// Returns the row's most recent content.
     pub fn latest(&self) -> &RowContent {
-        &self.states[self.states.len() - 1].1
+        let (_, content) = &self.states[self.states.len() - 1];
+        content
     }
 
-    /// Returns its importance. Its first line can be a command that has only caused it.
+    /// Returns the row's importance. It can differ from the weight of the first line, which may be
+    /// a command that merely caused the row.
     pub fn weight(&self) -> Weight {
         match self.latest() {
             RowContent::Results(_) => Weight::Turn,
@@ -66,46 +77,56 @@ impl StoryRow {
         }
     }
 
-    /// Returns the time and the server at which it stands after `passed` lines.
-    pub fn place(&self, passed: usize) -> (VirtualTime, Option<NodeId>) {
-        let content = self.after(passed);
-        match (content, content.winner()) {
-            (RowContent::Violation(violation), _) => (violation.at, None),
-            (_, Some(winner)) => (winner.at, Some(winner.id)),
-            (_, None) => (self.head.at, self.head.node),
+    /// Returns the time and the server that the row is shown with after `line_count` lines.
+    pub fn place(&self, line_count: usize) -> (VirtualTime, Option<NodeId>) {
+        let content = self.after(line_count);
+        if let RowContent::Violation(violation) = content {
+            return (violation.at, None);
         }
+        if let Some(winner) = content.winner() {
+            return (winner.at, Some(winner.id));
+        }
+        (self.head.at, self.head.node)
     }
 
-    /// Returns the line that explains its state after `passed` lines: the one that has decided it.
-    pub fn deciding_line(&self, passed: usize) -> usize {
-        let first_with = |is_decided: &dyn Fn(&RowContent) -> bool| {
-            let mut states = self.states.iter();
-            states.find(|(_, state)| is_decided(state)).map(|(line, _)| *line)
-        };
-        let line = match self.after(passed) {
-            content if content.winner().is_some() => first_with(&|state| state.winner().is_some()),
+    /// Returns the index of the line that decided the row's state after `line_count` lines, e.g.
+    /// the win of an election. If nothing is decided, returns the row's latest line until then.
+    pub fn deciding_line(&self, line_count: usize) -> usize {
+        let has_deleted_entries = |state: &RowContent| matches!(state, RowContent::Repair(repair) if !repair.deleted.named.is_empty());
+        let deciding_line = match self.after(line_count) {
+            content if content.winner().is_some() => self.find_first_change(|state| state.winner().is_some()),
             RowContent::Request(request) if request.status() != RequestStatus::Waits => {
-                let decided = first_with(
-                    &|state| matches!(state, RowContent::Request(own) if own.status() == request.status()),
-                );
-                if request.status() == RequestStatus::Refused && request.entry.is_none() {
-                    // The server gives its reason before its answer leaves.
-                    self.lines.iter().copied().rfind(|line| Some(*line) < decided)
-                } else {
-                    decided
-                }
+                self.find_line_deciding_request(request)
             }
-            RowContent::Repair(repair) if !repair.deleted.named.is_empty() => {
-                first_with(&|state| matches!(state, RowContent::Repair(own) if !own.deleted.named.is_empty()))
-            }
+            content if has_deleted_entries(content) => self.find_first_change(has_deleted_entries),
             content @ (RowContent::Violation(_) | RowContent::Actions(_)) => {
-                first_with(&|state| state == content)
+                self.find_first_change(|state| state == content)
             }
             RowContent::Event(..) | RowContent::Results(_) | RowContent::Omitted(_) => Some(self.first),
             _ => None,
         };
 
-        let latest = self.lines.iter().rev().find(|line| **line < passed);
-        line.or(latest.copied()).unwrap_or(self.first)
+        let latest_line = self.lines.iter().copied().rfind(|line| *line < line_count);
+        deciding_line.or(latest_line).unwrap_or(self.first)
+    }
+
+    /// Returns the index of the line that explains the status of the row's `request`.
+    fn find_line_deciding_request(&self, request: &TrackedRequest) -> Option<usize> {
+        let status = request.status();
+        let status_line = self.find_first_change(
+            |state| matches!(state, RowContent::Request(earlier) if earlier.status() == status),
+        )?;
+
+        // A server that refuses a request gives its reason in the line before its answer.
+        if status == RequestStatus::Refused && request.entry.is_none() {
+            return self.lines.iter().copied().rfind(|line| *line < status_line);
+        }
+        Some(status_line)
+    }
+
+    /// Returns the index of the first line that put the row into a state that `is_match` accepts.
+    fn find_first_change(&self, is_match: impl Fn(&RowContent) -> bool) -> Option<usize> {
+        let (line, _) = self.states.iter().find(|(_, state)| is_match(state))?;
+        Some(*line)
     }
 }

@@ -1,4 +1,4 @@
-//! An outcome: how an election, a request or a repair has ended, or what it waits for.
+//! The content of a row: how an election, a request or a repair has ended, or what it waits for.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,15 +14,16 @@ use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 /// The state of a row of the Story at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RowContent {
-    /// An event that is no part of anything larger, and how often it has happened in a row.
+    /// An event that is not part of a larger outcome, and how often it has occurred in sequence.
     Event(RowEventKind, usize),
-    /// A command that gets no answer, or several at one moment that are alike or all end faults.
+    /// A command that gets no answer. Several commands at one moment share a row if they have the
+    /// same verb, or if they all end faults.
     Actions(Vec<Command>),
     /// An election.
     Election(ElectionSummary),
-    /// A request, with what has become of it until its row was closed.
+    /// A request, with its progress until the row was closed.
     Request(TrackedRequest),
-    /// Requests of closed rows that get the same new status at one event. There is at least one.
+    /// Requests of closed rows that get the same new status from one event. Never empty.
     Results(Vec<TrackedRequest>),
     /// Requests of the workload.
     Workload(WorkloadSummary),
@@ -32,41 +33,41 @@ pub enum RowContent {
     Repair(LogRepairSummary),
     /// The servers that have taken snapshots.
     Snapshots(BTreeSet<NodeId>),
-    /// A violated guarantee. Those that only lead to it, or come with it, are its events.
+    /// A violated guarantee. Violations that only lead to it or accompany it are folded beneath it.
     Violation(ExplainedViolation),
-    /// This number of old rows of a long run, for which there is no more room.
+    /// A placeholder for this number of old rows, which a long run has dropped to save memory.
     Omitted(usize),
 }
 
-/// The kind of a single event.
+/// The kind of an event that has a row to itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RowEventKind {
     /// A leader steps down.
     Deposed,
     /// A server stops by itself.
     Failure,
-    /// This server gets its lifeline.
+    /// This server appears for the first time.
     NewServer(NodeId),
-    /// Any other.
+    /// Any other event.
     Other,
 }
 
-/// An election, with the failed ones directly before it.
+/// An election, together with the failed elections directly before it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ElectionSummary {
     /// The lowest term that a candidate has asked for.
     pub first: Term,
-    /// The highest one.
+    /// The highest term that a candidate has asked for.
     pub last: Term,
     /// Each candidate with its latest term.
     pub candidates: BTreeMap<NodeId, Term>,
     /// False while the candidates have asked only for pre-votes.
     pub is_real: bool,
-    /// True while a candidate still asks.
+    /// True while a candidate is still asking for votes or pre-votes.
     pub is_pending: bool,
     /// The new leader.
     pub winner: Option<ElectionWinner>,
-    /// Why the latest attempt that is over had no winner.
+    /// Why a finished attempt in this row had no winner.
     pub failure: Option<ElectionFailure>,
     /// The removed server whose term has deposed the last leader.
     pub outsider: Option<NodeId>,
@@ -79,137 +80,149 @@ pub struct ElectionSummary {
 pub struct ElectionWinner {
     /// The server.
     pub id: NodeId,
-    /// The term that it leads.
+    /// The term that the server leads.
     pub term: Term,
-    /// The time from which it leads.
+    /// The time of the win.
     pub at: VirtualTime,
-    /// Includes the votes that it has not counted. Empty if a foreign log names none.
+    /// The voters, including those that the winner has not counted. Empty if a foreign log names
+    /// none.
     pub votes: BTreeSet<NodeId>,
-    /// The number of terms since the last leader, if candidates have failed in this row.
+    /// Number of terms without a winner since the previous leader.
     pub failed_terms: u64,
 }
 
 /// A request that is not part of the workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrackedRequest {
-    /// Its identity.
+    /// The request's ID.
     pub id: ProposalId,
-    /// The time at which it was sent.
+    /// The time at which the request was sent.
     pub at: VirtualTime,
-    /// The server that it names.
+    /// The server that the request's command names.
     pub node: Option<NodeId>,
-    /// Its content.
+    /// What the request asks for.
     pub content: RequestContent,
-    /// The answer that its client has got.
+    /// The answer that the client has received.
     pub answer: Option<RequestAnswer>,
-    /// Its entry. A read has none.
+    /// The request's log entry. A read has none.
     pub entry: Option<LabelledLogEntry>,
-    /// The servers that have its entry on disk.
+    /// The servers that have the entry on disk.
     pub holders: BTreeSet<NodeId>,
-    /// The configuration that decides about its entry, if it is known.
+    /// The configuration whose majority can commit the entry, if it is known.
     pub members: Option<Arc<Configuration>>,
-    /// The reason that its server has given for a refusal.
+    /// The reason that the server has given for a refusal.
     pub refusal: Option<String>,
-    /// The lines of its steps.
+    /// The lines of the request's steps.
     pub lines: RequestStoryLineIds,
-    /// The leader that has committed its entry.
+    /// The leader that has committed the entry.
     pub committer: Option<NodeId>,
-    /// The leader that has appended it, or else the server that has got it.
+    /// The leader that has appended the entry, or else the server that has received the request.
     pub(super) server: Option<NodeId>,
     pub(super) fate: EntryFate,
-    /// True after a retry. Then its fate is no longer that of its command.
-    pub(super) is_repeated: bool,
-    /// The leader that has appended its entry, until that copy is on disk or gone.
-    pub(super) saving: Option<NodeId>,
-    /// The time at which its server has taken it. `None` while that is frozen.
+    /// True after a retry. Then the command can take effect whatever happens to this request.
+    pub(super) was_retried: bool,
+    /// The leader that has appended the entry, until that leader's copy is on disk or gone.
+    pub(super) saving_leader: Option<NodeId>,
+    /// When the server took the request from its queue. `None` while the server is frozen.
     pub(super) taken_at: Option<VirtualTime>,
 }
 
 /// The lines at which a request has changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RequestStoryLineIds {
-    /// Its command.
+    /// The line of the request's command.
     pub sent: StoryLineId,
-    /// A leader has appended its entry.
+    /// The line at which a leader appended the entry.
     pub appended: Option<StoryLineId>,
-    /// Its entry was committed, or can no longer be.
+    /// The line at which the entry was committed, or became impossible to commit.
     pub decided: Option<StoryLineId>,
-    /// Its client has got the answer.
+    /// The line at which the client received the answer.
     pub answered: Option<StoryLineId>,
 }
 
-/// The state of an entry.
+/// Whether an entry is committed, or still can be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum EntryFate {
+    /// Nothing is decided.
     Open,
-    /// A majority has it, but the leader must not count copies of an earlier term (§5.4.2).
+    /// A majority has the entry, but the leader must not count copies of an earlier term (§5.4.2).
     Withheld,
     Committed,
-    /// Another entry is committed, with which it can't be in one log.
+    /// A conflicting entry is committed, so this one never can be.
     Doomed,
-    /// It is doomed, and its last copy is deleted.
+    /// The entry is doomed, and its last copy is deleted.
     Lost,
 }
 
-/// The result of a request so far. Its client can know less.
+/// The result of a request so far. The client may know less.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestStatus {
     /// Nothing is decided.
     Waits,
-    /// It has no entry, and its server has given up.
+    /// The request has no entry, and its server has given up.
     Unanswered,
-    /// It has no effect.
+    /// The request has no effect.
     Refused,
-    /// It is answered without a committed entry, as a read is.
+    /// The request is answered without a committed entry, as a read is.
     Done,
-    /// Its entry is committed.
+    /// The request's entry is committed.
     Committed,
-    /// Its entry can never be committed, but some server still has it.
+    /// The request's entry can never be committed, but some server still has it.
     Doomed,
-    /// Its entry is gone.
+    /// The request's entry is gone.
     Lost,
 }
 
 impl TrackedRequest {
-    /// Returns the leader that has appended it, or else the server that has got it.
+    /// Returns the leader that appended the entry, or else the server that received the request.
     pub const fn server(&self) -> Option<NodeId> {
         self.server
     }
 
-    /// Returns the configuration that decides about it. If that is unknown, all these servers vote.
-    pub fn voters(&self, lifelines: &[LifelineServerState]) -> Configuration {
-        let known = self.members.as_deref().cloned();
-        known.unwrap_or_else(|| Configuration::of_voters(lifelines.iter().map(|own| own.id)))
+    /// Returns the configuration whose majority can commit the request. If that is unknown, assumes
+    /// that all `servers` are voters.
+    pub fn voters(&self, servers: &[LifelineServerState]) -> Configuration {
+        match self.members.as_deref() {
+            Some(configuration) => configuration.clone(),
+            None => Configuration::of_voters(servers.iter().map(|server| server.id)),
+        }
     }
 
-    /// True if its entry is committed. A session can refuse the command all the same.
+    /// True if the request's entry is committed. A session can still refuse the command.
     pub fn is_committed(&self) -> bool {
         self.fate == EntryFate::Committed
     }
 
-    /// True if a majority has its entry, but the leader must not count copies of an earlier term (§5.4.2).
+    /// True if a majority has the request's entry, but the leader must not commit it by counting
+    /// copies, because it is from an earlier term (§5.4.2).
     pub fn is_withheld(&self) -> bool {
         self.fate == EntryFate::Withheld
     }
 
-    /// Returns the servers whose copies count. Those of learners and of removed servers don't.
+    /// Returns the voters that have the request's entry on disk. The copies of learners and of
+    /// removed servers don't count toward a majority.
     pub fn counted_holders(&self) -> impl Iterator<Item = NodeId> {
         let is_voter = |id: &NodeId| self.members.as_ref().is_none_or(|members| members.is_voter(*id));
         self.holders.iter().copied().filter(is_voter)
     }
 
-    /// Returns the number of copies that are a majority, if one number says that.
+    /// Returns the number of copies that form a majority. Returns `None` if the configuration is
+    /// unknown, or if it is joint and so needs two majorities.
     pub fn needs(&self) -> Option<usize> {
-        let members = self.members.as_ref().filter(|members| !members.is_joint());
-        members.map(|members| members.majority())
+        let configuration = self.members.as_ref()?;
+        if configuration.is_joint() {
+            return None;
+        }
+        Some(configuration.majority())
     }
 
-    /// Returns what has become of it.
+    /// Returns the request's status, which follows from the fate of its entry and from its answer.
     pub fn status(&self) -> RequestStatus {
         match (self.fate, &self.answer) {
             // A confirmed write is lost as soon as the cluster goes on without it.
             (EntryFate::Lost, _) | (EntryFate::Doomed, Some(RequestAnswer::Done(_))) => RequestStatus::Lost,
             (EntryFate::Doomed, _) => RequestStatus::Doomed,
+            // A session can refuse a command whose entry is committed, so a refusal comes first.
             (_, Some(RequestAnswer::Refused)) => RequestStatus::Refused,
             (EntryFate::Committed, _) => RequestStatus::Committed,
             (_, Some(RequestAnswer::Done(_))) => RequestStatus::Done,
@@ -219,20 +232,20 @@ impl TrackedRequest {
     }
 }
 
-/// The answers that the workload's clients have got during a row.
+/// Counts of the answers that the workload's clients have received during a row.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WorkloadSummary {
     pub(super) done: usize,
     pub(super) refused: usize,
     pub(super) unknown: usize,
-    /// The requests without an answer, also those of earlier rows.
+    /// Number of requests without an answer, including those of earlier rows.
     pub(super) waiting: usize,
 }
 
 /// Entries whose requests are unknown, as in the log of another implementation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EntriesWithoutRequests {
-    /// The server that has appended them. `None` if that is told by a closed row.
+    /// The server that appended the entries. `None` if a closed row has already reported that.
     pub(super) leader: Option<NodeId>,
     pub(super) first: LabelledLogEntry,
     pub(super) last: LabelledLogEntry,
@@ -241,21 +254,21 @@ pub struct EntriesWithoutRequests {
     pub(super) lost: usize,
 }
 
-/// A follower gets the leader's log.
+/// The progress of a follower whose log is being brought into line with the leader's.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogRepairSummary {
     /// The server.
     pub follower: NodeId,
-    /// The entries that it has deleted.
+    /// The conflicting entries that the follower has deleted.
     pub deleted: LabelledEntryRange,
-    /// True if it has installed a snapshot.
+    /// True if the follower has installed a snapshot.
     pub has_snapshot: bool,
-    /// True if it has caught up.
+    /// True if the follower has caught up.
     pub is_done: bool,
 }
 
 impl RowContent {
-    /// Returns the requests that it tells of.
+    /// Returns the tracked requests that the row reports on. Empty for other kinds of rows.
     pub fn requests(&self) -> &[TrackedRequest] {
         match self {
             Self::Request(request) => std::slice::from_ref(request),
@@ -264,7 +277,7 @@ impl RowContent {
         }
     }
 
-    /// Returns the new leader that it tells of.
+    /// Returns the winner if the row is an election that has one.
     pub fn winner(&self) -> Option<&ElectionWinner> {
         match self {
             Self::Election(election) => election.winner.as_ref(),
@@ -273,7 +286,8 @@ impl RowContent {
     }
 }
 
-/// Returns the verb and the server of a command that can share a row with its like.
+/// Splits a command on one server into its verb, e.g. `crash`, and that server. Returns `None` for
+/// a command that can't share a row with others of its kind.
 pub fn verb_and_server(command: &Command) -> Option<(&'static str, NodeId)> {
     match *command {
         Command::Crash(id) => Some(("crash", id)),
@@ -285,8 +299,9 @@ pub fn verb_and_server(command: &Command) -> Option<(&'static str, NodeId)> {
     }
 }
 
-/// Names the kind of thing whose fault a command ends. Such commands share a row, as after `:heal all`.
-pub(super) fn repaired_by(command: &Command) -> Option<&'static str> {
+/// Returns what a command repairs, e.g. `links`, or `None` if it ends no fault. Such commands share
+/// a row, as after `:heal all`.
+pub(super) fn repaired_component(command: &Command) -> Option<&'static str> {
     match command {
         Command::Heal => Some("links"),
         Command::Link { settings, .. } if *settings == LinkSettings::default() => Some("links"),

@@ -1,10 +1,14 @@
 //! Sorts the lines of the Story into rows, one for each [`RowContent`].
 //!
-//! A line finds its row by identities: a candidate, the ID of a request, the index and term of an entry.
+//! A line finds its row by an identity: a candidate, a request ID, or an entry's index and term.
 //!
-//! **Invariant: a row is true at its place.** A command, a failure, and a change of the leaders or the
-//! members close all rows above them, and a closed row never changes. So a result never stands above
-//! its cause. If it comes later, it gets a row of its own.
+//! **Invariant: a row is true at its position in the Story.** A command, a failure, and a change of
+//! the leaders or the members close all rows above them, and a closed row never changes. So a
+//! result never appears above its cause. A result that arrives later gets a new row.
+//!
+//! A row's *number* counts all earlier rows, including the removed ones, so it stays the same while
+//! the row is open. Its *index* is its position in [`StoryRows::all`]. The `record_*` methods apply
+//! a line, and return the number of the row that the line belongs to.
 
 mod elections;
 mod entries;
@@ -22,7 +26,7 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, Vir
 
 use self::requests::TrackedRequests;
 use super::row::StoryRow;
-use super::row_content::{RowContent, RowEventKind, repaired_by, verb_and_server};
+use super::row_content::{RowContent, RowEventKind, repaired_component, verb_and_server};
 use super::{StoryLine, Weight};
 use crate::explain::cause::EventReason;
 use crate::explain::line_facts::{
@@ -36,7 +40,7 @@ const OPEN_MAX: usize = 256;
 /// The identity of an entry. Unlike a `LogPosition`, it is ordered by index.
 type EntryKey = (LogIndex, Term);
 
-const fn key(position: LogPosition) -> EntryKey {
+const fn to_entry_key(position: LogPosition) -> EntryKey {
     (position.index, position.term)
 }
 
@@ -47,7 +51,8 @@ struct IncomingStoryLine<'a> {
     facts: &'a LineFacts,
 }
 
-/// The rows that repeats can join while they are open. A request ends that, too.
+/// The numbers of the rows into which later events of the same kind merge while the row is open.
+/// Any command resets them, even a request, which closes no row.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct MergeableStoryRows {
     election: Option<usize>,
@@ -55,343 +60,419 @@ struct MergeableStoryRows {
     /// By the leader of the [`EntriesWithoutRequests`](super::row_content::EntriesWithoutRequests).
     entries: BTreeMap<Option<NodeId>, usize>,
     snapshots: Option<usize>,
+    /// By follower.
     repairs: BTreeMap<NodeId, usize>,
-    /// The row that has told a step on the way to a harm. Later steps get none, even if it is closed.
+    /// The row that reports a violation that has done no harm yet. Later harmless violations get
+    /// no row, even if this one is closed.
     side_effect: Option<usize>,
 }
 
-/// The rows of a run, in the order of their first lines. The maps lead to rows by their numbers.
+/// The rows of a run, in the order of their first lines, and the state that is needed to assign
+/// the next line to a row. The maps refer to rows by their numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoryRows {
-    kept: Vec<StoryRow>,
-    /// The number of rows before `kept`. Invariant: `taken <= closed`.
-    taken: usize,
-    /// The number of closed rows.
-    closed: usize,
-    /// The number of lines so far.
-    passed: usize,
+    rows: Vec<StoryRow>,
+    /// Number of rows that are missing from `rows`. Invariant: `removed_count <= closed_count`.
+    removed_count: usize,
+    /// Number of closed rows. They come before all open rows.
+    closed_count: usize,
+    /// Number of lines added so far, which is also the index of the incoming line.
+    line_count: usize,
     /// True if rows keep neither their lines nor their earlier states.
-    forgets: bool,
-    /// The servers after the last line.
+    discards_history: bool,
+    /// The state of the servers before the incoming line.
     lifelines: Arc<[LifelineServerState]>,
-    joinable: MergeableStoryRows,
+    mergeable: MergeableStoryRows,
 
-    /// The latest election of each candidate.
-    of_candidate: BTreeMap<NodeId, usize>,
+    /// The row of each candidate's latest election.
+    election_row_by_candidate: BTreeMap<NodeId, usize>,
     /// The latest term of each candidate, and the servers that have voted for it in that term.
-    votes: BTreeMap<NodeId, (Term, BTreeSet<NodeId>)>,
-    won_term: Term,
-    /// The removed server that has deposed the last leader.
+    votes_by_candidate: BTreeMap<NodeId, (Term, BTreeSet<NodeId>)>,
+    highest_won_term: Term,
+    /// The removed server whose term deposed the last leader.
     outsider: Option<NodeId>,
-    /// When a vote request last deposed a leader. The election's row tells that, and stays open.
+    /// When a vote request last deposed a leader. The election's row reports that, and stays open.
     deposed_at: Option<VirtualTime>,
 
     requests: TrackedRequests,
-    /// The lines that have changed one of them.
+    /// Indices of the lines that have changed one of `requests`.
     request_lines: Vec<usize>,
-    /// The workload's requests that have no answer yet.
-    of_workload: BTreeMap<ProposalId, usize>,
-    latest_request: Option<usize>,
+    /// The row of each workload request that has no answer yet.
+    row_by_workload_request: BTreeMap<ProposalId, usize>,
+    latest_request_row: Option<usize>,
 
-    /// The latest entries.
-    of_entry: BTreeMap<EntryKey, usize>,
-    /// The entries without a request that are neither committed nor lost.
-    unasked: BTreeMap<EntryKey, (usize, LabelledLogEntry)>,
+    /// The row of each recent entry.
+    row_by_entry: BTreeMap<EntryKey, usize>,
+    /// The entries without a request that are neither committed nor lost, each with its row.
+    undecided_entries: BTreeMap<EntryKey, (usize, LabelledLogEntry)>,
 
-    /// The latest restart or repair of each server.
-    of_follower: BTreeMap<NodeId, usize>,
-    behind: BTreeSet<NodeId>,
+    /// The row of each server's latest restart or log repair.
+    recovery_row_by_server: BTreeMap<NodeId, usize>,
+    /// The followers whose log repair has begun, but not finished.
+    lagging_followers: BTreeSet<NodeId>,
 }
 
 impl StoryRows {
-    /// Creates rows for a reader that never goes back. If it [takes](Self::take_closed) them, their memory
-    /// does not grow with the time of the run.
+    /// Creates rows for a caller that never looks at earlier moments. If the caller also
+    /// [takes](Self::take_closed) the closed rows, memory use does not grow during the run.
     pub fn without_past() -> Self {
         Self {
-            forgets: true,
+            discards_history: true,
             ..Self::default()
         }
     }
 
-    /// Returns the rows that were not taken.
+    /// Returns all rows that have not been removed.
     pub fn all(&self) -> &[StoryRow] {
-        &self.kept
+        &self.rows
     }
 
     /// Closes all rows.
     pub fn close(&mut self) {
-        self.close_up_to(self.count());
+        self.close_rows_before(self.total_row_count());
     }
 
-    fn close_up_to(&mut self, count: usize) {
-        for row in self.closed..count {
-            self.kept[row - self.taken].closed_by = Some(self.passed);
+    /// Closes all open rows whose number is less than `end_row`.
+    fn close_rows_before(&mut self, end_row: usize) {
+        for row_number in self.closed_count..end_row {
+            self.rows[row_number - self.removed_count].closed_by = Some(self.line_count);
         }
-        self.closed = self.closed.max(count);
+        self.closed_count = self.closed_count.max(end_row);
     }
 
     /// Removes the closed rows, and returns them.
     pub fn take_closed(&mut self) -> Vec<StoryRow> {
-        let rows = self.kept.drain(..self.closed - self.taken).collect();
-        self.taken = self.closed;
-        rows
+        let first_open_index = self.closed_count - self.removed_count;
+        let closed_rows = self.rows.drain(..first_open_index).collect();
+        self.removed_count = self.closed_count;
+        closed_rows
     }
 
-    /// Adds the next line, and returns the place of its row in [`all`](Self::all).
+    /// Adds the next line, and returns the index of its row in [`all`](Self::all).
     pub fn add(&mut self, line: &StoryLine, facts: &LineFacts) -> usize {
-        let current = IncomingStoryLine { line, facts };
-        let count = self.count();
-        self.close_above(current);
+        let incoming = IncomingStoryLine { line, facts };
+        let old_row_count = self.total_row_count();
+
+        self.close_rows_ended_by(incoming);
         if line.weight == Weight::Act {
-            self.joinable = MergeableStoryRows::default();
+            self.mergeable = MergeableStoryRows::default();
         }
 
-        let found = match self.row_for(current) {
-            // The beginning of its outcome is unknown, for example because it is before a save.
-            None if line.weight >= Weight::Act || count == 0 => Some(self.event(current)),
-            found => found,
+        // A line finds no row if its outcome began earlier, for example before a save. It gets a
+        // new row if it is important, or if there is no row to fold it into.
+        let mut related_row = self.record_line(incoming);
+        if related_row.is_none() && (line.weight >= Weight::Act || old_row_count == 0) {
+            related_row = Some(self.record_standalone_event(incoming));
+        }
+
+        // Apply the line's other effects, which can begin further rows.
+        self.record_answer(incoming);
+        self.apply_stops_and_thaws_to_requests(incoming);
+        self.report_changed_requests(incoming);
+        let has_open_row = self.total_row_count() != self.closed_count;
+        if !has_open_row && self.changes_servers_or_leaders(incoming) {
+            self.record_standalone_event(incoming);
+        }
+        self.update_election_pending_flag(incoming);
+
+        // Fold the line into the first row that it began, or else into its related row. A line is
+        // shown where it happened, so the last row stands in for a closed one.
+        let last_row = self.total_row_count() - 1;
+        let has_begun_row = last_row >= old_row_count;
+        let row_number = if has_begun_row {
+            old_row_count
+        } else {
+            self.row_if_open(related_row).unwrap_or(last_row)
         };
-        self.note_answer(current);
-        self.tell_requests(current);
-        if self.count() == self.closed && self.has_changed_servers(current) {
-            self.event(current);
+        if !self.discards_history {
+            self.rows[row_number - self.removed_count]
+                .lines
+                .push(self.line_count);
         }
-        self.follow_candidates(current);
-
-        // A line is folded where it has happened, so not into a closed row.
-        let last = self.count() - 1;
-        let begun = (last >= count).then_some(count);
-        let row = begun.or(self.if_open(found)).unwrap_or(last);
-        if !self.forgets {
-            self.kept[row - self.taken].lines.push(self.passed);
-        }
-        self.show_servers_in_last_row(current);
+        self.update_last_row_lifelines(incoming);
 
         self.lifelines = Arc::clone(&facts.lifelines);
-        self.passed += 1;
-        row.saturating_sub(self.taken)
+        self.line_count += 1;
+        row_number.saturating_sub(self.removed_count)
     }
 
-    fn count(&self) -> usize {
-        self.taken + self.kept.len()
+    /// Returns the number of rows, including the removed ones.
+    fn total_row_count(&self) -> usize {
+        self.removed_count + self.rows.len()
     }
 
-    fn if_open(&self, row: Option<usize>) -> Option<usize> {
-        row.filter(|row| *row >= self.closed)
+    fn row_if_open(&self, row_number: Option<usize>) -> Option<usize> {
+        row_number.filter(|number| *number >= self.closed_count)
     }
 
-    /// Returns the last row with its number, if it is open.
-    fn last_open(&self) -> Option<(usize, &StoryRow)> {
-        self.if_open(self.count().checked_sub(1)).zip(self.kept.last())
+    /// Returns the last row with its number, or `None` if no row is open.
+    fn last_open_row(&self) -> Option<(usize, &StoryRow)> {
+        let last_number = self.total_row_count().checked_sub(1);
+        let row_number = self.row_if_open(last_number)?;
+        Some((row_number, self.rows.last()?))
     }
 
-    fn show_servers_in_last_row(&mut self, current: IncomingStoryLine<'_>) {
-        if let Some((row, _)) = self.last_open() {
-            self.kept[row - self.taken].lifelines = Arc::clone(&current.facts.lifelines);
+    /// Copies the server states of the incoming line to the last row, if that row is open.
+    fn update_last_row_lifelines(&mut self, incoming: IncomingStoryLine<'_>) {
+        if let Some((row_number, _)) = self.last_open_row() {
+            self.rows[row_number - self.removed_count].lifelines = Arc::clone(&incoming.facts.lifelines);
         }
     }
 
-    /// Closes the rows above a line that changes what can happen.
-    fn close_above(&mut self, current: IncomingStoryLine<'_>) {
-        let is_turning_point = match &current.facts.event {
+    /// Closes the rows above a turning point, which is a line that changes what can happen next.
+    /// Also closes the oldest rows if more than `OPEN_MAX` are open.
+    fn close_rows_ended_by(&mut self, incoming: IncomingStoryLine<'_>) {
+        let is_turning_point = match &incoming.facts.event {
             StoryEvent::Action(_) | StoryEvent::Failed | StoryEvent::Won { .. } => true,
             StoryEvent::Appended { purpose, .. } => matches!(purpose, AppendPurpose::Members(_)),
             _ => false,
         };
-        if is_turning_point || self.has_changed_servers(current) {
-            self.close_up_to(self.count() - usize::from(self.continues_last_row(current)));
-            self.show_servers_in_last_row(current);
-            self.deposed_at =
-                matches!(current.facts.event, StoryEvent::OfElection(_)).then_some(current.line.at);
+        if is_turning_point || self.changes_servers_or_leaders(incoming) {
+            if self.continues_last_row(incoming) {
+                self.close_rows_before(self.total_row_count() - 1);
+            } else {
+                self.close();
+            }
+            self.update_last_row_lifelines(incoming);
+
+            // An election step changes the leaders if a vote request deposes one.
+            let is_election_step = matches!(incoming.facts.event, StoryEvent::OfElection(_));
+            self.deposed_at = is_election_step.then_some(incoming.line.at);
         }
-        self.close_up_to(self.count().saturating_sub(OPEN_MAX));
+
+        self.close_rows_before(self.total_row_count().saturating_sub(OPEN_MAX));
     }
 
-    /// True if other servers run or lead than at the line before.
-    fn has_changed_servers(&self, current: IncomingStoryLine<'_>) -> bool {
-        let shape = |own: &LifelineServerState| {
-            (
-                own.id,
-                own.role == LifelineRole::Down,
-                own.role == LifelineRole::Leader,
-            )
+    /// True if the incoming line changes which servers exist, which are down, or which lead.
+    fn changes_servers_or_leaders(&self, incoming: IncomingStoryLine<'_>) -> bool {
+        // The first line has nothing to be compared with.
+        if self.lifelines.is_empty() {
+            return false;
+        }
+
+        let coarse_state = |server: &LifelineServerState| {
+            let is_down = server.role == LifelineRole::Down;
+            let is_leader = server.role == LifelineRole::Leader;
+            (server.id, is_down, is_leader)
         };
-        let after = current.facts.lifelines.iter().map(shape);
-        !self.lifelines.is_empty() && !self.lifelines.iter().map(shape).eq(after)
+        let before = self.lifelines.iter().map(coarse_state);
+        let after = incoming.facts.lifelines.iter().map(coarse_state);
+        !before.eq(after)
     }
 
-    fn new_server(&self, current: IncomingStoryLine<'_>) -> Option<NodeId> {
-        let highest = self.lifelines.last()?.id;
-        Some(current.facts.lifelines.last()?.id).filter(|id| *id > highest)
+    /// Returns the server that first appears with the incoming line. A new server has the highest
+    /// ID, and lifelines are sorted by ID.
+    fn find_new_server(&self, incoming: IncomingStoryLine<'_>) -> Option<NodeId> {
+        let highest_before = self.lifelines.last()?.id;
+        let highest_after = incoming.facts.lifelines.last()?.id;
+        (highest_after > highest_before).then_some(highest_after)
     }
 
-    /// True if the last row itself tells this turning point.
-    fn continues_last_row(&self, current: IncomingStoryLine<'_>) -> bool {
-        let Some((_, row)) = self.last_open() else {
+    /// True if the incoming turning point is part of the last row, so that the row stays open.
+    fn continues_last_row(&self, incoming: IncomingStoryLine<'_>) -> bool {
+        let Some((_, row)) = self.last_open_row() else {
             return false;
         };
-        let is_same_moment = row.head.at == current.line.at;
+        let is_same_moment = row.head.at == incoming.line.at;
 
-        match (row.latest(), &current.facts.event) {
+        match (row.latest(), &incoming.facts.event) {
+            // A server starts because of the row's command.
             (RowContent::Actions(_), StoryEvent::Started { .. }) => is_same_moment,
-            (RowContent::Actions(earlier), StoryEvent::Action(command)) => {
-                let is_alike =
-                    discriminant(&earlier[0]) == discriminant(command) && verb_and_server(command).is_some();
-                let are_repairs = repaired_by(&earlier[0]).and(repaired_by(command)).is_some();
-                is_same_moment && row.is_scripted == current.facts.is_scripted && (is_alike || are_repairs)
+            (RowContent::Actions(earlier_commands), StoryEvent::Action(command)) => {
+                let has_same_author = row.is_scripted == incoming.facts.is_scripted;
+                is_same_moment && has_same_author && can_share_row(&earlier_commands[0], command)
             }
+            // One of the row's candidates wins.
             (RowContent::Election(election), StoryEvent::Won { .. }) => {
-                let is_candidate = current
-                    .line
-                    .node
-                    .is_some_and(|id| election.candidates.contains_key(&id));
+                let winner = incoming.line.node;
+                let is_candidate = winner.is_some_and(|id| election.candidates.contains_key(&id));
                 election.winner.is_none() && is_candidate
             }
             // The old leader steps down when it is asked for its vote.
             (RowContent::Election(election), StoryEvent::OfElection(_)) => election.winner.is_none(),
+            // The leader appends the membership change that the row requested.
             (RowContent::Request(request), StoryEvent::Appended { purpose, .. }) => {
                 *purpose == AppendPurpose::Members(Some(request.id))
             }
+            // The row's membership change brings in a new server.
             (content, _) => {
-                let is_change = content
-                    .requests()
-                    .iter()
-                    .any(|own| matches!(own.content, RequestContent::Members(_)));
-                is_change && self.new_server(current).is_some()
+                let mut requests = content.requests().iter();
+                let is_membership_change =
+                    requests.any(|request| matches!(request.content, RequestContent::Members(_)));
+                is_membership_change && self.find_new_server(incoming).is_some()
             }
         }
     }
 
-    /// Applies a fact to all that it concerns. Returns the row that it belongs to, which can be closed.
-    fn row_for(&mut self, current: IncomingStoryLine<'_>) -> Option<usize> {
-        match current.facts.cause.reason.as_deref() {
-            Some(EventReason::Violation(violation)) => return Some(self.violation(current, violation)),
+    /// Dispatches the incoming line to the handler for its event. Returns the number of the row
+    /// that the line belongs to, which can be a closed row.
+    fn record_line(&mut self, incoming: IncomingStoryLine<'_>) -> Option<usize> {
+        match incoming.facts.cause.reason.as_deref() {
+            Some(EventReason::Violation(violation)) => {
+                return Some(self.record_violation(incoming, violation));
+            }
             Some(EventReason::Outsider(id)) => self.outsider = Some(*id),
             _ => {}
         }
 
-        let node = current.line.node;
-        match &current.facts.event {
+        let server = incoming.line.node;
+        match &incoming.facts.event {
             StoryEvent::Detail => None,
-            StoryEvent::Other | StoryEvent::Failed => Some(self.event(current)),
-            StoryEvent::Action(command) => Some(self.action(current, command)),
-            StoryEvent::Request { id, content } => Some(self.request(current, *id, content)),
-            StoryEvent::OfWorkload(id) => Some(self.request_of_workload(current, *id)),
-            StoryEvent::OfRequest(id) => id.map_or(self.latest_request, |id| self.row_of_request(id)),
+            StoryEvent::Other | StoryEvent::Failed => Some(self.record_standalone_event(incoming)),
+            StoryEvent::Action(command) => Some(self.record_command(incoming, command)),
+            StoryEvent::Request { id, content } => Some(self.record_request(incoming, *id, content)),
+            StoryEvent::OfWorkload(id) => Some(self.record_workload_request(incoming, *id)),
+            StoryEvent::OfRequest(Some(id)) => self.find_request_row(*id),
+            StoryEvent::OfRequest(None) => self.latest_request_row,
 
             StoryEvent::Campaign { term, is_pre_vote } => {
-                Some(self.campaign(current, node?, *term, *is_pre_vote))
+                Some(self.record_campaign(incoming, server?, *term, *is_pre_vote))
             }
-            StoryEvent::OfElection(candidate) => self.of_candidate.get(candidate).copied(),
-            StoryEvent::Vote { candidate, term } => self.vote(node?, *candidate, *term),
-            StoryEvent::Won { term, votes } => Some(self.win(current, node?, *term, votes)),
+            StoryEvent::OfElection(candidate) => self.election_row_by_candidate.get(candidate).copied(),
+            StoryEvent::Vote { candidate, term } => self.record_vote(server?, *candidate, *term),
+            StoryEvent::Won { term, votes } => {
+                Some(self.record_election_win(incoming, server?, *term, votes))
+            }
 
             StoryEvent::Appended {
                 entry,
                 purpose,
                 members,
-            } => Some(self.append(current, node?, entry, *purpose, members.as_ref())),
-            StoryEvent::OfEntries(entries) => self.row_of_copy(None, entries),
+            } => Some(self.record_appended_entry(incoming, server?, entry, *purpose, members.as_ref())),
+            StoryEvent::OfEntries(entries) => self.find_replication_row(None, entries),
             StoryEvent::Withheld(entries) => {
-                self.requests.withhold(entries);
-                self.row_of_copy(None, entries)
+                self.requests.mark_withheld(entries);
+                self.find_replication_row(None, entries)
             }
             StoryEvent::Saved {
                 entries,
                 snapshot,
                 is_caught_up,
             } => {
-                if let Some(last) = snapshot {
-                    self.requests.save_snapshot(node?, *last);
+                if let Some(snapshot_last) = snapshot {
+                    self.requests.add_copies_in_snapshot(server?, *snapshot_last);
                 }
-                self.save(current, node?, entries, *is_caught_up)
+                self.record_saved_entries(incoming, server?, entries, *is_caught_up)
             }
-            StoryEvent::Committed(entries) => self.commit(current, entries),
+            StoryEvent::Committed(entries) => self.record_commit(incoming, entries),
 
-            StoryEvent::Started { unsynced, last } => Some(self.start(current, node?, unsynced, *last)),
-            StoryEvent::Behind(follower) => Some(self.repair(current, *follower, |_| {})),
-            StoryEvent::OfRepair(follower) => self.of_follower.get(follower).copied(),
-            StoryEvent::Deleted(entries) => Some(self.delete(current, node?, entries)),
-            StoryEvent::Installed { last, keeps_rest } => {
-                Some(self.install(current, node?, *last, *keeps_rest))
+            StoryEvent::Started { unsynced, last } => {
+                Some(self.record_server_start(incoming, server?, unsynced, *last))
             }
-            StoryEvent::Snapshot => Some(self.snapshot(current, node?)),
+            StoryEvent::Behind(follower) => Some(self.update_repair_row(incoming, *follower, |_| {})),
+            StoryEvent::OfRepair(follower) => self.recovery_row_by_server.get(follower).copied(),
+            StoryEvent::Deleted(entries) => Some(self.record_deleted_entries(incoming, server?, entries)),
+            StoryEvent::Installed { last, keeps_rest } => {
+                Some(self.record_snapshot_installed(incoming, server?, *last, *keeps_rest))
+            }
+            StoryEvent::Snapshot => Some(self.record_snapshot_taken(incoming, server?)),
         }
     }
 
-    fn begin(&mut self, current: IncomingStoryLine<'_>, content: RowContent) -> usize {
-        // This row tells an effect of the step down, such as a refused read. So the election is above it.
-        if self.deposed_at.take() == Some(current.line.at) {
+    /// Appends a row that begins with the incoming line, and returns its number.
+    fn begin_row(&mut self, incoming: IncomingStoryLine<'_>, content: RowContent) -> usize {
+        // A row that begins as a leader is deposed reports an effect of that, such as a refused
+        // read. The election's row is above it, so the election must not change any more.
+        let deposed_at = self.deposed_at.take();
+        if deposed_at == Some(incoming.line.at) {
             self.close();
         }
 
-        self.kept.push(StoryRow {
-            first: self.passed,
-            head: current.line.clone(),
+        self.rows.push(StoryRow {
+            first: self.line_count,
+            head: incoming.line.clone(),
             lines: Vec::new(),
-            lifelines: Arc::clone(&current.facts.lifelines),
-            names: Arc::clone(&current.facts.names),
-            is_scripted: current.facts.is_scripted,
-            faults: Arc::clone(&current.facts.faults),
+            lifelines: Arc::clone(&incoming.facts.lifelines),
+            names: Arc::clone(&incoming.facts.names),
+            is_scripted: incoming.facts.is_scripted,
+            faults: Arc::clone(&incoming.facts.faults),
             closed_by: None,
-            states: vec![(self.passed, content)],
+            states: vec![(self.line_count, content)],
         });
-        self.count() - 1
+        self.total_row_count() - 1
     }
 
-    /// Returns the state of a row, if it is open.
-    fn open_outcome(&self, row: usize) -> Option<&RowContent> {
-        (row >= self.closed).then(|| self.kept[row - self.taken].latest())
+    /// Returns the latest content of a row, or `None` if the row is closed.
+    fn open_row_content(&self, row_number: usize) -> Option<&RowContent> {
+        if row_number < self.closed_count {
+            return None;
+        }
+        Some(self.rows[row_number - self.removed_count].latest())
     }
 
-    /// Gives a row a new state from the current line on, if it is open.
-    fn change(&mut self, row: usize, change: impl FnOnce(&mut RowContent)) {
-        let Some(mut content) = self.open_outcome(row).cloned() else {
+    /// Changes a row's content from the incoming line on. Does nothing if the row is closed.
+    fn update_row(&mut self, row_number: usize, update: impl FnOnce(&mut RowContent)) {
+        let Some(mut content) = self.open_row_content(row_number).cloned() else {
             return;
         };
-        change(&mut content);
+        update(&mut content);
 
-        let row = &mut self.kept[row - self.taken];
-        if content != *row.latest() {
-            row.states
-                .pop_if(|(line, _)| self.forgets || *line == self.passed);
-            row.states.push((self.passed, content));
+        let row = &mut self.rows[row_number - self.removed_count];
+        if content == *row.latest() {
+            return;
         }
+
+        // A row keeps one state per line, or only its latest state if it has no history.
+        row.states
+            .pop_if(|(line, _)| self.discards_history || *line == self.line_count);
+        row.states.push((self.line_count, content));
     }
 
-    fn action(&mut self, current: IncomingStoryLine<'_>, command: &Command) -> usize {
-        // The command has closed each row that it does not continue.
-        let Some((row, _)) = self.last_open() else {
-            return self.begin(current, RowContent::Actions(vec![command.clone()]));
+    /// Adds a command that gets no answer to the last row, or to a new row.
+    fn record_command(&mut self, incoming: IncomingStoryLine<'_>, command: &Command) -> usize {
+        // The command has already closed each row that it does not continue.
+        let Some((row_number, _)) = self.last_open_row() else {
+            return self.begin_row(incoming, RowContent::Actions(vec![command.clone()]));
         };
-        self.change(row, |content| {
+
+        self.update_row(row_number, |content| {
             if let RowContent::Actions(commands) = content {
                 commands.push(command.clone());
             }
         });
-        row
+        row_number
     }
 
-    fn event(&mut self, current: IncomingStoryLine<'_>) -> usize {
-        if let Some((number, row)) = self.last_open()
+    /// Gives a row to an event that is not part of a larger outcome. If the event repeats the last
+    /// row, it only increases that row's count.
+    fn record_standalone_event(&mut self, incoming: IncomingStoryLine<'_>) -> usize {
+        if let Some((row_number, row)) = self.last_open_row()
             && let &RowContent::Event(kind, count) = row.latest()
-            && row.head.long == current.line.long
+            && row.head.long == incoming.line.long
         {
-            self.change(number, |content| *content = RowContent::Event(kind, count + 1));
-            return number;
+            self.update_row(row_number, |content| {
+                *content = RowContent::Event(kind, count + 1);
+            });
+            return row_number;
         }
 
-        let leads =
-            |own: &LifelineServerState| Some(own.id) == current.line.node && own.role == LifelineRole::Leader;
-        let is_deposed = self.lifelines.iter().any(leads) && !current.facts.lifelines.iter().any(leads);
-        let kind = match current.facts.event {
-            StoryEvent::Failed => RowEventKind::Failure,
-            _ if is_deposed => RowEventKind::Deposed,
-            StoryEvent::Other | StoryEvent::Started { .. } => RowEventKind::Other,
-            _ => self
-                .new_server(current)
-                .map_or(RowEventKind::Other, RowEventKind::NewServer),
-        };
-        self.begin(current, RowContent::Event(kind, 1))
+        let kind = self.classify_standalone_event(incoming);
+        self.begin_row(incoming, RowContent::Event(kind, 1))
     }
+
+    fn classify_standalone_event(&self, incoming: IncomingStoryLine<'_>) -> RowEventKind {
+        let is_subject_and_leader = |server: &LifelineServerState| {
+            Some(server.id) == incoming.line.node && server.role == LifelineRole::Leader
+        };
+        let led_before = self.lifelines.iter().any(is_subject_and_leader);
+        let leads_after = incoming.facts.lifelines.iter().any(is_subject_and_leader);
+
+        match incoming.facts.event {
+            StoryEvent::Failed => RowEventKind::Failure,
+            _ if led_before && !leads_after => RowEventKind::Deposed,
+            StoryEvent::Other | StoryEvent::Started { .. } => RowEventKind::Other,
+            _ => match self.find_new_server(incoming) {
+                Some(id) => RowEventKind::NewServer(id),
+                None => RowEventKind::Other,
+            },
+        }
+    }
+}
+
+/// True if one sentence can describe both commands: they do the same thing to a server, such as
+/// crashing it, or they both end a fault.
+fn can_share_row(first: &Command, second: &Command) -> bool {
+    let have_same_verb = discriminant(first) == discriminant(second) && verb_and_server(second).is_some();
+    let are_both_repairs = repaired_component(first).is_some() && repaired_component(second).is_some();
+    have_same_verb || are_both_repairs
 }

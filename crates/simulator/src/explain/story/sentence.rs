@@ -1,4 +1,7 @@
-//! The words for a row of the Story.
+//! Turns a row of the Story into sentences.
+//!
+//! Most functions return several variants of one sentence, longest first, so that a view can choose
+//! one that fits.
 
 mod closed;
 mod request;
@@ -8,11 +11,11 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{NodeId, Term};
 use serde::Serialize;
 
-use self::request::{heads, of_request, of_results};
+use self::request::{describe_request, describe_request_command, describe_results};
 use super::row::StoryRow;
 use super::row_content::{
-    ElectionSummary, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent, RowEventKind,
-    WorkloadSummary, repaired_by, verb_and_server,
+    ElectionSummary, ElectionWinner, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent,
+    RowEventKind, WorkloadSummary, repaired_component, verb_and_server,
 };
 use crate::explain::cause::ExplainedViolation;
 use crate::explain::line_facts::{LabelledLogEntry, LineFacts, RequestContent, StoryEvent};
@@ -21,46 +24,46 @@ use crate::explain::words::naming::by_position;
 use crate::playground::names::ServerNames;
 use crate::playground::{Command, StoryLine, Weight};
 
-/// A part of a sentence.
+/// A part of a sentence that is drawn in one style.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct SentencePart {
-    /// Its words.
+    /// The text, including its spaces.
     pub text: String,
-    /// Its look.
+    /// The style.
     #[serde(flatten)]
     pub tone: SentenceTone,
 }
 
-/// The look of a part of a sentence.
+/// The style of a part of a sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "tone", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum SentenceTone {
-    /// Like its row.
+    /// The style of the surrounding row.
     Plain,
     /// A success.
     Good,
-    /// An open result.
+    /// A result that is still open.
     Waiting,
     /// A failure.
     Bad,
-    /// The name of an entry, which looks as it does in the logs.
+    /// The name of an entry, which is styled as it is in the logs.
     Entry {
-        /// Its term.
+        /// The entry's term.
         term: Term,
-        /// True if it is filled.
+        /// True if the entry is drawn filled, as a committed one.
         is_committed: bool,
     },
 }
 
-/// The parts of a sentence, with their spaces.
+/// The parts of a sentence. They include their spaces.
 pub type StyledSentence = Vec<SentencePart>;
 
-/// Returns the words of a sentence.
+/// Returns the text of a sentence without its styles.
 pub fn text_of(sentence: &[SentencePart]) -> String {
     sentence.iter().map(|part| part.text.as_str()).collect()
 }
 
-/// Creates a part of a sentence.
+/// Creates a part of a sentence with a style.
 pub fn piece(text: impl Into<String>, tone: SentenceTone) -> SentencePart {
     SentencePart {
         text: text.into(),
@@ -68,231 +71,291 @@ pub fn piece(text: impl Into<String>, tone: SentenceTone) -> SentencePart {
     }
 }
 
-/// Creates a part without a look of its own.
+/// Creates a part of a sentence that has the style of its row.
 pub fn plain(text: impl Into<String>) -> SentencePart {
     piece(text, SentenceTone::Plain)
 }
 
-fn entry(entry: &LabelledLogEntry, is_committed: bool) -> SentencePart {
+/// Creates a part of a sentence that names an entry, in the style that the entry has in the logs.
+fn entry_part(entry: &LabelledLogEntry, is_committed: bool) -> SentencePart {
     let term = entry.position.term;
     piece(&entry.name, SentenceTone::Entry { term, is_committed })
 }
 
+fn to_plain_sentences(texts: Vec<String>) -> Vec<StyledSentence> {
+    texts.into_iter().map(|text| vec![plain(text)]).collect()
+}
+
 impl StoryRow {
-    /// Describes its state after `passed` lines in several lengths, longest first.
-    pub fn sentences(&self, passed: usize) -> Vec<StyledSentence> {
+    /// Describes the row after `line_count` lines in several lengths, longest first, e.g.
+    /// `S1 wins term 3, after a failed election` and `S1 wins term 3`.
+    pub fn sentences(&self, line_count: usize) -> Vec<StyledSentence> {
         let names = &*self.names;
-        let texts = match self.after(passed) {
+        let texts = match self.after(line_count) {
+            // These rows have styled parts.
+            RowContent::Request(request) => return describe_request(request, self),
+            RowContent::Results(requests) => return describe_results(requests, self),
+            RowContent::Entries(entries) => return describe_entries(entries, names),
+            RowContent::Repair(repair) => return describe_log_repair(repair, names),
+
+            // All others are plain text.
             RowContent::Event(RowEventKind::NewServer(id), _) => {
                 vec![format!("{} starts as a new server", names.of(*id))]
             }
-            RowContent::Event(_, 1) => forms(&self.head, names).to_vec(),
-            RowContent::Event(_, count) => forms(&self.head, names)
+            RowContent::Event(_, 1) => capitalized_line_texts(&self.head, names).to_vec(),
+            RowContent::Event(_, count) => capitalized_line_texts(&self.head, names)
                 .map(|text| format!("{text} ({count} times)"))
                 .to_vec(),
-            RowContent::Actions(commands) => of_actions(commands, self),
-            RowContent::Election(election) => of_election(election, names),
+            RowContent::Actions(commands) => describe_commands(commands, self),
+            RowContent::Election(election) => match &election.winner {
+                Some(winner) => describe_won_election(election, winner, names),
+                None => describe_election_without_winner(election, names),
+            },
             RowContent::Omitted(count) => vec![
                 format!("{count} rows are left out here, to save memory"),
                 format!("{count} rows are left out"),
             ],
-            RowContent::Workload(workload) => of_workload(*workload),
-            RowContent::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
-            RowContent::Violation(violation) => of_violation(violation),
-            RowContent::Request(request) => return of_request(request, self),
-            RowContent::Results(requests) => return of_results(requests, self),
-            RowContent::Entries(entries) => return of_entries(entries, names),
-            RowContent::Repair(repair) => return of_repair(repair, names),
+            RowContent::Workload(workload) => describe_workload(*workload),
+            RowContent::Snapshots(servers) => {
+                vec![format_servers_with_verb(
+                    names,
+                    servers,
+                    "takes a snapshot",
+                    "take snapshots",
+                )]
+            }
+            RowContent::Violation(violation) => describe_violation(violation),
         };
-        texts.into_iter().map(|text| vec![plain(text)]).collect()
+        to_plain_sentences(texts)
     }
 
-    /// Describes its state after `passed` lines, for a reader who has already read its command.
-    pub fn follow_up(&self, passed: usize) -> String {
-        let sentences = match self.after(passed) {
-            // The answers to other requests have words of their own.
-            RowContent::Request(request)
-                if !matches!(
-                    request.content,
-                    RequestContent::Other(_) | RequestContent::Transfer(_)
-                ) =>
-            {
-                of_results(std::slice::from_ref(request), self)
-            }
-            _ => self.sentences(passed),
+    /// Describes the row after `line_count` lines for a reader who has already seen its command,
+    /// e.g. `x=4 is committed, 3 copies`.
+    pub fn follow_up(&self, line_count: usize) -> String {
+        let sentences = match self.after(line_count) {
+            RowContent::Request(request) => match request.content {
+                // The answers to these requests have a special wording, which needs the command.
+                RequestContent::Other(_) | RequestContent::Transfer(_) => self.sentences(line_count),
+                _ => describe_results(std::slice::from_ref(request), self),
+            },
+            _ => self.sentences(line_count),
         };
         text_of(&sentences[0])
     }
 
-    /// Returns why it has gone wrong after `passed` lines, if the row itself knows that.
-    pub fn reason(&self, passed: usize) -> Option<String> {
+    /// Returns why the row has gone wrong after `line_count` lines, if the row itself knows that,
+    /// e.g. `S2 can't reach any other voter`.
+    pub fn reason(&self, line_count: usize) -> Option<String> {
         let names = &*self.names;
-        match self.after(passed) {
-            RowContent::Election(election) => match (&election.winner, election.outsider) {
-                (Some(_), Some(outsider)) => Some(format!(
-                    "{} was removed and doesn't know it, so it forced this election",
-                    names.of(outsider)
-                )),
-                (Some(_), None) => None,
-                (None, _) => match &election.second_vote {
-                    Some(unsafe_step) => Some(unsafe_step.words(names)),
-                    None => Some(election.failure?.words(names)),
-                },
+        match self.after(line_count) {
+            RowContent::Election(election) => explain_election_problem(election, names),
+            RowContent::Violation(violation) => match &violation.unsafe_step {
+                Some(unsafe_step) if !violation.is_side_effect => Some(unsafe_step.words(names)),
+                Some(_) | None => Some(violation.detail.clone()),
             },
-            RowContent::Violation(violation) => Some(match &violation.unsafe_step {
-                Some(unsafe_step) if !violation.is_side_effect => unsafe_step.words(names),
-                Some(_) | None => violation.detail.clone(),
-            }),
-            RowContent::Actions(commands) => self.way_to_keep_cuts(commands),
+            RowContent::Actions(commands) => self.suggest_partition_keeping_earlier_cut(commands),
             RowContent::Event(RowEventKind::NewServer(id), _) => {
-                let mut others = self.lifelines.iter().filter(|own| own.id != *id);
-                others
-                    .all(|own| self.faults.is_cut(own.id, *id))
-                    .then(|| "it is in no group of the partition, so it is cut off".to_owned())
+                let mut other_servers = self.lifelines.iter().filter(|server| server.id != *id);
+                let is_cut_off = other_servers.all(|server| self.faults.is_cut(server.id, *id));
+                is_cut_off.then(|| "it is in no group of the partition, so it is cut off".to_owned())
             }
             content => content.requests().last()?.refusal.clone(),
         }
     }
 
-    /// A user who isolates a second server expects the first one to stay cut off.
-    fn way_to_keep_cuts(&self, commands: &[Command]) -> Option<String> {
+    /// Returns a hint such as `:partition 1|2|3,4,5 keeps the earlier cut`, if the user isolates a
+    /// server and thereby reconnects another one. Such a user expects the first to stay cut off.
+    fn suggest_partition_keeping_earlier_cut(&self, commands: &[Command]) -> Option<String> {
         let [Command::Partition(groups)] = commands else {
             return None;
         };
-        let is_isolation = groups.len() == 2 && groups.iter().any(|own| own.len() == 1);
-        if !is_isolation || self.is_scripted {
+        let isolates_one_server = groups.len() == 2 && groups.iter().any(|group| group.len() == 1);
+        if !isolates_one_server || self.is_scripted {
             return None;
         }
 
-        let typed = |group: &Vec<NodeId>| {
+        let format_group = |group: &Vec<NodeId>| {
             let numbers: Vec<String> = group.iter().map(|id| id.number().to_string()).collect();
             numbers.join(",")
         };
-        let groups: Vec<String> = self.repartition_side_effect()?.groups.iter().map(typed).collect();
-        Some(format!(":partition {} keeps the earlier cut", groups.join("|")))
+        let combined_groups = self.repartition_side_effect()?.groups;
+        let arguments: Vec<String> = combined_groups.iter().map(format_group).collect();
+        Some(format!(
+            ":partition {} keeps the earlier cut",
+            arguments.join("|")
+        ))
     }
 
-    /// Describes the command that has begun it.
+    /// Describes the command that began the row, without its result, e.g. `You write x=4 at S3`.
     pub fn action(&self) -> String {
-        match self.latest() {
-            RowContent::Request(request) => text_of(&heads(request, self)[0]),
-            _ => text_of(&self.sentences(usize::MAX)[0]),
-        }
+        let sentences = match self.latest() {
+            RowContent::Request(request) => describe_request_command(request, self),
+            _ => self.sentences(usize::MAX),
+        };
+        text_of(&sentences[0])
     }
 
-    /// Describes its last state in full.
+    /// Describes the row's final state in full, with the reason if something went wrong, e.g.
+    /// `S2 fails to win term 3 (S2 can't reach any other voter)`.
     pub fn text(&self) -> String {
-        let text = text_of(&self.sentences(usize::MAX)[0]);
-        match (self.latest(), self.reason(usize::MAX)) {
-            (RowContent::Violation(violation), _) => {
-                let unsafe_step = violation.unsafe_step.iter().filter(|_| !violation.is_side_effect);
-                let unsafe_step = unsafe_step.map(|own| own.words(&self.names));
-                let rule = violation.rule.map(|rule| format!("The rule {rule} was off"));
-                let parts: Vec<String> = [text].into_iter().chain(unsafe_step).chain(rule).collect();
-                parts.join(". ")
+        let longest_text = text_of(&self.sentences(usize::MAX)[0]);
+
+        // A violation is followed by whole sentences about the step and the rule that led to it.
+        if let RowContent::Violation(violation) = self.latest() {
+            let mut sentences = vec![longest_text];
+            if let Some(unsafe_step) = &violation.unsafe_step
+                && !violation.is_side_effect
+            {
+                sentences.push(unsafe_step.words(&self.names));
             }
-            (_, Some(reason)) => format!("{text} ({reason})"),
-            (_, None) => text,
+            if let Some(rule) = violation.rule {
+                sentences.push(format!("The rule {rule} was off"));
+            }
+            return sentences.join(". ");
+        }
+
+        match self.reason(usize::MAX) {
+            Some(reason) => format!("{longest_text} ({reason})"),
+            None => longest_text,
         }
     }
 }
 
-/// Joins names: `a`, `a and b`, `a, b and c`.
-fn listed(names: Vec<SentencePart>) -> StyledSentence {
-    let count = names.len();
+/// Explains what forced an election that has a winner, or why an election has none, e.g.
+/// `S2 can't reach any other voter`. Returns `None` if nothing unusual is known.
+fn explain_election_problem(election: &ElectionSummary, names: &ServerNames) -> Option<String> {
+    if election.winner.is_some() {
+        let outsider = names.of(election.outsider?);
+        return Some(format!(
+            "{outsider} was removed and doesn't know it, so it forced this election"
+        ));
+    }
+
+    if let Some(second_vote) = &election.second_vote {
+        return Some(second_vote.words(names));
+    }
+    Some(election.failure?.words(names))
+}
+
+/// Joins items into a list: `a`, `a and b`, `a, b and c`.
+fn join_with_and(items: Vec<SentencePart>) -> StyledSentence {
+    let count = items.len();
     let mut sentence = Vec::new();
-    for (place, name) in names.into_iter().enumerate() {
-        if place > 0 {
-            sentence.push(plain(if place + 1 == count { " and " } else { ", " }));
+    for (index, item) in items.into_iter().enumerate() {
+        if index > 0 {
+            let is_last = index + 1 == count;
+            sentence.push(plain(if is_last { " and " } else { ", " }));
         }
-        sentence.push(name);
+        sentence.push(item);
     }
     sentence
 }
 
-fn of_actions(commands: &[Command], row: &StoryRow) -> Vec<String> {
-    let who = if row.is_scripted { "Script:" } else { "You" };
+/// Describes the commands that share a row, longest first, e.g. `You crash S1 and S2`.
+fn describe_commands(commands: &[Command], row: &StoryRow) -> Vec<String> {
+    let actor = if row.is_scripted { "Script:" } else { "You" };
     match commands {
-        [Command::Partition(groups)] => return of_partition(who, groups, row),
-        [_] => return forms(&row.head, &row.names).to_vec(),
+        [Command::Partition(groups)] => return describe_partition(actor, groups, row),
+        [_] => return capitalized_line_texts(&row.head, &row.names).to_vec(),
         _ => {}
     }
 
+    // Several commands share a row only if they all have the same verb, or all end faults.
     let (verbs, servers): (BTreeSet<&str>, Vec<NodeId>) = commands.iter().filter_map(verb_and_server).unzip();
-    let Some(verb) = verbs
-        .first()
-        .filter(|_| verbs.len() == 1 && servers.len() == commands.len())
-    else {
-        let things: BTreeSet<&str> = commands.iter().filter_map(repaired_by).collect();
-        let things = text_of(&listed(things.into_iter().map(plain).collect()));
-        return vec![
-            format!("{who} heal {things}"),
-            format!("{who} heal {} faults", commands.len()),
-        ];
-    };
-
-    let names = servers
-        .iter()
-        .map(|id| plain(row.names.of(*id).to_string()))
-        .collect();
-    let objects = [
-        text_of(&listed(names)),
-        list_of(&row.names, &servers),
-        format!("{} servers", servers.len()),
-    ];
-    objects.map(|object| format!("{who} {verb} {object}")).to_vec()
-}
-
-fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &StoryRow) -> Vec<String> {
-    let is_named = |id: NodeId| groups.iter().any(|group| group.contains(&id));
-    let unnamed = row.lifelines.iter().filter(|own| !is_named(own.id));
-    let alone: Vec<Vec<NodeId>> = unnamed.map(|own| vec![own.id]).collect();
-    let groups: Vec<_> = groups
-        .iter()
-        .chain(&alone)
-        .filter(|group| !group.is_empty())
-        .collect();
-
-    let joined = |name: &dyn Fn(&Vec<NodeId>) -> String| {
-        let names: Vec<String> = groups.iter().copied().map(name).collect();
-        names.join(" | ")
-    };
-    let by_names = format!("{who} partition {}", joined(&|group| list_of(&row.names, group)));
-    match groups[..] {
-        [one, other] => {
-            let (small, large) = if one.len() <= other.len() {
-                (one, other)
-            } else {
-                (other, one)
-            };
-            let cut_off = format!("{who} cut {} off", list_of(&row.names, small));
-            let mut forms = row.repartition_side_effect().map_or_else(Vec::new, |own| {
-                let servers = list_of(&row.names, &own.servers);
-                vec![
-                    format!("{cut_off}, which reconnects {servers}"),
-                    format!("{cut_off}, reconnect {servers}"),
-                ]
-            });
-            forms.push(cut_off);
-
-            if small.len() > 1 || large.len() == 1 {
-                forms.insert(0, by_names);
-                forms.push(format!("{who} cut {} servers off", small.len()));
-            }
-            forms
-        }
-        _ => vec![
-            by_names,
-            format!(
-                "{who} make groups of {}",
-                joined(&|group| group.len().to_string())
-            ),
-            format!("{who} make {} groups", groups.len()),
-        ],
+    let have_same_verb = verbs.len() == 1 && servers.len() == commands.len();
+    match verbs.first() {
+        Some(verb) if have_same_verb => describe_command_on_servers(actor, verb, &servers, &row.names),
+        _ => describe_fault_repairs(actor, commands),
     }
 }
 
-fn of_violation(violation: &ExplainedViolation) -> Vec<String> {
+/// Returns e.g. `You crash S1 and S2`, `You crash S1 S2` and `You crash 2 servers`.
+fn describe_command_on_servers(
+    actor: &str,
+    verb: &str,
+    servers: &[NodeId],
+    names: &ServerNames,
+) -> Vec<String> {
+    let server_names = servers
+        .iter()
+        .map(|id| plain(names.of(*id).to_string()))
+        .collect();
+    let objects = [
+        text_of(&join_with_and(server_names)),
+        list_of(names, servers),
+        format!("{} servers", servers.len()),
+    ];
+    objects.map(|object| format!("{actor} {verb} {object}")).to_vec()
+}
+
+/// Returns e.g. `You heal disks and links` and `You heal 2 faults`.
+fn describe_fault_repairs(actor: &str, commands: &[Command]) -> Vec<String> {
+    let components: BTreeSet<&str> = commands.iter().filter_map(repaired_component).collect();
+    let component_list = text_of(&join_with_and(components.into_iter().map(plain).collect()));
+    vec![
+        format!("{actor} heal {component_list}"),
+        format!("{actor} heal {} faults", commands.len()),
+    ]
+}
+
+/// Describes a partition command, longest first, e.g. `You partition S1 S2 | S3 S4 | S5`,
+/// `You make groups of 2 | 2 | 1` and `You make 3 groups`.
+fn describe_partition(actor: &str, named_groups: &[Vec<NodeId>], row: &StoryRow) -> Vec<String> {
+    // Each server that the command doesn't name forms a group by itself.
+    let is_named = |id: NodeId| named_groups.iter().any(|group| group.contains(&id));
+    let unnamed_servers = row.lifelines.iter().filter(|server| !is_named(server.id));
+    let single_groups: Vec<Vec<NodeId>> = unnamed_servers.map(|server| vec![server.id]).collect();
+    let all_groups = named_groups.iter().chain(&single_groups);
+    let groups: Vec<&Vec<NodeId>> = all_groups.filter(|group| !group.is_empty()).collect();
+
+    let member_lists: Vec<String> = groups.iter().map(|group| list_of(&row.names, *group)).collect();
+    let listing_all_groups = format!("{actor} partition {}", member_lists.join(" | "));
+
+    // More than two groups, or a single one, can only be listed or counted.
+    let [first, second] = groups[..] else {
+        let sizes: Vec<String> = groups.iter().map(|group| group.len().to_string()).collect();
+        return vec![
+            listing_all_groups,
+            format!("{actor} make groups of {}", sizes.join(" | ")),
+            format!("{actor} make {} groups", groups.len()),
+        ];
+    };
+
+    // Of two groups, the smaller one is cut off.
+    let smaller = if first.len() <= second.len() {
+        first
+    } else {
+        second
+    };
+    let mut variants = describe_cutting_off(actor, smaller, row);
+
+    // Isolating one server from several others needs no list of the groups.
+    let isolates_one_server = smaller.len() == 1 && first.len() != second.len();
+    if !isolates_one_server {
+        variants.insert(0, listing_all_groups);
+        variants.push(format!("{actor} cut {} servers off", smaller.len()));
+    }
+    variants
+}
+
+/// Describes a partition that cuts `group` off from the rest, longest first, e.g.
+/// `You cut S2 off, which reconnects S1` and `You cut S2 off`.
+fn describe_cutting_off(actor: &str, group: &[NodeId], row: &StoryRow) -> Vec<String> {
+    let cut_off = format!("{actor} cut {} off", list_of(&row.names, group));
+    let Some(side_effect) = row.repartition_side_effect() else {
+        return vec![cut_off];
+    };
+
+    let reconnected = list_of(&row.names, &side_effect.servers);
+    vec![
+        format!("{cut_off}, which reconnects {reconnected}"),
+        format!("{cut_off}, reconnect {reconnected}"),
+        cut_off,
+    ]
+}
+
+/// Describes a violation, longest first. The shortest is e.g. `Violated: Leader Completeness`.
+fn describe_violation(violation: &ExplainedViolation) -> Vec<String> {
     let ExplainedViolation { title, detail, .. } = violation;
     if violation.is_side_effect {
         return vec![
@@ -307,222 +370,301 @@ fn of_violation(violation: &ExplainedViolation) -> Vec<String> {
     ]
 }
 
-/// Describes a single event in several lengths, and marks the entries that it names.
+/// Returns the long and the short text of a single line, with the names of entries styled, e.g.
+/// `x=4` in `S3 appends entry 6 (x=4) and sends it`.
 pub fn of_event(line: &StoryLine, facts: &LineFacts) -> Vec<StyledSentence> {
-    let event = &facts.event;
-    let named = match event {
+    let entries = match &facts.event {
         StoryEvent::Appended { entry, .. } => std::slice::from_ref(entry),
-        StoryEvent::OfEntries(entries)
-        | StoryEvent::Saved { entries, .. }
-        | StoryEvent::Withheld(entries)
-        | StoryEvent::Deleted(entries)
-        | StoryEvent::Committed(entries) => &entries.named[..],
+        StoryEvent::OfEntries(range)
+        | StoryEvent::Saved { entries: range, .. }
+        | StoryEvent::Withheld(range)
+        | StoryEvent::Deleted(range)
+        | StoryEvent::Committed(range) => &range.named[..],
         _ => &[],
     };
-    let is_committed = matches!(event, StoryEvent::Committed(_));
+    let are_committed = matches!(facts.event, StoryEvent::Committed(_));
 
-    let marked = |text: String| {
-        let mut sentence = Vec::new();
-        let mut rest = text.as_str();
-        for named in named {
-            // A short command such as `1` also occurs inside other words.
-            let is_word = |at: &usize| {
-                let is_apart = |letter: Option<char>| letter.is_none_or(|letter| " (),:".contains(letter));
-                is_apart(rest[..*at].chars().next_back())
-                    && is_apart(rest[at + named.name.len()..].chars().next())
-            };
-            if let Some(at) = rest.match_indices(&named.name).map(|(at, _)| at).find(is_word) {
-                sentence.extend([plain(&rest[..at]), entry(named, is_committed)]);
-                rest = &rest[at + named.name.len()..];
-            }
-        }
-        sentence.push(plain(rest));
-        sentence
-    };
-    forms(line, &facts.names).map(marked).to_vec()
+    capitalized_line_texts(line, &facts.names)
+        .map(|text| style_entry_names(&text, entries, are_committed))
+        .to_vec()
 }
 
-/// Returns the long and the short text of a line, with a capital letter. A name keeps its spelling.
-fn forms(line: &StoryLine, names: &ServerNames) -> [String; 2] {
+/// Splits `text` into plain parts and styled names of `entries`, which it looks for in order.
+fn style_entry_names(text: &str, entries: &[LabelledLogEntry], are_committed: bool) -> StyledSentence {
+    let mut sentence = Vec::new();
+    let mut rest = text;
+    for entry in entries {
+        // A short command such as `1` also occurs inside other words.
+        if let Some(start) = find_whole_word(rest, &entry.name) {
+            sentence.push(plain(&rest[..start]));
+            sentence.push(entry_part(entry, are_committed));
+            rest = &rest[start + entry.name.len()..];
+        }
+    }
+
+    sentence.push(plain(rest));
+    sentence
+}
+
+/// Returns the byte offset of the first `word` in `text` that has only spaces, punctuation or the
+/// end of the text around it. For example, `1` is found in `entry 12 (1)` at offset 10.
+fn find_whole_word(text: &str, word: &str) -> Option<usize> {
+    let is_boundary = |neighbor: Option<char>| neighbor.is_none_or(|character| " (),:".contains(character));
+    for (start, _) in text.match_indices(word) {
+        let char_before = text[..start].chars().next_back();
+        let char_after = text[start + word.len()..].chars().next();
+        if is_boundary(char_before) && is_boundary(char_after) {
+            return Some(start);
+        }
+    }
+    None
+}
+
+/// Returns the long and the short text of a line with a capital first letter, e.g.
+/// `You heal the network`. A server name at the start keeps its spelling.
+fn capitalized_line_texts(line: &StoryLine, names: &ServerNames) -> [String; 2] {
+    // The line of a command never begins with a server, even if one is called `a` or `you`.
+    let is_command = line.weight == Weight::Act;
+
     [&line.long, &line.short].map(|text| {
-        // The line of a command never begins with a server, even if one is called `a` or `you`.
         let first_word = text.split([' ', '\'']).next();
-        if line.weight != Weight::Act && names.all().any(|(_, name)| Some(name) == first_word) {
+        let begins_with_server = !is_command && names.all().any(|(_, name)| Some(name) == first_word);
+        if begins_with_server {
             return text.clone();
         }
 
-        let mut letters = text.chars();
-        let first = letters.next().map(|letter| letter.to_ascii_uppercase());
-        first.into_iter().chain(letters).collect()
+        let mut characters = text.chars();
+        match characters.next() {
+            Some(first) => format!("{}{}", first.to_ascii_uppercase(), characters.as_str()),
+            None => String::new(),
+        }
     })
 }
 
-/// Names servers, and adds the form of a verb that fits their number.
-fn subject<'n>(
+/// Lists servers, followed by the verb form that agrees with them, e.g. `S1 asks` or
+/// `S1 and S2 ask`.
+fn format_servers_with_verb<'n>(
     names: &ServerNames,
-    nodes: impl IntoIterator<Item = &'n NodeId>,
+    servers: impl IntoIterator<Item = &'n NodeId>,
     singular: &str,
     plural: &str,
 ) -> String {
-    match nodes.into_iter().collect::<Vec<_>>()[..] {
-        [one] => format!("{} {singular}", names.of(*one)),
-        [one, other] => format!("{} and {} {plural}", names.of(*one), names.of(*other)),
-        ref all => format!("{} {plural}", list_of(names, all.iter().copied())),
+    let servers: Vec<&NodeId> = servers.into_iter().collect();
+    match servers[..] {
+        [server] => format!("{} {singular}", names.of(*server)),
+        [first, second] => format!("{} and {} {plural}", names.of(*first), names.of(*second)),
+        _ => format!("{} {plural}", list_of(names, servers)),
     }
 }
 
-fn counted(count: usize, singular: &str, plural: &str) -> String {
-    format!("{count} {}", if count == 1 { singular } else { plural })
+/// Returns e.g. `1 copy` or `3 copies`.
+fn format_count(count: usize, singular: &str, plural: &str) -> String {
+    let noun = if count == 1 { singular } else { plural };
+    format!("{count} {noun}")
 }
 
-fn of_election(election: &ElectionSummary, names: &ServerNames) -> Vec<String> {
-    if let Some(winner) = &election.winner {
-        let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
-        let remark = match winner.failed_terms {
-            _ if election.second_vote.is_some() => ", but a server voted twice".to_owned(),
-            0 => return vec![wins],
-            1 => ", after a failed election".to_owned(),
-            failed => {
-                let after = |what| format!("{wins}, after {failed} failed {what}");
-                return vec![after("elections"), after("tries"), wins];
-            }
-        };
-        return vec![format!("{wins}{remark}"), wins];
+/// Describes an election with a winner, longest first, e.g.
+/// `S1 wins term 3, after a failed election` and `S1 wins term 3`.
+fn describe_won_election(
+    election: &ElectionSummary,
+    winner: &ElectionWinner,
+    names: &ServerNames,
+) -> Vec<String> {
+    let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
+    if election.second_vote.is_some() {
+        return vec![format!("{wins}, but a server voted twice"), wins];
     }
 
-    let ElectionSummary { first, last, .. } = *election;
-    let who = |singular, plural| subject(names, election.candidates.keys(), singular, plural);
-    let many = counted(election.candidates.len(), "candidate loses", "candidates lose");
-    let fail = who("fails", "fail");
-
-    match (election.is_real, election.is_pending) {
-        (false, true) => vec![
-            format!(
-                "{} win an election (PreVote)",
-                who("asks if it could", "ask if they could")
-            ),
-            format!("{} for pre-votes", who("asks", "ask")),
-        ],
-        (false, false) => vec![format!("{} too few pre-votes", who("gets", "get"))],
-        // The last term can still be won.
-        (true, true) if first < last => vec![
-            format!(
-                "{} for votes in terms {first}–{last}, with no winner yet",
-                who("asks", "ask")
-            ),
-            format!("No winner yet in terms {first}–{last}"),
-        ],
-        (true, false) if first < last => vec![
-            format!("{fail} to win terms {first}–{last}"),
-            format!("{many} terms {first}–{last}"),
-        ],
-        (true, true) => vec![
-            format!("{} for votes in term {last}", who("asks", "ask")),
-            format!("{} for votes", who("asks", "ask")),
-        ],
-        (true, false) => vec![
-            format!("{fail} to win term {last}"),
-            format!("{many} term {last}"),
+    match winner.failed_terms {
+        0 => vec![wins],
+        1 => vec![format!("{wins}, after a failed election"), wins],
+        failed_terms => vec![
+            format!("{wins}, after {failed_terms} failed elections"),
+            format!("{wins}, after {failed_terms} failed tries"),
+            wins,
         ],
     }
 }
 
-/// Lists the counts that are not zero: `3 ok, 1 refused`.
-fn tally(counts: &[(usize, &str)]) -> String {
-    let counts = counts.iter().filter(|(count, _)| *count > 0);
-    let parts: Vec<String> = counts.map(|(count, word)| format!("{count} {word}")).collect();
+/// Describes an election that is still running or has failed, longest first, e.g.
+/// `S1 asks for votes in term 3` or `S1 and S2 fail to win terms 3–5`.
+fn describe_election_without_winner(election: &ElectionSummary, names: &ServerNames) -> Vec<String> {
+    let candidates_with_verb =
+        |singular, plural| format_servers_with_verb(names, election.candidates.keys(), singular, plural);
+
+    // The candidates have asked only for pre-votes.
+    if !election.is_real {
+        if !election.is_pending {
+            return vec![format!(
+                "{} too few pre-votes",
+                candidates_with_verb("gets", "get")
+            )];
+        }
+        let candidates_ask_if = candidates_with_verb("asks if it could", "ask if they could");
+        return vec![
+            format!("{candidates_ask_if} win an election (PreVote)"),
+            format!("{} for pre-votes", candidates_with_verb("asks", "ask")),
+        ];
+    }
+
+    let spans_several_terms = election.first < election.last;
+    let terms = if spans_several_terms {
+        format!("terms {}–{}", election.first, election.last)
+    } else {
+        format!("term {}", election.last)
+    };
+
+    // All candidates have given up.
+    if !election.is_pending {
+        let candidates_fail = candidates_with_verb("fails", "fail");
+        let count_loses = format_count(election.candidates.len(), "candidate loses", "candidates lose");
+        return vec![
+            format!("{candidates_fail} to win {terms}"),
+            format!("{count_loses} {terms}"),
+        ];
+    }
+
+    // The last term can still be won.
+    let candidates_ask = candidates_with_verb("asks", "ask");
+    if spans_several_terms {
+        vec![
+            format!("{candidates_ask} for votes in {terms}, with no winner yet"),
+            format!("No winner yet in {terms}"),
+        ]
+    } else {
+        vec![
+            format!("{candidates_ask} for votes in {terms}"),
+            format!("{candidates_ask} for votes"),
+        ]
+    }
+}
+
+/// Lists each count that is not zero with its label, e.g. `3 ok, 1 refused`.
+fn format_nonzero_counts(counts: &[(usize, &str)]) -> String {
+    let nonzero_counts = counts.iter().filter(|(count, _)| *count > 0);
+    let parts: Vec<String> = nonzero_counts
+        .map(|(count, label)| format!("{count} {label}"))
+        .collect();
     parts.join(", ")
 }
 
-fn of_workload(workload: WorkloadSummary) -> Vec<String> {
+/// Sums up the workload's requests, longest first, e.g. `Requests of clients: 3 ok, 1 refused`.
+fn describe_workload(workload: WorkloadSummary) -> Vec<String> {
     let WorkloadSummary {
         done,
         refused,
         unknown,
         waiting,
     } = workload;
-    let asked = done + refused + unknown + waiting;
-    let results = tally(&[
+    let total = done + refused + unknown + waiting;
+    let results = format_nonzero_counts(&[
         (done, "ok"),
         (refused, "refused"),
         (unknown, "unanswered"),
         (waiting, "waiting"),
     ]);
+
     vec![
         format!("Requests of clients: {results}"),
         format!("Clients: {results}"),
-        format!("Clients: {done} of {asked} ok"),
+        format!("Clients: {done} of {total} ok"),
     ]
 }
 
-fn of_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Vec<StyledSentence> {
+/// Describes entries without requests, longest first, e.g. `S1 appends x=1: committed` or
+/// `S1 appends x=1 … x=3: 2 committed, 1 waiting`.
+fn describe_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Vec<StyledSentence> {
     let EntriesWithoutRequests {
         count,
         committed,
         lost,
         ..
     } = *entries;
-    let appends = plain(
-        entries
-            .leader
-            .map_or_else(String::new, |id| format!("{} appends ", names.of(id))),
-    );
-    let first = entry(&entries.first, committed > 0);
+    let leader_appends = match entries.leader {
+        Some(leader) => plain(format!("{} appends ", names.of(leader))),
+        None => plain(String::new()),
+    };
+    let first_entry = entry_part(&entries.first, committed > 0);
+
+    // A single entry has a status, like a request.
     if count == 1 {
-        let result = match (committed, lost) {
+        let status = match (committed, lost) {
             (1, _) => RequestStatus::Committed,
             (_, 1) => RequestStatus::Lost,
             _ => RequestStatus::Waits,
         };
-        let short = vec![first, plain(": "), result.word()];
-        return vec![[&[appends], &short[..]].concat(), short];
+        let short = vec![first_entry, plain(": "), status.word()];
+        let long = [&[leader_appends], &short[..]].concat();
+        return vec![long, short];
     }
 
-    let results = tally(&[
+    // Several entries have a count for each status.
+    let results = format_nonzero_counts(&[
         (committed, "committed"),
         (lost, "lost"),
         (count - committed - lost, "waiting"),
     ]);
-    let last = entry(&entries.last, committed == count);
+    let last_entry = entry_part(&entries.last, committed == count);
     vec![
-        vec![appends, first, plain(" … "), last, plain(format!(": {results}"))],
+        vec![
+            leader_appends,
+            first_entry,
+            plain(" … "),
+            last_entry,
+            plain(format!(": {results}")),
+        ],
         vec![plain(format!("{count} entries: {results}"))],
     ]
 }
 
-fn of_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<StyledSentence> {
+/// Describes how a follower catches up, longest first, e.g. `S2 deletes x=1 x=2, and catches up`,
+/// `S2 deletes x=1 x=2` and `S2 deletes 2 entries`.
+fn describe_log_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<StyledSentence> {
     let follower = names.of(repair.follower);
-    let deleted = &repair.deleted;
     let progress = match (repair.is_done, repair.has_snapshot) {
         (true, true) => "catches up from a snapshot",
         (true, false) => "catches up",
         (false, true) => "installs a snapshot",
         (false, false) => "is behind the leader",
     };
-    if deleted.named.is_empty() {
+    if repair.deleted.named.is_empty() {
         return vec![vec![plain(format!("{follower} {progress}"))]];
     }
 
-    let count = usize::try_from(deleted.count()).unwrap_or(usize::MAX);
-    let gap = if count > deleted.named.len() { " … " } else { " " };
-    let mut sentence = vec![plain(format!("{follower} deletes"))];
-    match &deleted.named[..] {
-        all @ [first, .., last] if all.iter().all(|own| own.is_empty) => {
-            sentence.push(plain(format!(" {}", by_position(first.position, last.position))));
-        }
-        all => {
-            for (place, own) in all.iter().enumerate() {
-                sentence.extend([plain(if place == 0 { " " } else { gap }), entry(own, false)]);
-            }
-        }
+    let deleted_count = usize::try_from(repair.deleted.count()).unwrap_or(usize::MAX);
+    let mut deletion = vec![plain(format!("{follower} deletes"))];
+    deletion.extend(list_deleted_entries(&repair.deleted.named, deleted_count));
+
+    let mut variants = Vec::new();
+    if repair.is_done {
+        variants.push([&deletion[..], &[plain(format!(", and {progress}"))]].concat());
+    }
+    variants.push(deletion);
+
+    let entry_count = format_count(deleted_count, "entry", "entries");
+    variants.push(vec![plain(format!("{follower} deletes {entry_count}"))]);
+    variants
+}
+
+/// Lists deleted entries after a space, e.g. ` x=1 x=2`. If `entries` has only the first and the
+/// last of `deleted_count`, returns e.g. ` x=1 … x=9`.
+fn list_deleted_entries(entries: &[LabelledLogEntry], deleted_count: usize) -> Vec<SentencePart> {
+    // No-ops have no command to show, so several of them become `entries 3–5 (term 2)`.
+    if let [first, .., last] = entries
+        && entries.iter().all(|entry| entry.is_empty)
+    {
+        return vec![plain(format!(" {}", by_position(first.position, last.position)))];
     }
 
-    let whole = repair
-        .is_done
-        .then(|| [&sentence[..], &[plain(format!(", and {progress}"))]].concat());
-    let short = vec![plain(format!(
-        "{follower} deletes {}",
-        counted(count, "entry", "entries")
-    ))];
-    whole.into_iter().chain([sentence, short]).collect()
+    let separator = if deleted_count > entries.len() {
+        " … "
+    } else {
+        " "
+    };
+    let mut parts = Vec::new();
+    for (index, entry) in entries.iter().enumerate() {
+        parts.push(plain(if index == 0 { " " } else { separator }));
+        parts.push(entry_part(entry, false));
+    }
+    parts
 }

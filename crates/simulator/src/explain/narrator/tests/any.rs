@@ -1,8 +1,8 @@
-//! Strategies that generate all possible records.
+//! Proptest strategies that generate all kinds of trace events, including extreme values.
 
 use super::*;
 
-fn any_nodes() -> impl Strategy<Value = BTreeSet<NodeId>> {
+fn any_node_set() -> impl Strategy<Value = BTreeSet<NodeId>> {
     proptest::collection::btree_set(any_node(), 0..25)
 }
 
@@ -26,7 +26,7 @@ fn any_role() -> impl Strategy<Value = RoleName> {
     ]
 }
 
-fn any_kind() -> impl Strategy<Value = MessageKind> {
+fn any_message_kind() -> impl Strategy<Value = MessageKind> {
     prop_oneof![
         Just(MessageKind::RequestVote),
         Just(MessageKind::RequestVoteResponse),
@@ -37,7 +37,7 @@ fn any_kind() -> impl Strategy<Value = MessageKind> {
 }
 
 fn any_tally() -> impl Strategy<Value = Tally> {
-    let votes = (any_nodes(), any_nodes());
+    let votes = (any_node_set(), any_node_set());
     (any_term(), votes, any_configuration()).prop_map(|(term, (granted, refused), configuration)| Tally {
         term,
         granted,
@@ -46,7 +46,7 @@ fn any_tally() -> impl Strategy<Value = Tally> {
     })
 }
 
-fn any_quiet() -> impl Strategy<Value = Quiet> {
+fn any_quiet_reason() -> impl Strategy<Value = Quiet> {
     prop_oneof![
         Just(Quiet::Leads),
         Just(Quiet::NoVoter),
@@ -66,6 +66,7 @@ fn any_verdict() -> impl Strategy<Value = Verdict> {
     proptest::sample::select(vec![Verdict::Granted, Verdict::Refused])
 }
 
+/// Generates the events of PreVote, CheckQuorum and leadership transfers.
 fn any_protection_event() -> impl Strategy<Value = Event> {
     let transfer_refusal = prop_oneof![
         proptest::option::of(any_node()).prop_map(|leader| TransferRefusal::NotLeader { leader }),
@@ -74,11 +75,8 @@ fn any_protection_event() -> impl Strategy<Value = Event> {
         any_node().prop_map(|target| TransferRefusal::UnderWay { target }),
     ];
     prop_oneof![
-        (any_term(), any_position(), any_nodes()).prop_map(|(asked, last, voters)| Event::PreVoteStarted {
-            asked,
-            last,
-            voters
-        }),
+        (any_term(), any_position(), any_node_set())
+            .prop_map(|(asked, last, voters)| Event::PreVoteStarted { asked, last, voters }),
         (any_node(), any_term(), any_position(), any_position()).prop_map(
             |(candidate, asked, theirs, own)| Event::PreVoteGranted {
                 candidate,
@@ -87,14 +85,14 @@ fn any_protection_event() -> impl Strategy<Value = Event> {
                 own,
             }
         ),
-        (any_node(), any_refusal())
+        (any_node(), any_vote_refusal())
             .prop_map(|(candidate, reason)| Event::PreVoteRefused { candidate, reason }),
         (any_node(), any_verdict(), any_tally()).prop_map(|(from, verdict, tally)| Event::PreVoteCounted {
             from,
             verdict,
             tally
         }),
-        any_quiet().prop_map(|reason| Event::Stayed { reason }),
+        any_quiet_reason().prop_map(|reason| Event::Stayed { reason }),
         any_tally().prop_map(|heard| Event::LostQuorum { heard }),
         (any_node(), any_index(), any_index()).prop_map(|(target, matched, last)| Event::TransferStarted {
             target,
@@ -107,18 +105,18 @@ fn any_protection_event() -> impl Strategy<Value = Event> {
     ]
 }
 
-fn any_refusal() -> impl Strategy<Value = VoteRefusal> {
+fn any_vote_refusal() -> impl Strategy<Value = VoteRefusal> {
     prop_oneof![
         (any_term(), any_term()).prop_map(|(theirs, own)| VoteRefusal::StaleTerm { theirs, own }),
         any_node().prop_map(|vote| VoteRefusal::AlreadyVoted { vote }),
         (any_position(), any_position()).prop_map(|(theirs, own)| VoteRefusal::LogBehind { theirs, own }),
-        any_quiet().prop_map(VoteRefusal::Quiet),
+        any_quiet_reason().prop_map(VoteRefusal::Quiet),
     ]
 }
 
-fn any_ignored() -> impl Strategy<Value = Event> {
-    let what = prop_oneof![
-        any_kind().prop_map(IgnoredInput::Message),
+fn any_ignored_input_event() -> impl Strategy<Value = Event> {
+    let input = prop_oneof![
+        any_message_kind().prop_map(IgnoredInput::Message),
         Just(IgnoredInput::ElectionTimeout),
         Just(IgnoredInput::HeartbeatTimeout),
     ];
@@ -131,18 +129,18 @@ fn any_ignored() -> impl Strategy<Value = Event> {
         Just(IgnoreReason::Malformed),
         Just(IgnoreReason::ContradictsCommit),
         Just(IgnoreReason::RuleBroken),
-        any_quiet().prop_map(IgnoreReason::Quiet),
+        any_quiet_reason().prop_map(IgnoreReason::Quiet),
     ];
-    (proptest::option::of(any_node()), what, reason).prop_map(|(from, what, reason)| Event::Ignored {
+    (proptest::option::of(any_node()), input, reason).prop_map(|(from, input, reason)| Event::Ignored {
         from,
-        what,
+        what: input,
         reason,
     })
 }
 
 fn any_election_event() -> impl Strategy<Value = Event> {
     prop_oneof![
-        (any_term(), any_position(), any_nodes()).prop_map(|(term, last, asked)| Event::ElectionStarted {
+        (any_term(), any_position(), any_node_set()).prop_map(|(term, last, asked)| Event::ElectionStarted {
             origin: ElectionOrigin::Timeout,
             term,
             last,
@@ -156,7 +154,8 @@ fn any_election_event() -> impl Strategy<Value = Event> {
                 own,
             }
         }),
-        (any_node(), any_refusal()).prop_map(|(candidate, reason)| Event::VoteRefused { candidate, reason }),
+        (any_node(), any_vote_refusal())
+            .prop_map(|(candidate, reason)| Event::VoteRefused { candidate, reason }),
         (any_node(), any::<bool>(), any_tally()).prop_map(|(from, grants, tally)| {
             let verdict = if grants {
                 Verdict::Granted
@@ -166,7 +165,7 @@ fn any_election_event() -> impl Strategy<Value = Event> {
             Event::VoteCounted { from, verdict, tally }
         }),
         (any_tally(), any_position()).prop_map(|(tally, last)| Event::BecameLeader { tally, last }),
-        (any_term(), any_role(), any_node(), any_kind()).prop_map(|(before, role, from, kind)| {
+        (any_term(), any_role(), any_node(), any_message_kind()).prop_map(|(before, role, from, kind)| {
             Event::AdoptedTerm {
                 before,
                 role,
@@ -179,13 +178,18 @@ fn any_election_event() -> impl Strategy<Value = Event> {
 }
 
 fn any_configuration() -> impl Strategy<Value = Arc<Configuration>> {
-    (any_nodes(), proptest::option::of(any_nodes()), any_nodes()).prop_map(|(voters, outgoing, learners)| {
-        Arc::new(Configuration {
-            outgoing,
-            learners,
-            ..Configuration::of_voters(voters)
+    (
+        any_node_set(),
+        proptest::option::of(any_node_set()),
+        any_node_set(),
+    )
+        .prop_map(|(voters, outgoing, learners)| {
+            Arc::new(Configuration {
+                outgoing,
+                learners,
+                ..Configuration::of_voters(voters)
+            })
         })
-    })
 }
 
 fn any_membership_event() -> impl Strategy<Value = Event> {
@@ -235,6 +239,7 @@ fn any_membership_event() -> impl Strategy<Value = Event> {
     ]
 }
 
+/// Generates the events of proposing, replicating and committing entries, and ignored inputs.
 fn any_log_event() -> impl Strategy<Value = Event> {
     prop_oneof![
         (any_index(), any::<bool>()).prop_map(|(index, is_proposal)| Event::Proposed {
@@ -273,18 +278,18 @@ fn any_log_event() -> impl Strategy<Value = Event> {
             }),
         (any_node(), any_index()).prop_map(|(follower, matched)| Event::MatchAdvanced { follower, matched }),
         (any_node(), any_index(), any_index(), any::<bool>()).prop_map(
-            |(follower, rejected, other, is_lost)| {
+            |(follower, rejected, other_index, is_lost)| {
                 if is_lost {
                     Event::DataLost {
                         follower,
-                        acknowledged: other,
+                        acknowledged: other_index,
                         rejected,
                     }
                 } else {
                     Event::Backed {
                         follower,
                         rejected,
-                        next: other,
+                        next: other_index,
                     }
                 }
             }
@@ -309,7 +314,7 @@ fn any_log_event() -> impl Strategy<Value = Event> {
             sequence: WriteSequence::new(1),
             through,
         }),
-        any_ignored(),
+        any_ignored_input_event(),
     ]
 }
 
@@ -356,7 +361,8 @@ fn any_envelope() -> impl Strategy<Value = Envelope> {
     })
 }
 
-fn any_world_happening() -> impl Strategy<Value = TraceEvent> {
+/// Generates the trace events that come from the simulated world, and not from a server's core.
+fn any_world_event() -> impl Strategy<Value = TraceEvent> {
     let message = MessageId(0);
     prop_oneof![
         any_command().prop_map(TraceEvent::Commanded),
@@ -381,8 +387,8 @@ fn any_world_happening() -> impl Strategy<Value = TraceEvent> {
                 after: Duration::from_nanos(nanos),
             }
         }),
-        any_envelope().prop_map(sent),
-        any_envelope().prop_map(delivered),
+        any_envelope().prop_map(sent_event),
+        any_envelope().prop_map(delivered_event),
         (any_envelope(), 0..3u8).prop_map(move |(envelope, reason)| TraceEvent::Lost {
             message,
             envelope,
@@ -399,7 +405,7 @@ fn any_world_happening() -> impl Strategy<Value = TraceEvent> {
             payload: Payload::Command(Bytes::from(text.clone())),
             execution: Execution::Executed(Bytes::from(text)),
         }),
-        (any_node(), any_answer()).prop_map(|(node, answer)| TraceEvent::Answered {
+        (any_node(), any_client_answer()).prop_map(|(node, answer)| TraceEvent::Answered {
             node,
             proposal: ProposalId::new(1),
             answer,
@@ -416,7 +422,7 @@ fn any_stop() -> impl Strategy<Value = Stop> {
     ]
 }
 
-fn any_answer() -> impl Strategy<Value = ClientAnswer> {
+fn any_client_answer() -> impl Strategy<Value = ClientAnswer> {
     prop_oneof![
         (any_index(), ".{0,40}").prop_map(|(index, answer)| ClientAnswer::Done {
             index,
@@ -429,7 +435,7 @@ fn any_answer() -> impl Strategy<Value = ClientAnswer> {
     ]
 }
 
-fn any_end_of_waits() -> impl Strategy<Value = Event> {
+fn any_waits_ended_event() -> impl Strategy<Value = Event> {
     let requests = prop_oneof![1..9usize, Just(usize::MAX)];
     (requests, any_index(), any::<bool>()).prop_map(|(requests, commit, is_removed)| Event::WaitsEnded {
         requests,
@@ -438,16 +444,16 @@ fn any_end_of_waits() -> impl Strategy<Value = Event> {
     })
 }
 
-pub(super) fn any_happening() -> impl Strategy<Value = TraceEvent> {
+pub(super) fn any_trace_event() -> impl Strategy<Value = TraceEvent> {
     let event = prop_oneof![
         any_election_event().boxed(),
         any_protection_event().boxed(),
         any_membership_event().boxed(),
         any_log_event().boxed(),
-        any_end_of_waits().boxed(),
+        any_waits_ended_event().boxed(),
     ];
     prop_oneof![
         2 => (any_node(), event).prop_map(|(node, event)| TraceEvent::Node { node, event }).boxed(),
-        1 => any_world_happening().boxed(),
+        1 => any_world_event().boxed(),
     ]
 }

@@ -4,8 +4,8 @@ use super::*;
 
 #[test]
 fn conflicts_refusals_and_withheld_commits_name_both_sides() {
-    let (long, short) = story(vec![
-        event(
+    let (long, short) = narrate_long_and_short_texts(vec![
+        node_event(
             5,
             Event::Truncated {
                 leader: node(1),
@@ -15,7 +15,7 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
                 theirs: Term::new(3),
             },
         ),
-        event(
+        node_event(
             4,
             Event::VoteRefused {
                 candidate: node(1),
@@ -25,7 +25,7 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
                 },
             },
         ),
-        event(
+        node_event(
             2,
             Event::ProposalRefused {
                 proposal: ProposalId::new(1),
@@ -34,7 +34,7 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
                 },
             },
         ),
-        event(
+        node_event(
             4,
             Event::CheckFailed {
                 leader: node(3),
@@ -65,9 +65,9 @@ fn conflicts_refusals_and_withheld_commits_name_both_sides() {
 }
 
 #[test]
-fn a_withheld_commit_is_told_once() {
+fn reports_withheld_commit_only_once() {
     let withheld = || {
-        event(
+        node_event(
             3,
             Event::CommitWithheld {
                 position: position(4, 3),
@@ -78,17 +78,23 @@ fn a_withheld_commit_is_told_once() {
         follower: node(4),
         matched: index(4),
     };
-    let before = [minority_leader(), election()].concat();
-    let skipped = story(before.clone()).0.len();
-    let (long, _) = story([before, vec![event(3, matched), withheld(), withheld()]].concat());
+    let earlier_events = [partitioned_cluster_events(), s3_wins_election_events()].concat();
+    let earlier_line_count = narrate_long_and_short_texts(earlier_events.clone()).0.len();
+    let (long, _) = narrate_long_and_short_texts(
+        [
+            earlier_events,
+            vec![node_event(3, matched), withheld(), withheld()],
+        ]
+        .concat(),
+    );
     assert_eq!(
-        long[skipped..],
+        long[earlier_line_count..],
         ["S3 can't commit entry 4 yet: it is from term 3, not 4 (§5.4.2)"]
     );
 }
 
 #[test]
-fn a_power_cut_says_what_it_took() {
+fn power_cut_reports_lost_entries_and_torn_bytes() {
     let cut = |lost| {
         vec![
             TraceEvent::Commanded(Command::CutPower(node(4))),
@@ -98,11 +104,13 @@ fn a_power_cut_says_what_it_took() {
             },
         ]
     };
-    assert_eq!(story(cut(None)).0, ["you cut S4's power"]);
-    let lines = tell(cut(Some((index(6), index(6)))));
+    assert_eq!(narrate_long_and_short_texts(cut(None)).0, ["you cut S4's power"]);
+
+    let lines = narrate_events(cut(Some((index(6), index(6)))));
     assert_eq!(lines[0].mark, Some(Mark::Crash));
     assert_eq!(lines[1].long, "S4 loses entry 6: it was not synced");
-    let back = TraceEvent::Started {
+
+    let restart = TraceEvent::Started {
         node: node(4),
         term: Term::new(3),
         last: position(5, 3),
@@ -110,14 +118,14 @@ fn a_power_cut_says_what_it_took() {
         torn_bytes: 12,
     };
     assert_eq!(
-        story(vec![back]).0,
+        narrate_long_and_short_texts(vec![restart]).0,
         ["S4 restarts: term 3, last entry 5. It removes 12 bytes of an incomplete write"]
     );
 }
 
 #[test]
-fn heartbeats_and_their_losses_are_folded_away() {
-    let heartbeat = || append(3, 1, 4, position(4, 3), Vec::new());
+fn hides_heartbeats_and_their_losses() {
+    let heartbeat = || append_entries_envelope(3, 1, 4, position(4, 3), Vec::new());
     let reply = || {
         envelope(
             1,
@@ -133,44 +141,61 @@ fn heartbeats_and_their_losses_are_folded_away() {
         follower: node(1),
         matched: index(4),
     };
-    let before = [minority_leader(), election(), vec![event(3, matched)]].concat();
-    let told = story(before.clone());
+    let earlier_events = [
+        partitioned_cluster_events(),
+        s3_wins_election_events(),
+        vec![node_event(3, matched)],
+    ]
+    .concat();
+    let story_without_heartbeats = narrate_long_and_short_texts(earlier_events.clone());
+
     let idle = vec![
         TraceEvent::TimerFired {
             node: node(3),
             timer: Timer::Heartbeat,
             after: Duration::from_millis(50),
         },
-        sent(heartbeat()),
-        delivered(heartbeat()),
-        delivered(reply()),
-        lost(heartbeat(), Loss::Chance),
-        lost(reply(), Loss::Cut),
+        sent_event(heartbeat()),
+        delivered_event(heartbeat()),
+        delivered_event(reply()),
+        lost_event(heartbeat(), Loss::Chance),
+        lost_event(reply(), Loss::Cut),
     ];
-    assert_eq!(story([before, idle].concat()), told);
+    assert_eq!(
+        narrate_long_and_short_texts([earlier_events, idle].concat()),
+        story_without_heartbeats
+    );
 }
 
 #[test]
-fn a_dead_link_is_told_once_until_it_is_mended() {
-    let heartbeat = || lost(append(3, 1, 4, position(4, 3), Vec::new()), Loss::Cut);
+fn reports_cut_link_only_once_until_healed() {
+    let heartbeat = || {
+        lost_event(
+            append_entries_envelope(3, 1, 4, position(4, 3), Vec::new()),
+            Loss::Cut,
+        )
+    };
     let entry = || {
         let entries = vec![Entry::noop(Term::new(4))];
-        lost(append(3, 1, 4, position(4, 3), entries), Loss::Cut)
+        lost_event(
+            append_entries_envelope(3, 1, 4, position(4, 3), entries),
+            Loss::Cut,
+        )
     };
-    let (long, _) = story(vec![
+    let (long, _) = narrate_long_and_short_texts(vec![
         heartbeat(),
         entry(),
         entry(),
         TraceEvent::Commanded(Command::Heal),
         entry(),
     ]);
-    let told = "S3's entry 5 (no-op) does not reach S1: the link is cut";
-    assert_eq!(long, [told, "you heal the network", told]);
+    let loss_line = "S3's entry 5 (no-op) does not reach S1: the link is cut";
+    assert_eq!(long, [loss_line, "you heal the network", loss_line]);
 }
 
 #[test]
-fn a_violation_names_the_promise() {
-    let lines = tell(vec![TraceEvent::Violated {
+fn violation_line_names_property_and_section() {
+    let lines = narrate_events(vec![TraceEvent::Violated {
         property: "LeaderCompleteness".to_owned(),
         detail: "LeaderCompleteness (§5.4, Figure 3): S5 leads term 5 without entry 2".to_owned(),
     }]);

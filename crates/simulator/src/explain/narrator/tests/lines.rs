@@ -1,23 +1,23 @@
 //! Checks of single lines: width, explanation and printable characters.
 
-use super::any::any_happening;
+use super::any::any_trace_event;
 use super::*;
 
 #[test]
-fn a_command_can_not_reach_the_terminal() {
+fn strips_terminal_escapes_from_commands() {
     let propose = TraceEvent::Commanded(Command::Propose {
         to: None,
         command: "\x1b]0;mine\x07\u{202e}".to_owned(),
     });
     let mut narrator = Narrator::new(|bytes| String::from_utf8_lossy(bytes).into_owned());
-    let line = narrator.tell(&record(0, propose)).unwrap();
+    let line = narrator.tell(&trace_record(0, propose)).unwrap();
     assert!(is_printable(&line.short), "{:?}", line.short);
 }
 
 #[test]
-fn ordinary_lines_need_no_cutting() {
-    for what in [minority_leader(), election()].concat() {
-        for line in tell(vec![what]) {
+fn ordinary_lines_are_not_truncated() {
+    for event in [partitioned_cluster_events(), s3_wins_election_events()].concat() {
+        for line in narrate_events(vec![event]) {
             assert!(
                 !line.short.ends_with('…') && !line.long.ends_with('…'),
                 "{line:?}"
@@ -26,19 +26,22 @@ fn ordinary_lines_need_no_cutting() {
     }
 }
 
+/// True if `text` has no control characters, zero-width characters or text direction overrides.
 fn is_printable(text: &str) -> bool {
-    let is_hidden = |c: char| {
-        c.is_control() || ('\u{200b}'..='\u{200f}').contains(&c) || ('\u{202a}'..='\u{202e}').contains(&c)
+    let zero_width = '\u{200b}'..='\u{200f}';
+    let direction_overrides = '\u{202a}'..='\u{202e}';
+    let is_invisible = |character: char| {
+        character.is_control() || zero_width.contains(&character) || direction_overrides.contains(&character)
     };
-    !text.chars().any(is_hidden)
+    !text.chars().any(is_invisible)
 }
 
 proptest! {
     #[test]
     fn every_line_fits_explains_itself_and_is_printable(
-        happenings in proptest::collection::vec(any_happening(), 1..60),
+        events in proptest::collection::vec(any_trace_event(), 1..60),
     ) {
-        for line in tell(happenings) {
+        for line in narrate_events(events) {
             prop_assert!(columns(&line.short) <= SHORT_WIDTH, "{}", line.short);
             prop_assert!(columns(&line.long) <= LONG_WIDTH, "{}", line.long);
             prop_assert!(line.why.rule.len() > 10 && line.why.rule.ends_with('.'), "{line:?}");

@@ -1,9 +1,9 @@
-//! With own names, no text has a usual name, and users' texts stay as they are.
+//! With custom server names, no text has a default name such as `S1`, and user input is unchanged.
 
 use raft_consensus::types::SessionId;
 use raft_consensus::{ReadWay, Rule};
 
-use super::any::any_happening;
+use super::any::any_trace_event;
 use super::*;
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::sentence::{of_event, text_of};
@@ -12,42 +12,46 @@ use crate::playground::spacetime::{add_to_diagram, new_diagram};
 use crate::playground::world::request_ids;
 use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, World, WorldOptions};
 
-const WRITE: &str = "owner=S1";
+/// A user's value that looks like a default server name. It must never be renamed.
+const WRITE_WITH_SERVER_NAME: &str = "owner=S1";
 
 /// Returns `node0`, `node1` and so on.
-fn names() -> ServerNames {
+fn custom_names() -> ServerNames {
     (0..25).map(|number| Some(format!("node{number}"))).collect()
 }
 
-fn assert_is_named(text: &str) {
-    let own_words = text.replace(WRITE, "");
-    let is_usual = |pair: &[u8]| pair[0] == b'S' && pair[1].is_ascii_digit();
-    assert!(!own_words.as_bytes().windows(2).any(is_usual), "{text}");
+/// Asserts that `text` has no default server name, and that the user's value was not renamed.
+fn assert_uses_custom_names(text: &str) {
+    let without_user_value = text.replace(WRITE_WITH_SERVER_NAME, "");
+    let is_default_name = |pair: &[u8]| pair[0] == b'S' && pair[1].is_ascii_digit();
+    let has_default_name = without_user_value.as_bytes().windows(2).any(is_default_name);
+
+    assert!(!has_default_name, "{text}");
     assert!(!text.contains("Node"), "{text}");
     assert!(!text.contains("owner=n"), "{text}");
 }
 
-fn texts_of(line: &StoryLine) -> Vec<String> {
+fn all_texts_of_line(line: &StoryLine) -> Vec<String> {
     let texts = [&line.short, &line.long, &line.why.rule, &line.why.otherwise];
     texts.into_iter().chain(&line.why.values).cloned().collect()
 }
 
 /// Returns commands of most kinds about two servers.
-fn commands(one: NodeId, other: NodeId, session: SessionId) -> Vec<Command> {
+fn commands_about_two_servers(first: NodeId, second: NodeId, session: SessionId) -> Vec<Command> {
     let write = |to| Command::Propose {
         to,
-        command: WRITE.to_owned(),
+        command: WRITE_WITH_SERVER_NAME.to_owned(),
     };
     let read = |at, way| Command::Read {
         at,
         query: "get x".to_owned(),
         way,
     };
-    let rest = (1..=5).map(node).filter(|id| *id != one).collect();
+    let other_servers = (1..=5).map(node).filter(|id| *id != first).collect();
     vec![
         write(None),
-        write(Some(one)),
-        Command::Crash(one),
+        write(Some(first)),
+        Command::Crash(first),
         Command::Compact {
             entries: Some(2),
             bytes: None,
@@ -63,45 +67,51 @@ fn commands(one: NodeId, other: NodeId, session: SessionId) -> Vec<Command> {
             serial: None,
             command: "y=1".to_owned(),
         },
-        Command::Retry { to: Some(other) },
-        Command::Restart(one),
+        Command::Retry { to: Some(second) },
+        Command::Restart(first),
         read(None, ReadWay::Index),
-        read(Some(other), ReadWay::Log),
+        read(Some(second), ReadWay::Log),
         Command::Reroute(Switch::On),
-        write(Some(other)),
-        Command::Transfer(one),
-        Command::Partition(vec![vec![one], rest]),
-        write(Some(one)),
-        Command::Freeze(other),
-        Command::Thaw(other),
+        write(Some(second)),
+        Command::Transfer(first),
+        Command::Partition(vec![vec![first], other_servers]),
+        write(Some(first)),
+        Command::Freeze(second),
+        Command::Thaw(second),
         Command::Heal,
         Command::Gossip(Switch::On),
-        Command::Readdress(one),
-        Command::LoseRoute { at: other, of: one },
-        Command::JoinVia(other),
-        Command::Demote(one),
-        Command::Via {
-            node: other,
-            command: Box::new(Command::Demote(one)),
+        Command::Readdress(first),
+        Command::LoseRoute {
+            at: second,
+            of: first,
         },
-        Command::Promote(one),
+        Command::JoinVia(second),
+        Command::Demote(first),
+        Command::Via {
+            node: second,
+            command: Box::new(Command::Demote(first)),
+        },
+        Command::Promote(first),
         Command::PreVote(Switch::On),
-        Command::CutOneWay { from: one, to: other },
+        Command::CutOneWay {
+            from: first,
+            to: second,
+        },
         Command::DiskFault {
-            node: one,
+            node: first,
             fault: DiskFault::SyncsFail,
         },
         write(None),
         Command::Reconfigure {
-            voters: vec![other, node(6)],
-            learners: vec![one],
+            voters: vec![second, node(6)],
+            learners: vec![first],
         },
-        Command::Remove(one),
+        Command::Remove(first),
     ]
 }
 
 /// Returns commands with which two servers win the same term.
-fn double_votes() -> Vec<Command> {
+fn double_vote_commands() -> Vec<Command> {
     vec![
         Command::Break(Rule::OneVotePerTerm),
         Command::TieTimers(Vec::new()),
@@ -109,7 +119,7 @@ fn double_votes() -> Vec<Command> {
 }
 
 /// Returns every text about a run: its lines, its rows and its diagram.
-fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
+fn collect_all_texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     let options = WorldOptions {
         nodes: 5,
         seed,
@@ -124,13 +134,14 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
         world.now(),
         end,
         MachineVtable::key_value(),
-        names(),
+        custom_names(),
     );
 
+    // Run the commands, and collect their errors.
     let mut texts = Vec::new();
     for command in commands {
         if let Err(error) = world.command(command) {
-            texts.push(error_with_names(&error, &names()));
+            texts.push(error_with_names(&error, &custom_names()));
         }
         world.run_until(world.now().after(Duration::from_millis(400)));
         world.go_on();
@@ -138,40 +149,44 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     let requests = request_ids(&world);
     let records = world.drain_records();
 
-    let mut narrator = with_names(Narrator::new(KeyValue::describe), names());
-    let told = tell_with_meanings(&mut narrator.clone(), &records, &requests);
+    // Collect the lines of `Narrator::tell`, and the diagram.
+    let mut narrator = with_names(Narrator::new(KeyValue::describe), custom_names());
+    let narrated_lines = tell_with_meanings(&mut narrator.clone(), &records, &requests);
     for line in records.iter().filter_map(|record| narrator.tell(record)) {
-        texts.extend(texts_of(&line));
+        texts.extend(all_texts_of_line(&line));
     }
-    add_to_diagram(&mut diagram, &records, &told);
+    add_to_diagram(&mut diagram, &records, &narrated_lines);
     texts.extend(diagram.svg("A run").lines().map(str::to_owned));
 
+    // Collect the lines of the Story.
     let mut history = StoryHistory::default();
-    for (line, meaning) in told {
-        texts.extend(texts_of(&line));
-        texts.extend(of_event(&line, &meaning).iter().map(|sentence| text_of(sentence)));
-        history.push((line, meaning));
+    for (line, facts) in narrated_lines {
+        texts.extend(all_texts_of_line(&line));
+        texts.extend(of_event(&line, &facts).iter().map(|sentence| text_of(sentence)));
+        history.push((line, facts));
     }
+
+    // Collect each row as it begins and as it ends.
     for row in history.rows().all() {
-        for passed in [row.first + 1, usize::MAX] {
-            texts.extend(row.sentences(passed).iter().map(|sentence| text_of(sentence)));
+        for line_count in [row.first + 1, usize::MAX] {
+            texts.extend(row.sentences(line_count).iter().map(|sentence| text_of(sentence)));
         }
     }
     texts
 }
 
 #[test]
-fn lines_rows_and_diagrams_use_own_names() {
-    let mut texts = texts_of_run(1, double_votes());
+fn lines_rows_and_diagrams_use_custom_names() {
+    let mut texts = collect_all_texts_of_run(1, double_vote_commands());
     for seed in 1..=4 {
-        texts.extend(texts_of_run(
+        texts.extend(collect_all_texts_of_run(
             seed,
-            commands(node(seed), node(seed + 1), SessionId::new(seed + 1)),
+            commands_about_two_servers(node(seed), node(seed + 1), SessionId::new(seed + 1)),
         ));
     }
 
     for text in &texts {
-        assert_is_named(text);
+        assert_uses_custom_names(text);
     }
     for expected in [
         "You write owner=S1 at node",
@@ -186,31 +201,34 @@ fn lines_rows_and_diagrams_use_own_names() {
 
 proptest! {
     #[test]
-    fn the_line_of_any_record_uses_own_names(what in any_happening()) {
-        // A random text of a user can contain anything.
-        prop_assume!(!format!("{what:?}").split('"').skip(1).step_by(2).any(|text| text.contains(['S', 'N'])));
+    fn line_of_any_record_uses_custom_names(event in any_trace_event()) {
+        // Random user input can look like a server name. In `Debug` output, it is between quotes.
+        let debug_text = format!("{event:?}");
+        let mut user_inputs = debug_text.split('"').skip(1).step_by(2);
+        let may_look_like_name = user_inputs.any(|text| text.contains(['S', 'N']));
+        prop_assume!(!may_look_like_name);
 
-        let mut narrator = with_names(Narrator::new(KeyValue::describe), names());
-        for text in narrator.tell(&record(0, what)).iter().flat_map(texts_of) {
-            assert_is_named(&text);
+        let mut narrator = with_names(Narrator::new(KeyValue::describe), custom_names());
+        for text in narrator.tell(&trace_record(0, event)).iter().flat_map(all_texts_of_line) {
+            assert_uses_custom_names(&text);
         }
     }
 }
 
 #[test]
-fn violations_keep_the_values_of_users() {
-    let named = |property, detail| detail_with_names(property, detail, &names());
+fn violation_details_rename_servers_but_not_user_values() {
+    let rename_servers = |property, detail| detail_with_names(property, detail, &custom_names());
 
     assert_eq!(
-        named(Property::VoteUnique, "S1 voted for S2, then for S3"),
+        rename_servers(Property::VoteUnique, "S1 voted for S2, then for S3"),
         "node0 voted for node1, then for node2"
     );
     assert_eq!(
-        named(Property::TermMonotonic, "S2's term decreased"),
+        rename_servers(Property::TermMonotonic, "S2's term decreased"),
         "node1's term decreased"
     );
     assert_eq!(
-        named(Property::ClientsSeeOneLog, "S1 answered `get owner` with `S1`"),
+        rename_servers(Property::ClientsSeeOneLog, "S1 answered `get owner` with `S1`"),
         "node0 answered `get owner` with `S1`"
     );
     for (property, detail) in [
@@ -220,16 +238,16 @@ fn violations_keep_the_values_of_users() {
             "At entry 3 (owner=S1), a server would differ",
         ),
     ] {
-        assert_eq!(named(property, detail), detail);
+        assert_eq!(rename_servers(property, detail), detail);
     }
 }
 
 #[test]
-fn own_names_have_no_ranges() {
+fn custom_names_are_not_merged_into_ranges() {
     let names: ServerNames = [None, None, None, Some("Dan".to_owned())].into_iter().collect();
 
     assert_eq!(
-        words::list_of(&names, &set(&[1, 2, 3, 4, 5, 6, 7])),
+        words::list_of(&names, &node_set(&[1, 2, 3, 4, 5, 6, 7])),
         "S1–S3 Dan S5–S7"
     );
     assert_eq!(

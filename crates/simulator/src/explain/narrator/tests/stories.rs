@@ -3,8 +3,11 @@
 use super::*;
 
 #[test]
-fn an_election_reads_as_the_sketch_of_the_screen() {
-    let (long, short) = story([minority_leader().split_off(5), election()].concat());
+fn narrates_partition_and_election_in_long_and_short_form() {
+    // Skip the starts of the five servers.
+    let partition = partitioned_cluster_events().split_off(5);
+    let (long, short) = narrate_long_and_short_texts([partition, s3_wins_election_events()].concat());
+
     assert_eq!(
         long,
         [
@@ -30,7 +33,7 @@ fn an_election_reads_as_the_sketch_of_the_screen() {
 }
 
 #[test]
-fn a_proposal_reads_from_the_client_and_back() {
+fn narrates_proposal_from_command_to_answer() {
     let propose = Command::Propose {
         to: Some(node(3)),
         command: "set x 4".to_owned(),
@@ -42,16 +45,16 @@ fn a_proposal_reads_from_the_client_and_back() {
     };
     let proposal = vec![
         TraceEvent::Commanded(propose),
-        event(
+        node_event(
             3,
             Event::Proposed {
                 index: index(6),
                 proposal: Some(ProposalId::new(1)),
             },
         ),
-        flushed(3, 6),
-        delivered(append(3, 4, 4, position(5, 4), vec![entry])),
-        event(
+        flushed_event(3, 6),
+        delivered_event(append_entries_envelope(3, 4, 4, position(5, 4), vec![entry])),
+        node_event(
             4,
             Event::Stored {
                 leader: node(3),
@@ -59,9 +62,9 @@ fn a_proposal_reads_from_the_client_and_back() {
                 last: index(6),
             },
         ),
-        flushed(4, 6),
-        event(3, matched(4)),
-        event(
+        flushed_event(4, 6),
+        node_event(3, matched(4)),
+        node_event(
             3,
             Event::CommittedByCounting {
                 through: index(6),
@@ -79,8 +82,9 @@ fn a_proposal_reads_from_the_client_and_back() {
             },
         },
     ];
-    let before = [minority_leader(), election()].concat();
-    let commit = event(
+
+    let earlier_events = [partitioned_cluster_events(), s3_wins_election_events()].concat();
+    let commit = node_event(
         3,
         Event::CommittedByCounting {
             through: index(5),
@@ -89,11 +93,12 @@ fn a_proposal_reads_from_the_client_and_back() {
             outgoing: None,
         },
     );
-    let told = before.clone();
-    let skipped = story(told).0.len();
-    let (long, _) = story([before, vec![flushed(3, 5), commit], proposal].concat());
+    let earlier_line_count = narrate_long_and_short_texts(earlier_events.clone()).0.len();
+
+    let (long, _) =
+        narrate_long_and_short_texts([earlier_events, vec![flushed_event(3, 5), commit], proposal].concat());
     assert_eq!(
-        long[skipped..],
+        long[earlier_line_count..],
         [
             "S3's own disk has entry 5 (no-op): its copy counts now toward a majority",
             "S3 commits entries 1–5: 3 of 5 voters acknowledged them (§5.4.2)",

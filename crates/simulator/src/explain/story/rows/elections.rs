@@ -9,140 +9,173 @@ use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
 use crate::explain::line_facts::{LifelineRole, LifelineServerState};
 use crate::explain::story::row_content::{ElectionSummary, ElectionWinner, RowContent};
 
-/// The candidate that reaches most voters tells why there is no winner. Those that are cut off never could.
-const fn reached(failure: &ElectionFailure) -> usize {
+/// Rates how well one candidate's failure explains why an election has no winner. Higher is better.
+///
+/// A candidate that is cut off could never have won, so the one that reaches most voters counts.
+const fn failure_relevance(failure: &ElectionFailure) -> usize {
     match failure.kind {
-        ElectionFailureKind::TooFew { reached, .. } => reached,
-        // Without that rule, no election can be won.
+        // If voters ignore higher terms, no election can be won.
         ElectionFailureKind::IgnoredTerm => usize::MAX,
+        ElectionFailureKind::TooFew { reached, .. } => reached,
+        // Any other obstacle explains more than being cut off.
         _ => usize::MAX - 1,
     }
 }
 
 impl StoryRows {
-    pub(super) fn change_election(&mut self, row: usize, change: impl FnOnce(&mut ElectionSummary)) {
-        self.change(row, |content| {
+    /// Changes the election in a row. Does nothing if the row is closed, or is not an election.
+    pub(super) fn update_election(&mut self, row_number: usize, update: impl FnOnce(&mut ElectionSummary)) {
+        self.update_row(row_number, |content| {
             if let RowContent::Election(election) = content {
-                change(election);
+                update(election);
             }
         });
     }
 
-    fn begin_election(&mut self, current: IncomingStoryLine<'_>, term: Term) -> usize {
+    /// Begins a row for an election in `term`, into which later campaigns can merge.
+    fn begin_election_row(&mut self, incoming: IncomingStoryLine<'_>, term: Term) -> usize {
         let election = ElectionSummary {
             first: term,
             last: term,
             ..ElectionSummary::default()
         };
-        let row = self.begin(current, RowContent::Election(election));
-        *self.joinable.election.insert(row)
+        let row_number = self.begin_row(incoming, RowContent::Election(election));
+        self.mergeable.election = Some(row_number);
+        row_number
     }
 
-    pub(super) fn campaign(
+    /// Returns the open election row that a campaign for `term` merges into, if there is one.
+    fn find_row_for_campaign(&self, term: Term, is_pre_vote: bool) -> Option<usize> {
+        let row_number = self.mergeable.election?;
+        let can_merge = match self.open_row_content(row_number)?.winner() {
+            None => true,
+            // A late rival for a term that is already won still belongs to that election.
+            Some(winner) => winner.term == term && !is_pre_vote,
+        };
+        can_merge.then_some(row_number)
+    }
+
+    /// Adds a candidate's request for votes or pre-votes to the current election, or to a new one.
+    pub(super) fn record_campaign(
         &mut self,
-        current: IncomingStoryLine<'_>,
+        incoming: IncomingStoryLine<'_>,
         candidate: NodeId,
         term: Term,
         is_pre_vote: bool,
     ) -> usize {
-        // A rival for a term that is won belongs to that election.
-        let fits = |content: &RowContent| {
-            content
-                .winner()
-                .is_none_or(|won| won.term == term && !is_pre_vote)
-        };
-        let row = self
-            .joinable
-            .election
-            .filter(|row| self.open_outcome(*row).is_some_and(fits));
-        let row = row.unwrap_or_else(|| self.begin_election(current, term));
+        let row_number = self
+            .find_row_for_campaign(term, is_pre_vote)
+            .unwrap_or_else(|| self.begin_election_row(incoming, term));
 
-        // An attempt of an earlier row can have failed for a fault that is over.
-        let timeout = current.facts.cause.timeout();
-        let failure = timeout.and_then(|timeout| timeout.failure);
-        let failure = failure.filter(|failure| self.of_candidate.get(&failure.candidate) == Some(&row));
+        // The timeout says why the previous attempt failed. Ignore an attempt of an earlier row,
+        // because the fault that defeated it may be over.
+        let timeout = incoming.facts.cause.timeout();
+        let previous_failure = timeout.and_then(|timeout| timeout.failure);
+        let failure_in_row = previous_failure
+            .filter(|failure| self.election_row_by_candidate.get(&failure.candidate) == Some(&row_number));
+
+        self.election_row_by_candidate.insert(candidate, row_number);
+        self.votes_by_candidate.insert(candidate, (term, BTreeSet::new()));
+
         let outsider = self.outsider;
-
-        self.of_candidate.insert(candidate, row);
-        self.votes.insert(candidate, (term, BTreeSet::new()));
-        self.change_election(row, |election| {
+        self.update_election(row_number, |election| {
             election.first = election.first.min(term);
             election.last = election.last.max(term);
             election.is_real |= !is_pre_vote;
             election.is_pending = true;
             election.candidates.insert(candidate, term);
-            election.failure = election.failure.into_iter().chain(failure).max_by_key(reached);
             election.outsider = election.outsider.or(outsider);
+
+            // Keep the most relevant failure, and the newer one in a tie.
+            let failures = [election.failure, failure_in_row];
+            election.failure = failures.into_iter().flatten().max_by_key(failure_relevance);
         });
-        row
+        row_number
     }
 
-    /// Notes whether the candidates of the current election have given up.
-    pub(super) fn follow_candidates(&mut self, current: IncomingStoryLine<'_>) {
-        let lifelines = &current.facts.lifelines;
-        let Some(row) = self.joinable.election.filter(|_| *lifelines != self.lifelines) else {
+    /// Updates whether any candidate of the current election is still asking for votes.
+    pub(super) fn update_election_pending_flag(&mut self, incoming: IncomingStoryLine<'_>) {
+        let Some(row_number) = self.mergeable.election else {
             return;
         };
-        self.change_election(row, |election| {
-            let asks = |own: &LifelineServerState| {
-                own.role == LifelineRole::Candidate && election.candidates.contains_key(&own.id)
-            };
-            election.is_pending = lifelines.iter().any(asks);
-        });
-    }
-
-    pub(super) fn vote(&mut self, voter: NodeId, candidate: NodeId, term: Term) -> Option<usize> {
-        if let Some((_, cast)) = self.votes.get_mut(&candidate).filter(|(asked, _)| *asked == term) {
-            cast.insert(voter);
+        let lifelines = &incoming.facts.lifelines;
+        if *lifelines == self.lifelines {
+            return;
         }
 
-        let row = *self.of_candidate.get(&candidate)?;
-        self.change_election(row, |election| {
-            if let Some(won) = election
-                .winner
-                .as_mut()
-                .filter(|won| (won.id, won.term) == (candidate, term))
-            {
-                won.votes.insert(voter);
-            }
+        self.update_election(row_number, |election| {
+            let is_still_candidate = |server: &LifelineServerState| {
+                server.role == LifelineRole::Candidate && election.candidates.contains_key(&server.id)
+            };
+            election.is_pending = lifelines.iter().any(is_still_candidate);
         });
-        Some(row)
     }
 
-    pub(super) fn win(
+    /// Counts a vote for a candidate, and returns the row of the candidate's election.
+    pub(super) fn record_vote(&mut self, voter: NodeId, candidate: NodeId, term: Term) -> Option<usize> {
+        if let Some((campaign_term, voters)) = self.votes_by_candidate.get_mut(&candidate)
+            && *campaign_term == term
+        {
+            voters.insert(voter);
+        }
+
+        // The candidate may have won already. Its row lists such late votes, too.
+        let row_number = *self.election_row_by_candidate.get(&candidate)?;
+        self.update_election(row_number, |election| {
+            if let Some(winner) = &mut election.winner
+                && winner.id == candidate
+                && winner.term == term
+            {
+                winner.votes.insert(voter);
+            }
+        });
+        Some(row_number)
+    }
+
+    /// Sets the winner of the open election, or of a new row if no election is open.
+    pub(super) fn record_election_win(
         &mut self,
-        current: IncomingStoryLine<'_>,
-        id: NodeId,
+        incoming: IncomingStoryLine<'_>,
+        winner: NodeId,
         term: Term,
-        counted: &BTreeSet<NodeId>,
+        counted_votes: &BTreeSet<NodeId>,
     ) -> usize {
-        // The win has closed each row that it does not continue.
-        let row = self.last_open().map(|(row, _)| row);
-        let row = row.unwrap_or_else(|| self.begin_election(current, term));
-        self.of_candidate.insert(id, row);
+        // The win has already closed each row that it does not continue.
+        let row_number = match self.last_open_row() {
+            Some((row_number, _)) => row_number,
+            None => self.begin_election_row(incoming, term),
+        };
+        self.election_row_by_candidate.insert(winner, row_number);
 
-        let cast = self
-            .votes
-            .remove(&id)
-            .filter(|(asked, _)| *asked == term && !counted.is_empty());
-        let votes = cast.map_or_else(|| counted.clone(), |(_, cast)| &cast | counted);
+        // Add the votes that were cast but not counted, unless a foreign log names no votes.
+        let votes = match self.votes_by_candidate.remove(&winner) {
+            Some((campaign_term, cast_votes)) if campaign_term == term && !counted_votes.is_empty() => {
+                &cast_votes | counted_votes
+            }
+            _ => counted_votes.clone(),
+        };
 
-        // Terms can have failed in earlier rows. And a candidate that was cut off asks for terms that others
-        // have won.
-        let first_unled = (self.won_term > Term::default()).then(|| self.won_term.number().saturating_add(1));
-        self.won_term = self.won_term.max(term);
+        // Count failed terms from the last win, not from this row's first term. Terms can have
+        // failed in earlier rows, and an isolated candidate asks for terms that others have won.
+        let previous_won_term = self.highest_won_term;
+        self.highest_won_term = previous_won_term.max(term);
+
         let outsider = self.outsider.take();
-        self.change_election(row, |election| {
+        self.update_election(row_number, |election| {
+            let first_leaderless_term = if previous_won_term > Term::default() {
+                previous_won_term.number().saturating_add(1)
+            } else {
+                election.first.number()
+            };
             election.outsider = outsider;
-            let first = first_unled.unwrap_or(election.first.number());
             election.winner = Some(ElectionWinner {
-                id,
+                id: winner,
                 term,
-                at: current.line.at,
+                at: incoming.line.at,
                 votes,
-                failed_terms: term.number().saturating_sub(first),
+                failed_terms: term.number().saturating_sub(first_leaderless_term),
             });
         });
-        row
+        row_number
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use raft_consensus::types::{Configuration, NodeId, ProposalId};
 
-use super::requests::fate_after;
-use super::{IncomingStoryLine, StoryRows, key};
+use super::requests::fate_after_commit;
+use super::{IncomingStoryLine, StoryRows, to_entry_key};
 use crate::explain::cause::{EventReason, StoryLineId};
 use crate::explain::line_facts::{
     AppendPurpose, LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, RequestAnswer,
@@ -21,192 +21,226 @@ use crate::playground::{Command, Mark};
 const ENTRIES_MAX: usize = 4096;
 
 impl StoryRows {
-    pub(super) fn request(
+    /// Begins a row for a new request, and starts to track the request.
+    pub(super) fn record_request(
         &mut self,
-        current: IncomingStoryLine<'_>,
+        incoming: IncomingStoryLine<'_>,
         id: ProposalId,
         content: &RequestContent,
     ) -> usize {
-        let is_frozen = |own: &LifelineServerState| Some(own.id) == current.line.node && own.is_frozen;
-        let leaders = current
-            .facts
-            .lifelines
-            .iter()
-            .filter(|own| own.role == LifelineRole::Leader);
-        let leader = leaders.max_by_key(|own| own.term).map(|own| own.id);
+        let IncomingStoryLine { line, facts } = incoming;
 
-        // The line of a change of the members names the server that it is about.
+        // The line of a membership change names the server that it is about, not its receiver.
         let receiver = match content {
             RequestContent::Members(_) | RequestContent::Transfer(_) | RequestContent::Other(_) => None,
-            _ => current.line.node.or(leader),
+            _ => line.node.or(find_newest_leader(&facts.lifelines)),
         };
+
+        // A frozen server only takes the request when it thaws.
+        let mut servers = facts.lifelines.iter();
+        let is_server_frozen = servers.any(|server| Some(server.id) == line.node && server.is_frozen);
+        let taken_at = if is_server_frozen { None } else { Some(line.at) };
+
         let request = TrackedRequest {
             server: receiver,
             id,
-            at: current.line.at,
-            node: current.line.node,
+            at: line.at,
+            node: line.node,
             content: content.clone(),
             answer: None,
             entry: None,
             holders: BTreeSet::new(),
-            members: self.requests.newest_members(),
+            members: self.requests.newest_configuration(),
             refusal: None,
             lines: RequestStoryLineIds {
-                sent: StoryLineId(current.line.ordinal),
+                sent: StoryLineId(line.ordinal),
                 ..RequestStoryLineIds::default()
             },
             committer: None,
             fate: EntryFate::Open,
-            is_repeated: false,
-            saving: None,
-            taken_at: (!current.facts.lifelines.iter().any(is_frozen)).then_some(current.line.at),
+            was_retried: false,
+            saving_leader: None,
+            taken_at,
         };
-        let row = self.begin(current, RowContent::Request(request.clone()));
-        self.requests.insert(request, row);
-        *self.latest_request.insert(row)
+
+        let row_number = self.begin_row(incoming, RowContent::Request(request.clone()));
+        self.requests.insert(request, row_number);
+        self.latest_request_row = Some(row_number);
+        row_number
     }
 
-    pub(super) fn request_of_workload(&mut self, current: IncomingStoryLine<'_>, id: ProposalId) -> usize {
-        let row = self.change_workload(current, |workload| workload.waiting += 1);
-        self.of_workload.insert(id, row);
-        *self.latest_request.insert(row)
-    }
-
-    fn change_workload(
+    /// Counts a new request of the workload's clients as waiting.
+    pub(super) fn record_workload_request(
         &mut self,
-        current: IncomingStoryLine<'_>,
-        change: impl FnOnce(&mut WorkloadSummary),
+        incoming: IncomingStoryLine<'_>,
+        id: ProposalId,
     ) -> usize {
-        let row = self.if_open(self.joinable.workload);
-        let row =
-            row.unwrap_or_else(|| self.begin(current, RowContent::Workload(WorkloadSummary::default())));
+        let row_number = self.update_workload_row(incoming, |workload| workload.waiting += 1);
+        self.row_by_workload_request.insert(id, row_number);
+        self.latest_request_row = Some(row_number);
+        row_number
+    }
 
-        let waiting = self.of_workload.len();
-        self.change(row, |content| {
+    /// Changes the counts in the open workload row, or in a new one. Returns the row's number.
+    fn update_workload_row(
+        &mut self,
+        incoming: IncomingStoryLine<'_>,
+        update: impl FnOnce(&mut WorkloadSummary),
+    ) -> usize {
+        let row_number = self
+            .row_if_open(self.mergeable.workload)
+            .unwrap_or_else(|| self.begin_row(incoming, RowContent::Workload(WorkloadSummary::default())));
+        self.mergeable.workload = Some(row_number);
+
+        let waiting = self.row_by_workload_request.len();
+        self.update_row(row_number, |content| {
             if let RowContent::Workload(workload) = content {
                 workload.waiting = waiting;
-                change(workload);
+                update(workload);
             }
         });
-        *self.joinable.workload.insert(row)
+        row_number
     }
 
-    pub(super) fn row_of_request(&self, id: ProposalId) -> Option<usize> {
-        let own = self.requests.get(id).map(|(_, row)| row);
-        own.or(self.of_workload.get(&id)).copied()
+    /// Returns the number of the row in which a request was sent, by a command or by the workload.
+    pub(super) fn find_request_row(&self, id: ProposalId) -> Option<usize> {
+        match self.requests.get(id) {
+            Some((_, row_number)) => Some(*row_number),
+            None => self.row_by_workload_request.get(&id).copied(),
+        }
     }
 
-    pub(super) fn note_answer(&mut self, current: IncomingStoryLine<'_>) {
-        let Some((id, answer)) = &current.facts.answer else {
+    /// If the incoming line answers a client, stores the answer in the tracked request, or counts
+    /// it in the workload's row.
+    pub(super) fn record_answer(&mut self, incoming: IncomingStoryLine<'_>) {
+        let Some((id, answer)) = &incoming.facts.answer else {
             return;
         };
-        if self.of_workload.remove(id).is_none() {
-            let refusal = match current.facts.cause.reason.as_deref() {
-                Some(EventReason::Refusal(words)) => Some(words.as_str()),
-                _ => None,
-            };
-            return self.requests.answer(*id, answer, refusal);
+
+        let workload_row = self.row_by_workload_request.remove(id);
+        if workload_row.is_some() {
+            self.update_workload_row(incoming, |workload| match answer {
+                RequestAnswer::Done(_) => workload.done += 1,
+                RequestAnswer::Refused => workload.refused += 1,
+                RequestAnswer::Unknown => workload.unknown += 1,
+            });
+            return;
         }
 
-        self.change_workload(current, |workload| match answer {
-            RequestAnswer::Done(_) => workload.done += 1,
-            RequestAnswer::Refused => workload.refused += 1,
-            RequestAnswer::Unknown => workload.unknown += 1,
-        });
+        let refusal = match incoming.facts.cause.reason.as_deref() {
+            Some(EventReason::Refusal(reason)) => Some(reason.as_str()),
+            _ => None,
+        };
+        self.requests.set_answer(*id, answer, refusal);
     }
 
-    /// Tells what this line has done to requests: in their own rows, or else in new ones.
-    pub(super) fn tell_requests(&mut self, current: IncomingStoryLine<'_>) {
-        if self.has_changed_servers(current) {
-            self.requests.note_stops(&current.facts.lifelines);
+    /// Updates the unfinished writes of a server that stops or thaws with the incoming line.
+    pub(super) fn apply_stops_and_thaws_to_requests(&mut self, incoming: IncomingStoryLine<'_>) {
+        if self.changes_servers_or_leaders(incoming) {
+            self.requests
+                .cancel_saves_of_stopped_leaders(&incoming.facts.lifelines);
         }
-        match (&current.facts.event, current.line.node) {
-            (StoryEvent::Action(Command::Thaw(node)), _) => self.requests.thaw(*node, current.line.at),
-            (StoryEvent::Failed, Some(node)) => self.requests.drop_untaken(node, Some(current.line.at)),
-            (StoryEvent::Action(Command::Crash(node) | Command::CutPower(node) | Command::Tear(node)), _) => {
-                self.requests.drop_untaken(*node, None);
+
+        let now = incoming.line.at;
+        match (&incoming.facts.event, incoming.line.node) {
+            (StoryEvent::Action(Command::Thaw(server)), _) => {
+                self.requests.resume_queued_writes(*server, now);
+            }
+            (StoryEvent::Failed, Some(server)) => self.requests.mark_queued_writes_lost(server, Some(now)),
+            (
+                StoryEvent::Action(
+                    Command::Crash(server) | Command::CutPower(server) | Command::Tear(server),
+                ),
+                _,
+            ) => {
+                self.requests.mark_queued_writes_lost(*server, None);
             }
             _ => {}
         }
+    }
 
-        let touched = self.requests.take_touched(StoryLineId(current.line.ordinal));
-        if !touched.is_empty() && !self.forgets {
-            self.request_lines.push(self.passed);
+    /// Shows how the incoming line changed the tracked requests. A request updates its row while
+    /// that is open. After that, only a new status is reported, in a new row of results.
+    pub(super) fn report_changed_requests(&mut self, incoming: IncomingStoryLine<'_>) {
+        let previous_states = self.requests.finish_line(StoryLineId(incoming.line.ordinal));
+        if !previous_states.is_empty() && !self.discards_history {
+            self.request_lines.push(self.line_count);
         }
 
-        let mut results = Vec::new();
-        for before in touched {
-            let (request, row) = self
+        let mut late_results = Vec::new();
+        for previous in previous_states {
+            let (request, row_number) = self
                 .requests
-                .get(before.id)
+                .get(previous.id)
                 .cloned()
                 .expect("no request is removed");
-            let is_withheld = request.fate == EntryFate::Withheld && before.fate != EntryFate::Withheld;
-            if row >= self.closed {
-                self.change(row, |content| *content = RowContent::Request(request));
-            } else if request.status() != before.status() || is_withheld {
-                results.push(request);
+            let is_newly_withheld = request.is_withheld() && !previous.is_withheld();
+            if row_number >= self.closed_count {
+                self.update_row(row_number, |content| *content = RowContent::Request(request));
+            } else if request.status() != previous.status() || is_newly_withheld {
+                late_results.push(request);
             }
         }
 
-        let is_plain = |request: &TrackedRequest| {
-            matches!(request.content, RequestContent::Write(_)) && !request.is_repeated
-        };
-        let are_alike = |one: &TrackedRequest, other: &TrackedRequest| {
-            is_plain(one) && is_plain(other) && one.status() == other.status()
-        };
-        for alike in results.chunk_by(are_alike) {
-            self.begin(current, RowContent::Results(alike.to_vec()));
+        for requests in late_results.chunk_by(can_share_results_row) {
+            self.begin_row(incoming, RowContent::Results(requests.to_vec()));
         }
     }
 
-    pub(super) fn append(
+    /// Assigns a leader's new entry to the row of the election or the request that caused it. An
+    /// entry without a known cause goes to a row of entries.
+    pub(super) fn record_appended_entry(
         &mut self,
-        current: IncomingStoryLine<'_>,
+        incoming: IncomingStoryLine<'_>,
         leader: NodeId,
         entry: &LabelledLogEntry,
         purpose: AppendPurpose,
         members: Option<&Arc<Configuration>>,
     ) -> usize {
-        self.requests.set_members(entry.position.term, members);
-        let row = match purpose {
-            AppendPurpose::Election => self.of_candidate.get(&leader).copied(),
+        let entry_key = to_entry_key(entry.position);
+        self.requests.update_configuration(entry.position.term, members);
+
+        let cause_row = match purpose {
+            AppendPurpose::Election => self.election_row_by_candidate.get(&leader).copied(),
             AppendPurpose::Request(id) | AppendPurpose::Members(Some(id)) => {
-                self.requests.append(id, leader, entry, members);
-                self.row_of_request(id)
+                self.requests.attach_entry(id, leader, entry, members);
+                self.find_request_row(id)
             }
-            AppendPurpose::Read => self.latest_request,
+            AppendPurpose::Read => self.latest_request_row,
             AppendPurpose::Members(None) => None,
         };
 
-        // A forwarded change of the members can have closed its own row, and all others.
-        let is_untold = matches!(purpose, AppendPurpose::Members(_)) && self.last_open().is_none();
-        let row = match row {
-            Some(_) if is_untold => self.event(current),
-            Some(row) => row,
+        // A forwarded membership change can have closed all rows, including that of its request.
+        let needs_new_row = matches!(purpose, AppendPurpose::Members(_)) && self.last_open_row().is_none();
+        let row_number = match cause_row {
+            Some(_) if needs_new_row => self.record_standalone_event(incoming),
+            Some(row_number) => row_number,
             None => {
-                let row = self.list_entry(current, Some(leader), entry);
-                self.unasked.insert(key(entry.position), (row, entry.clone()));
-                row
+                let row_number = self.add_to_entries_row(incoming, Some(leader), entry);
+                self.undecided_entries
+                    .insert(entry_key, (row_number, entry.clone()));
+                row_number
             }
         };
 
-        self.of_entry.insert(key(entry.position), row);
-        if self.of_entry.len() > ENTRIES_MAX {
-            self.of_entry.pop_first();
+        // Remember the row for later lines about this entry.
+        self.row_by_entry.insert(entry_key, row_number);
+        if self.row_by_entry.len() > ENTRIES_MAX {
+            self.row_by_entry.pop_first();
         }
-        row
+        row_number
     }
 
-    /// Adds an entry without a request to a row.
-    fn list_entry(
+    /// Adds an entry without a request to the open row of `leader`'s entries, or to a new one.
+    /// Returns the row's number.
+    fn add_to_entries_row(
         &mut self,
-        current: IncomingStoryLine<'_>,
+        incoming: IncomingStoryLine<'_>,
         leader: Option<NodeId>,
         entry: &LabelledLogEntry,
     ) -> usize {
-        let row = self.if_open(self.joinable.entries.get(&leader).copied());
-        let row = row.unwrap_or_else(|| {
+        let open_row = self.row_if_open(self.mergeable.entries.get(&leader).copied());
+        let row_number = open_row.unwrap_or_else(|| {
             let entries = EntriesWithoutRequests {
                 leader,
                 first: entry.clone(),
@@ -215,57 +249,84 @@ impl StoryRows {
                 committed: 0,
                 lost: 0,
             };
-            self.begin(current, RowContent::Entries(entries))
+            self.begin_row(incoming, RowContent::Entries(entries))
         });
+        self.mergeable.entries.insert(leader, row_number);
 
-        self.joinable.entries.insert(leader, row);
-        self.change(row, |content| {
+        self.update_row(row_number, |content| {
             if let RowContent::Entries(entries) = content {
                 entries.count += 1;
                 entries.last = entry.clone();
             }
         });
-        row
+        row_number
     }
 
-    pub(super) fn commit(
+    /// Marks the requests and entries that a commit decides as committed or lost.
+    pub(super) fn record_commit(
         &mut self,
-        current: IncomingStoryLine<'_>,
+        incoming: IncomingStoryLine<'_>,
         committed: &LabelledEntryRange,
     ) -> Option<usize> {
-        let leader = current
-            .line
-            .node
-            .filter(|_| current.line.mark == Some(Mark::Commit));
-        self.requests.commit(committed, leader);
+        // Only the line of a leader's commit has the mark. A follower merely learns of a commit.
+        let server = incoming.line.node;
+        let is_by_leader = incoming.line.mark == Some(Mark::Commit);
+        let leader = if is_by_leader { server } else { None };
+        self.requests.apply_commit(committed, leader);
 
-        let decided = self
-            .unasked
-            .keys()
-            .filter_map(|own| Some((*own, fate_after(committed, *own)?)));
-        for (own, fate) in decided.collect::<Vec<_>>() {
-            let (row, entry) = self.unasked.remove(&own)?;
-            let row = self.if_open(Some(row));
-            let row = row.unwrap_or_else(|| self.list_entry(current, None, &entry));
-            self.change(row, |content| match (content, fate) {
+        let mut decided_entries = Vec::new();
+        for &entry_key in self.undecided_entries.keys() {
+            if let Some(fate) = fate_after_commit(committed, entry_key) {
+                decided_entries.push((entry_key, fate));
+            }
+        }
+
+        // Count each result in the entry's row, or in a later row if that one is closed.
+        for (entry_key, fate) in decided_entries {
+            let (original_row, entry) = self.undecided_entries.remove(&entry_key)?;
+            let row_number = self
+                .row_if_open(Some(original_row))
+                .unwrap_or_else(|| self.add_to_entries_row(incoming, None, &entry));
+            self.update_row(row_number, |content| match (content, fate) {
                 (RowContent::Entries(entries), EntryFate::Committed) => entries.committed += 1,
                 (RowContent::Entries(entries), _) => entries.lost += 1,
                 _ => {}
             });
         }
 
-        // A follower that catches up learns about old entries.
-        self.row_of_copy(current.line.node.filter(|_| leader.is_none()), committed)
+        // A follower that learns about old entries does so as a part of catching up.
+        let follower = if is_by_leader { None } else { server };
+        self.find_replication_row(follower, committed)
     }
 
-    /// Returns the row of the last entry, or the follower's restart or repair if that is later.
-    pub(super) fn row_of_copy(
+    /// Returns the row for a step in the replication of `entries`. That is the row of the last
+    /// entry, or the row of the follower's restart or repair if that comes later.
+    pub(super) fn find_replication_row(
         &self,
         follower: Option<NodeId>,
         entries: &LabelledEntryRange,
     ) -> Option<usize> {
-        let of_entry = entries.last().and_then(|last| self.of_entry.get(&key(last)));
-        let of_follower = follower.and_then(|id| self.of_follower.get(&id));
-        of_entry.max(of_follower).copied()
+        let entry_row = entries
+            .last()
+            .and_then(|last| self.row_by_entry.get(&to_entry_key(last)));
+        let recovery_row = follower.and_then(|id| self.recovery_row_by_server.get(&id));
+        entry_row.max(recovery_row).copied()
     }
+}
+
+/// Returns the leader with the highest term.
+fn find_newest_leader(servers: &[LifelineServerState]) -> Option<NodeId> {
+    let leaders = servers
+        .iter()
+        .filter(|server| server.role == LifelineRole::Leader);
+    let newest_leader = leaders.max_by_key(|leader| leader.term)?;
+    Some(newest_leader.id)
+}
+
+/// True if both requests are writes that were never retried, and have the same status.
+fn can_share_results_row(first: &TrackedRequest, second: &TrackedRequest) -> bool {
+    let is_plain_write = |request: &TrackedRequest| {
+        matches!(request.content, RequestContent::Write(_)) && !request.was_retried
+    };
+    is_plain_write(first) && is_plain_write(second) && first.status() == second.status()
 }

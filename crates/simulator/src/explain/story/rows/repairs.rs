@@ -9,101 +9,113 @@ use crate::explain::line_facts::LabelledEntryRange;
 use crate::explain::story::row_content::{LogRepairSummary, RowContent};
 
 impl StoryRows {
-    pub(super) fn start(
+    /// Updates the copies of a server that has started, and adds the start to its command's row.
+    pub(super) fn record_server_start(
         &mut self,
-        current: IncomingStoryLine<'_>,
-        node: NodeId,
+        incoming: IncomingStoryLine<'_>,
+        server: NodeId,
         unsynced: &LabelledEntryRange,
-        last: LogPosition,
+        last_on_disk: LogPosition,
     ) -> usize {
-        self.requests.add_copies(node, unsynced);
-        self.requests.recover(node, last);
-        self.behind.remove(&node);
+        self.requests.add_copies(server, unsynced);
+        self.requests.correct_copies_after_restart(server, last_on_disk);
+        self.lagging_followers.remove(&server);
 
-        // In a foreign log, no command comes before.
-        let row = match self.last_open() {
-            Some((number, row)) if matches!(row.latest(), RowContent::Actions(_)) => number,
-            _ => self.event(current),
+        // In a foreign log, no command precedes the start, so the start gets a row.
+        let row_number = match self.last_open_row() {
+            Some((row_number, row)) if matches!(row.latest(), RowContent::Actions(_)) => row_number,
+            _ => self.record_standalone_event(incoming),
         };
-        self.of_follower.insert(node, row);
-        row
+        self.recovery_row_by_server.insert(server, row_number);
+        row_number
     }
 
-    pub(super) fn save(
+    /// Counts the copies that reached a server's disk, and ends its repair if it has caught up.
+    pub(super) fn record_saved_entries(
         &mut self,
-        current: IncomingStoryLine<'_>,
-        node: NodeId,
+        incoming: IncomingStoryLine<'_>,
+        server: NodeId,
         entries: &LabelledEntryRange,
         is_caught_up: bool,
     ) -> Option<usize> {
-        self.requests.add_copies(node, entries);
-        if is_caught_up && self.behind.contains(&node) {
-            self.repair(current, node, |repair| repair.is_done = true);
-            self.behind.remove(&node);
+        self.requests.add_copies(server, entries);
+
+        if is_caught_up && self.lagging_followers.contains(&server) {
+            self.update_repair_row(incoming, server, |repair| repair.is_done = true);
+            self.lagging_followers.remove(&server);
         }
-        self.row_of_copy(Some(node), entries)
+        self.find_replication_row(Some(server), entries)
     }
 
-    pub(super) fn repair(
+    /// Marks a follower as lagging, and changes its open repair row, or a new one. Returns the
+    /// row's number.
+    pub(super) fn update_repair_row(
         &mut self,
-        current: IncomingStoryLine<'_>,
+        incoming: IncomingStoryLine<'_>,
         follower: NodeId,
-        change: impl FnOnce(&mut LogRepairSummary),
+        update: impl FnOnce(&mut LogRepairSummary),
     ) -> usize {
-        let row = self.if_open(self.joinable.repairs.get(&follower).copied());
-        let row = row.unwrap_or_else(|| {
+        let open_row = self.row_if_open(self.mergeable.repairs.get(&follower).copied());
+        let row_number = open_row.unwrap_or_else(|| {
             let repair = LogRepairSummary {
                 follower,
                 deleted: LabelledEntryRange::default(),
                 has_snapshot: false,
                 is_done: false,
             };
-            self.begin(current, RowContent::Repair(repair))
+            self.begin_row(incoming, RowContent::Repair(repair))
         });
 
-        self.joinable.repairs.insert(follower, row);
-        self.of_follower.insert(follower, row);
-        self.behind.insert(follower);
-        self.change(row, |content| {
+        self.mergeable.repairs.insert(follower, row_number);
+        self.recovery_row_by_server.insert(follower, row_number);
+        self.lagging_followers.insert(follower);
+
+        self.update_row(row_number, |content| {
             if let RowContent::Repair(repair) = content {
+                // A further step reopens a repair that was finished.
                 repair.is_done = false;
-                change(repair);
+                update(repair);
             }
         });
-        row
+        row_number
     }
 
-    pub(super) fn delete(
+    /// Removes a follower's copies of the entries that it deleted, and lists them in a repair row.
+    pub(super) fn record_deleted_entries(
         &mut self,
-        current: IncomingStoryLine<'_>,
-        node: NodeId,
+        incoming: IncomingStoryLine<'_>,
+        follower: NodeId,
         entries: &LabelledEntryRange,
     ) -> usize {
-        self.requests.delete_copies(node, entries);
-        self.repair(current, node, |repair| repair.deleted = entries.clone())
+        self.requests.remove_copies(follower, entries);
+        self.update_repair_row(incoming, follower, |repair| repair.deleted = entries.clone())
     }
 
-    pub(super) fn install(
+    /// Removes the copies that an installed snapshot replaces, and notes it in the repair row.
+    pub(super) fn record_snapshot_installed(
         &mut self,
-        current: IncomingStoryLine<'_>,
-        node: NodeId,
-        last: LogIndex,
+        incoming: IncomingStoryLine<'_>,
+        follower: NodeId,
+        snapshot_last: LogIndex,
         keeps_rest: bool,
     ) -> usize {
-        self.requests.install(node, last, keeps_rest);
-        self.repair(current, node, |repair| repair.has_snapshot = true)
+        self.requests
+            .remove_copies_replaced_by_snapshot(follower, snapshot_last, keeps_rest);
+        self.update_repair_row(incoming, follower, |repair| repair.has_snapshot = true)
     }
 
-    pub(super) fn snapshot(&mut self, current: IncomingStoryLine<'_>, node: NodeId) -> usize {
-        let row = self.if_open(self.joinable.snapshots);
-        let row = row.unwrap_or_else(|| self.begin(current, RowContent::Snapshots(BTreeSet::new())));
+    /// Adds a server to the open row of servers that have taken snapshots, or to a new one.
+    pub(super) fn record_snapshot_taken(&mut self, incoming: IncomingStoryLine<'_>, server: NodeId) -> usize {
+        let row_number = self
+            .row_if_open(self.mergeable.snapshots)
+            .unwrap_or_else(|| self.begin_row(incoming, RowContent::Snapshots(BTreeSet::new())));
+        self.mergeable.snapshots = Some(row_number);
 
-        self.joinable.snapshots = Some(row);
-        self.change(row, |content| {
-            if let RowContent::Snapshots(nodes) = content {
-                nodes.insert(node);
+        self.update_row(row_number, |content| {
+            if let RowContent::Snapshots(servers) = content {
+                servers.insert(server);
             }
         });
-        row
+        row_number
     }
 }

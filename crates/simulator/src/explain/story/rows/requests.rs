@@ -1,72 +1,101 @@
-//! Follows each request to its end: its entry, the copies of that, and its answer. This is the one place
-//! that decides the fate of a write.
+//! Tracks each request to its end: its entry, the copies of that entry, and its answer. This is the
+//! only place that decides the fate of a write.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
-use super::{EntryKey, key};
+use super::{EntryKey, to_entry_key};
 use crate::explain::cause::StoryLineId;
 use crate::explain::line_facts::{
     LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, RequestAnswer, RequestContent,
 };
 use crate::explain::story::row_content::{EntryFate, RequestStatus, TrackedRequest};
 
-/// All requests, except those of the workload.
+/// The current state of all requests, except those of the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct TrackedRequests {
-    /// Each with the row in which it was sent.
-    all: BTreeMap<ProposalId, (TrackedRequest, usize)>,
-    by_entry: BTreeMap<EntryKey, ProposalId>,
-    /// The requests that the current line has touched, as they were before.
-    before: BTreeMap<ProposalId, TrackedRequest>,
+    /// Each request, with the number of the row in which it was sent.
+    by_id: BTreeMap<ProposalId, (TrackedRequest, usize)>,
+    id_by_entry: BTreeMap<EntryKey, ProposalId>,
+    /// The requests that the incoming line has updated, as they were before that line.
+    previous_states: BTreeMap<ProposalId, TrackedRequest>,
     /// The last committed entry. A new entry of an earlier term can't be committed.
-    committed: Option<LogPosition>,
-    /// The term and the configuration of the newest leader.
-    members: (Term, Option<Arc<Configuration>>),
+    last_committed: Option<LogPosition>,
+    /// The highest term in which a leader has appended an entry.
+    newest_leader_term: Term,
+    /// The configuration of the leader of `newest_leader_term`, if it is known.
+    newest_configuration: Option<Arc<Configuration>>,
     /// The request that a retry would repeat.
     last_write: Option<ProposalId>,
 }
 
-/// Returns what the commit of some entries decides about this one.
-pub(super) fn fate_after(committed: &LabelledEntryRange, (index, term): EntryKey) -> Option<EntryFate> {
+/// Returns what the commit of a range of entries means for the entry at `index` and `term`, or
+/// `None` if it decides nothing about that entry.
+pub(super) fn fate_after_commit(
+    committed: &LabelledEntryRange,
+    (index, term): EntryKey,
+) -> Option<EntryFate> {
     let last = committed.last()?;
     match committed.term_at(index) {
-        Some(own) if own == term => Some(EntryFate::Committed),
+        Some(committed_term) if committed_term == term => Some(EntryFate::Committed),
+        // A different entry is committed at this index.
         Some(_) => Some(EntryFate::Doomed),
-        // The narrator has forgotten the entry, but one leader has appended both.
+        // The narrator has forgotten the entry, but the same leader appended it before `last`.
         None if index < last.index && term == last.term => Some(EntryFate::Committed),
-        // The terms in a log never fall, so an entry of an earlier term can't follow.
-        None => (index > last.index && term < last.term).then_some(EntryFate::Doomed),
+        // The terms in a log never decrease, so an entry of an earlier term can't follow `last`.
+        None if index > last.index && term < last.term => Some(EntryFate::Doomed),
+        None => None,
     }
 }
 
 impl TrackedRequest {
-    fn note_line(&mut self, before: &Self, line: StoryLineId) {
-        if self.entry != before.entry {
-            (self.lines.appended, self.lines.decided) = (Some(line), None);
+    /// True if the request carries a command for the state machine, in a session or not.
+    const fn is_any_write(&self) -> bool {
+        matches!(
+            self.content,
+            RequestContent::Write(_) | RequestContent::InSession(_) | RequestContent::Retry(_)
+        )
+    }
+
+    /// True if the request's entry is not committed, but still can be.
+    const fn is_undecided(&self) -> bool {
+        matches!(self.fate, EntryFate::Open | EntryFate::Withheld)
+    }
+
+    /// Stores `line` as the line of each step that the request took since its `previous` state.
+    fn update_step_lines(&mut self, previous: &Self, line: StoryLineId) {
+        if self.entry != previous.entry {
+            self.lines.appended = Some(line);
+            self.lines.decided = None;
         }
-        if self.answer != before.answer {
+        if self.answer != previous.answer {
             self.lines.answered = Some(line);
         }
 
-        let is_decided = !matches!(self.fate, EntryFate::Open | EntryFate::Withheld);
-        let is_overruled = self.is_committed() != before.is_committed();
-        if is_decided && (self.lines.decided.is_none() || is_overruled) {
+        // The first decision counts, unless a later one reverses whether the entry is committed.
+        let is_first_decision = self.lines.decided.is_none();
+        let is_overruled = self.is_committed() != previous.is_committed();
+        if !self.is_undecided() && (is_first_decision || is_overruled) {
             self.lines.decided = Some(line);
         }
     }
 
-    fn set_copy(&mut self, node: NodeId, has_copy: bool) {
-        self.saving.take_if(|leader| *leader == node);
+    /// Records whether a server has the request's entry on disk.
+    fn set_has_copy(&mut self, server: NodeId, has_copy: bool) {
+        if self.saving_leader == Some(server) {
+            self.saving_leader = None;
+        }
+
         if has_copy {
-            self.holders.insert(node);
+            self.holders.insert(server);
             return;
         }
 
         // If a rule is broken, even a committed entry can lose its last copy.
-        let was_holder = self.holders.remove(&node);
+        let was_holder = self.holders.remove(&server);
         if was_holder && self.holders.is_empty() && self.fate == EntryFate::Committed {
             self.fate = EntryFate::Lost;
         }
@@ -74,260 +103,337 @@ impl TrackedRequest {
 }
 
 impl TrackedRequests {
+    /// Returns a request, with the number of the row in which it was sent.
     pub(super) fn get(&self, id: ProposalId) -> Option<&(TrackedRequest, usize)> {
-        self.all.get(&id)
+        self.by_id.get(&id)
     }
 
-    pub(super) fn insert(&mut self, request: TrackedRequest, row: usize) {
-        if let (RequestContent::Retry(_), Some(earlier)) = (&request.content, self.last_write) {
-            self.change(earlier, |earlier| earlier.is_repeated = true);
+    /// Starts to track a request. If it is a retry, marks the write that it repeats.
+    pub(super) fn insert(&mut self, request: TrackedRequest, row_number: usize) {
+        if matches!(request.content, RequestContent::Retry(_))
+            && let Some(repeated_id) = self.last_write
+        {
+            self.update_request(repeated_id, |repeated| repeated.was_retried = true);
         }
-        if matches!(
-            request.content,
-            RequestContent::Write(_) | RequestContent::InSession(_) | RequestContent::Retry(_)
-        ) {
+        if request.is_any_write() {
             self.last_write = Some(request.id);
         }
 
-        self.all.insert(request.id, (request, row));
+        self.by_id.insert(request.id, (request, row_number));
     }
 
-    /// Returns the requests that were touched since the last call, as they were before. `line` has
-    /// changed them.
-    pub(super) fn take_touched(&mut self, line: StoryLineId) -> Vec<TrackedRequest> {
-        let touched: Vec<TrackedRequest> = std::mem::take(&mut self.before).into_values().collect();
-        for before in &touched {
-            if let Some((request, _)) = self.all.get_mut(&before.id) {
-                request.note_line(before, line);
+    /// Attributes all updates since the last call to `line`. Returns the updated requests as they
+    /// were before that line.
+    pub(super) fn finish_line(&mut self, line: StoryLineId) -> Vec<TrackedRequest> {
+        let previous_states: Vec<TrackedRequest> =
+            std::mem::take(&mut self.previous_states).into_values().collect();
+        for previous in &previous_states {
+            if let Some((request, _)) = self.by_id.get_mut(&previous.id) {
+                request.update_step_lines(previous, line);
             }
         }
-        touched
+        previous_states
     }
 
-    fn change(&mut self, id: ProposalId, change: impl FnOnce(&mut TrackedRequest)) {
-        let Some((request, _)) = self.all.get_mut(&id) else {
+    /// Changes a request, and remembers its previous state for `finish_line`. Ignores unknown IDs.
+    fn update_request(&mut self, id: ProposalId, update: impl FnOnce(&mut TrackedRequest)) {
+        let Some((request, _)) = self.by_id.get_mut(&id) else {
             return;
         };
-        self.before.entry(id).or_insert_with(|| request.clone());
+        self.previous_states.entry(id).or_insert_with(|| request.clone());
 
-        change(request);
-        if request.fate == EntryFate::Doomed && request.holders.is_empty() && request.saving.is_none() {
+        update(request);
+
+        // A doomed entry is lost as soon as no server has it, or is about to save it.
+        let has_no_copy = request.holders.is_empty() && request.saving_leader.is_none();
+        if request.fate == EntryFate::Doomed && has_no_copy {
             request.fate = EntryFate::Lost;
         }
     }
 
-    /// Changes the requests whose entries have this index or a later one, and are chosen.
-    fn change_from(
+    /// Changes each request that has an entry at `first_index` or later, if `is_match` accepts it.
+    fn update_matching_requests(
         &mut self,
-        first: LogIndex,
-        is_chosen: impl Fn(EntryKey, &TrackedRequest) -> bool,
-        change: impl Fn(EntryKey, &mut TrackedRequest),
+        first_index: LogIndex,
+        is_match: impl Fn(EntryKey, &TrackedRequest) -> bool,
+        update: impl Fn(EntryKey, &mut TrackedRequest),
     ) {
-        let later = self.by_entry.range((first, Term::default())..);
-        let later = later.map(|(entry, id)| (*entry, *id));
-        let chosen: Vec<_> = later
-            .filter(|(entry, id)| is_chosen(*entry, &self.all[id].0))
-            .collect();
-        for (entry, id) in chosen {
-            self.change(id, |request| change(entry, request));
+        let mut matches = Vec::new();
+        for (&entry_key, &id) in self.id_by_entry.range((first_index, Term::default())..) {
+            let (request, _) = &self.by_id[&id];
+            if is_match(entry_key, request) {
+                matches.push((entry_key, id));
+            }
+        }
+
+        for (entry_key, id) in matches {
+            self.update_request(id, |request| update(entry_key, request));
         }
     }
 
-    fn change_among(&mut self, entries: &LabelledEntryRange, change: impl Fn(&mut TrackedRequest)) {
-        let of_term = |&(first, last): &(LogIndex, LogPosition)| {
-            let range = self.by_entry.range((first, last.term)..=key(last));
-            range.filter(move |((_, term), _)| *term == last.term)
-        };
-        let ids: BTreeSet<ProposalId> = entries
-            .terms
-            .iter()
-            .flat_map(of_term)
-            .map(|(_, id)| *id)
-            .collect();
+    /// Changes each request whose entry is one of `entries`, with the same index and term.
+    fn update_requests_in_range(
+        &mut self,
+        entries: &LabelledEntryRange,
+        update: impl Fn(&mut TrackedRequest),
+    ) {
+        let mut ids = BTreeSet::new();
+        for &(first_index, last) in &entries.terms {
+            // Keys are sorted by index first, so this range also has entries of other terms.
+            let keys = (first_index, last.term)..=to_entry_key(last);
+            for (&(_, term), &id) in self.id_by_entry.range(keys) {
+                if term == last.term {
+                    ids.insert(id);
+                }
+            }
+        }
+
         for id in ids {
-            self.change(id, &change);
+            self.update_request(id, &update);
         }
     }
 
-    pub(super) fn answer(&mut self, id: ProposalId, answer: &RequestAnswer, refusal: Option<&str>) {
-        self.change(id, |request| {
+    /// Stores the answer that a request's client got, and the server's reason if it refused.
+    pub(super) fn set_answer(&mut self, id: ProposalId, answer: &RequestAnswer, refusal: Option<&str>) {
+        self.update_request(id, |request| {
             request.answer = Some(answer.clone());
             request.refusal = refusal.map(str::to_owned);
         });
     }
 
-    pub(super) fn newest_members(&self) -> Option<Arc<Configuration>> {
-        self.members.1.clone()
+    /// Returns the configuration of the newest leader, if it is known.
+    pub(super) fn newest_configuration(&self) -> Option<Arc<Configuration>> {
+        self.newest_configuration.clone()
     }
 
-    /// The configuration of the newest leader decides which copies of an open entry count.
-    pub(super) fn set_members(&mut self, term: Term, members: Option<&Arc<Configuration>>) {
-        if term < self.members.0 {
+    /// Adopts the configuration of the leader of `term`, unless a newer leader is known. The newest
+    /// leader's configuration decides which copies of an undecided entry count.
+    pub(super) fn update_configuration(&mut self, term: Term, configuration: Option<&Arc<Configuration>>) {
+        if term < self.newest_leader_term {
             return;
         }
-        let (_, before) = std::mem::replace(&mut self.members, (term, members.cloned()));
-        if before.as_ref() != members {
-            let is_open =
-                |_, request: &TrackedRequest| matches!(request.fate, EntryFate::Open | EntryFate::Withheld);
-            self.change_from(LogIndex::GENESIS, is_open, |_, request| {
-                request.members = members.cloned();
-            });
+
+        let has_changed = self.newest_configuration.as_ref() != configuration;
+        self.newest_leader_term = term;
+        self.newest_configuration = configuration.cloned();
+
+        if has_changed {
+            self.update_matching_requests(
+                LogIndex::GENESIS,
+                |_, request| request.is_undecided(),
+                |_, request| request.members = configuration.cloned(),
+            );
         }
     }
 
-    /// Returns the writes that a server has got, but has neither appended nor answered.
-    fn without_entry_at(&self, node: NodeId) -> impl Iterator<Item = &TrackedRequest> {
-        let requests = self.all.values().map(|(request, _)| request);
+    /// Returns the writes that were sent to a server, which has neither appended nor decided them.
+    fn unappended_writes_at(&self, server: NodeId) -> impl Iterator<Item = &TrackedRequest> {
+        let requests = self.by_id.values().map(|(request, _)| request);
         requests.filter(move |request| {
-            let is_write = matches!(
-                request.content,
-                RequestContent::Write(_) | RequestContent::InSession(_) | RequestContent::Retry(_)
-            );
             let is_open = matches!(request.status(), RequestStatus::Waits | RequestStatus::Unanswered);
-            is_write && is_open && request.node == Some(node) && request.entry.is_none()
+            request.is_any_write() && is_open && request.node == Some(server) && request.entry.is_none()
         })
     }
 
-    pub(super) fn thaw(&mut self, node: NodeId, now: VirtualTime) {
-        let queued = self.without_entry_at(node).filter(|own| own.taken_at.is_none());
-        for id in queued.map(|own| own.id).collect::<Vec<_>>() {
-            self.change(id, |request| request.taken_at = Some(now));
+    /// Records that a thawed server takes the writes that were queued while it was frozen.
+    pub(super) fn resume_queued_writes(&mut self, server: NodeId, now: VirtualTime) {
+        let queued_ids: Vec<ProposalId> = self
+            .unappended_writes_at(server)
+            .filter(|write| write.taken_at.is_none())
+            .map(|write| write.id)
+            .collect();
+
+        for id in queued_ids {
+            self.update_request(id, |request| request.taken_at = Some(now));
         }
     }
 
-    /// A server stops. The writes that it has not taken yet are lost, and so is one on which it has failed.
-    pub(super) fn drop_untaken(&mut self, node: NodeId, failed_at: Option<VirtualTime>) {
-        let is_lost = |own: &&TrackedRequest| own.taken_at.is_none() || own.taken_at == failed_at;
-        let lost = self.without_entry_at(node).filter(is_lost);
-        for id in lost.map(|own| own.id).collect::<Vec<_>>() {
-            self.change(id, |request| request.fate = EntryFate::Lost);
+    /// Marks the writes that a stopped server had not taken yet as lost. If the server failed by
+    /// itself, a write that it took at `failed_at` is lost, too.
+    pub(super) fn mark_queued_writes_lost(&mut self, server: NodeId, failed_at: Option<VirtualTime>) {
+        let lost_ids: Vec<ProposalId> = self
+            .unappended_writes_at(server)
+            .filter(|write| write.taken_at.is_none() || write.taken_at == failed_at)
+            .map(|write| write.id)
+            .collect();
+
+        for id in lost_ids {
+            self.update_request(id, |request| request.fate = EntryFate::Lost);
         }
     }
 
-    pub(super) fn append(
+    /// Links a request to the entry that `leader` has appended for it. Ignores reads, and requests
+    /// that are already committed.
+    pub(super) fn attach_entry(
         &mut self,
         id: ProposalId,
         leader: NodeId,
         entry: &LabelledLogEntry,
         members: Option<&Arc<Configuration>>,
     ) {
-        let Some((request, _)) = self.all.get(&id) else {
+        let Some((request, _)) = self.by_id.get(&id) else {
             return;
         };
-        if matches!(request.content, RequestContent::Read(..)) || request.fate == EntryFate::Committed {
+        if matches!(request.content, RequestContent::Read(..)) || request.is_committed() {
             return;
         }
 
-        // A forwarded request can reach a second leader.
-        if let Some(earlier) = &request.entry {
-            self.by_entry.remove(&key(earlier.position));
+        // A forwarded request can reach a second leader. Only its latest entry is tracked.
+        if let Some(earlier_entry) = &request.entry {
+            self.id_by_entry.remove(&to_entry_key(earlier_entry.position));
         }
-        self.by_entry.insert(key(entry.position), id);
+        self.id_by_entry.insert(to_entry_key(entry.position), id);
 
-        let is_doomed = self.committed.is_some_and(|last| entry.position.term < last.term);
-        self.change(id, |request| {
-            let own = request.entry.insert(entry.clone());
-            // The narrator knows a command only by the order of the requests.
+        // A stale leader's entry can't be committed once an entry of a later term is.
+        let is_doomed = self
+            .last_committed
+            .is_some_and(|last| entry.position.term < last.term);
+        let fate = if is_doomed {
+            EntryFate::Doomed
+        } else {
+            EntryFate::Open
+        };
+
+        self.update_request(id, |request| {
+            // The narrator infers an entry's command from the order of the requests, so prefer the
+            // name in the request itself.
+            let mut labelled_entry = entry.clone();
             if let RequestContent::Write(name) = &request.content {
-                own.name.clone_from(name);
+                labelled_entry.name.clone_from(name);
             }
-            request.fate = if is_doomed {
-                EntryFate::Doomed
-            } else {
-                EntryFate::Open
-            };
+
+            request.entry = Some(labelled_entry);
+            request.fate = fate;
             request.holders.clear();
             request.members = members.cloned();
-            (request.server, request.saving) = (Some(leader), Some(leader));
+            request.server = Some(leader);
+            request.saving_leader = Some(leader);
         });
     }
 
-    pub(super) fn add_copies(&mut self, node: NodeId, entries: &LabelledEntryRange) {
-        self.change_among(entries, |request| request.set_copy(node, true));
+    /// Records that a server has these entries on disk.
+    pub(super) fn add_copies(&mut self, server: NodeId, entries: &LabelledEntryRange) {
+        self.update_requests_in_range(entries, |request| request.set_has_copy(server, true));
     }
 
-    pub(super) fn delete_copies(&mut self, node: NodeId, entries: &LabelledEntryRange) {
-        self.change_among(entries, |request| request.set_copy(node, false));
+    /// Records that a server has deleted these entries.
+    pub(super) fn remove_copies(&mut self, server: NodeId, entries: &LabelledEntryRange) {
+        self.update_requests_in_range(entries, |request| request.set_has_copy(server, false));
     }
 
-    /// Sets the copies of one server. `has_copy` returns `None` if it can't tell.
-    fn set_copies(&mut self, node: NodeId, has_copy: impl Fn(EntryKey, &TrackedRequest) -> Option<bool>) {
-        let is_news = |entry, request: &TrackedRequest| {
-            let differs = |has| has != request.holders.contains(&node) || request.saving == Some(node);
-            has_copy(entry, request).is_some_and(differs)
+    /// Asks `has_copy` for each tracked entry whether a server has it on disk, and stores the
+    /// answers. If `has_copy` returns `None`, the entry's request stays as it is.
+    fn reassess_copies(
+        &mut self,
+        server: NodeId,
+        has_copy: impl Fn(EntryKey, &TrackedRequest) -> Option<bool>,
+    ) {
+        let needs_update = |entry_key, request: &TrackedRequest| {
+            let Some(is_holder) = has_copy(entry_key, request) else {
+                return false;
+            };
+            let was_holder = request.holders.contains(&server);
+            is_holder != was_holder || request.saving_leader == Some(server)
         };
-        self.change_from(LogIndex::GENESIS, is_news, |entry, request| {
-            request.set_copy(node, has_copy(entry, request) == Some(true));
+
+        self.update_matching_requests(LogIndex::GENESIS, needs_update, |entry_key, request| {
+            let is_holder = has_copy(entry_key, request) == Some(true);
+            request.set_has_copy(server, is_holder);
         });
     }
 
-    /// A snapshot contains the committed entries up to `last`, and replaces all others.
-    pub(super) fn install(&mut self, node: NodeId, last: LogIndex, keeps_rest: bool) {
-        self.set_copies(node, |(index, _), request| {
-            if index <= last {
-                (request.fate != EntryFate::Committed).then_some(false)
+    /// Removes the copies that a server loses by installing a snapshot. The snapshot contains only
+    /// the committed entries up to `snapshot_last`. Later entries survive if `keeps_rest` is true.
+    pub(super) fn remove_copies_replaced_by_snapshot(
+        &mut self,
+        server: NodeId,
+        snapshot_last: LogIndex,
+        keeps_rest: bool,
+    ) {
+        self.reassess_copies(server, |(index, _), request| {
+            let survives = if index <= snapshot_last {
+                request.is_committed()
             } else {
-                (!keeps_rest).then_some(false)
+                keeps_rest
+            };
+            if survives { None } else { Some(false) }
+        });
+    }
+
+    /// Counts the committed entries up to `snapshot_last` as copies, once a server has that
+    /// snapshot on disk.
+    pub(super) fn add_copies_in_snapshot(&mut self, server: NodeId, snapshot_last: LogIndex) {
+        self.reassess_copies(server, |(index, _), request| {
+            let is_in_snapshot = index <= snapshot_last && request.is_committed();
+            if is_in_snapshot { Some(true) } else { None }
+        });
+    }
+
+    /// Infers a restarted server's copies from the last entry on its disk. A power failure can have
+    /// undone a deletion or a snapshot.
+    pub(super) fn correct_copies_after_restart(&mut self, server: NodeId, last_on_disk: LogPosition) {
+        self.reassess_copies(server, |(index, term), _| {
+            if index > last_on_disk.index {
+                return Some(false);
+            }
+            match term.cmp(&last_on_disk.term) {
+                // The terms in a log never decrease.
+                Ordering::Greater => Some(false),
+                // The same leader appended this entry no later than the last one.
+                Ordering::Equal => Some(true),
+                Ordering::Less => None,
             }
         });
     }
 
-    /// The entries in a snapshot count as copies once that is on disk.
-    pub(super) fn save_snapshot(&mut self, node: NodeId, last: LogIndex) {
-        self.set_copies(node, |(index, _), request| {
-            (index <= last && request.is_committed()).then_some(true)
-        });
-    }
-
-    /// A power failure can undo a deletion or a snapshot. The last entry of the restarted server shows that.
-    pub(super) fn recover(&mut self, node: NodeId, last: LogPosition) {
-        self.set_copies(node, |(index, term), _| {
-            if index > last.index || term > last.term {
-                Some(false)
-            } else {
-                (term == last.term).then_some(true)
-            }
-        });
-    }
-
-    /// A server that has stopped no longer saves anything.
-    pub(super) fn note_stops(&mut self, lifelines: &[LifelineServerState]) {
-        let is_stopped = |_, request: &TrackedRequest| {
-            let is_its =
-                |own: &LifelineServerState| Some(own.id) == request.saving && own.role == LifelineRole::Down;
-            lifelines.iter().any(is_its)
+    /// Stops waiting for the copies that a leader was still saving when it went down.
+    pub(super) fn cancel_saves_of_stopped_leaders(&mut self, servers: &[LifelineServerState]) {
+        let is_saving_leader_down = |_, request: &TrackedRequest| {
+            servers
+                .iter()
+                .any(|server| Some(server.id) == request.saving_leader && server.role == LifelineRole::Down)
         };
-        self.change_from(LogIndex::GENESIS, is_stopped, |_, request| request.saving = None);
+        self.update_matching_requests(LogIndex::GENESIS, is_saving_leader_down, |_, request| {
+            request.saving_leader = None;
+        });
     }
 
-    pub(super) fn withhold(&mut self, entries: &LabelledEntryRange) {
-        self.change_among(entries, |request| {
+    /// Marks open entries that a majority has, but that the leader must not commit yet (§5.4.2).
+    pub(super) fn mark_withheld(&mut self, entries: &LabelledEntryRange) {
+        self.update_requests_in_range(entries, |request| {
             if request.fate == EntryFate::Open {
                 request.fate = EntryFate::Withheld;
             }
         });
     }
 
-    /// `leader` is `None` if a follower has only learned of the commit.
-    pub(super) fn commit(&mut self, entries: &LabelledEntryRange, leader: Option<NodeId>) {
-        let (Some((first, _)), Some(last)) = (entries.terms.first(), entries.last()) else {
+    /// Marks the requests that the commit of `entries` decides as committed or doomed. `leader` is
+    /// `None` if a follower has only learned of the commit.
+    pub(super) fn apply_commit(&mut self, entries: &LabelledEntryRange, leader: Option<NodeId>) {
+        let Some(&(first_index, _)) = entries.terms.first() else {
             return;
         };
-        let first = self
-            .committed
-            .map_or(LogIndex::GENESIS, |known| known.index.min(*first));
-        self.committed = self.committed.max(Some(last));
 
-        let is_decided = |entry, request: &TrackedRequest| match (request.fate, fate_after(entries, entry)) {
-            (EntryFate::Open | EntryFate::Withheld, Some(_)) => true,
-            // If a rule is broken, a leader can overrule another one.
-            (EntryFate::Committed, Some(EntryFate::Doomed))
-            | (EntryFate::Doomed, Some(EntryFate::Committed)) => leader.is_some(),
-            _ => false,
+        // `entries` lacks those that the narrator has forgotten, so go back to the previous commit.
+        let search_from = match self.last_committed {
+            Some(previous) => previous.index.min(first_index),
+            None => LogIndex::GENESIS,
         };
-        self.change_from(first, is_decided, |entry, request| {
-            request.fate = fate_after(entries, entry).unwrap_or(request.fate);
-            request.committer = leader.filter(|_| request.fate == EntryFate::Committed);
+        self.last_committed = self.last_committed.max(entries.last());
+
+        let is_decided_by_commit = |entry_key, request: &TrackedRequest| {
+            let new_fate = fate_after_commit(entries, entry_key);
+            match (request.fate, new_fate) {
+                (EntryFate::Open | EntryFate::Withheld, Some(_)) => true,
+                // If a rule is broken, a leader can overrule another one.
+                (EntryFate::Committed, Some(EntryFate::Doomed))
+                | (EntryFate::Doomed, Some(EntryFate::Committed)) => leader.is_some(),
+                _ => false,
+            }
+        };
+        self.update_matching_requests(search_from, is_decided_by_commit, |entry_key, request| {
+            request.fate = fate_after_commit(entries, entry_key).unwrap_or(request.fate);
+            request.committer = if request.is_committed() { leader } else { None };
         });
     }
 }

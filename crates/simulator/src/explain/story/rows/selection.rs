@@ -1,4 +1,4 @@
-//! Chooses the rows for a view that has no room for all.
+//! Chooses the rows for a view that has no room for all of them.
 
 use std::ops::Range;
 
@@ -6,97 +6,122 @@ use super::StoryRows;
 use crate::explain::line_facts::LifelineRole;
 use crate::explain::story::row_content::{RequestStatus, RowContent, RowEventKind, TrackedRequest};
 
-/// For each row that is shown, this number of rows is looked at. So a frame costs the same in a long run.
-const SEARCHED: usize = 20;
+/// Number of rows that are considered for each row that is shown. The limit keeps the cost of a
+/// frame constant in a long run.
+const SEARCHED_PER_SHOWN_ROW: usize = 20;
 
-/// The order in which rows give way.
+/// How important it is to show a row, least first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum RowPriority {
     /// The lifelines, the logs or a later row say enough.
     Routine,
-    /// It explains a result.
+    /// The row explains a result.
     Reason,
     /// A new leader, a command, a fault, or the fate of a request.
     Essential,
 }
 
+/// A row that competes for a place in the view. Sorts by priority, and then from old to new.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct RankedRow {
+    priority: RowPriority,
+    index: usize,
+}
+
 impl StoryRows {
-    /// Returns up to `room` of these rows, in order, by their places in [`all`](Self::all). The less
-    /// important ones give way first, and among equals the older ones.
-    pub fn most_important(&self, rows: Range<usize>, room: usize) -> Vec<usize> {
-        let searched = rows.rev().take(SEARCHED * room);
-        let mut ranked: Vec<(RowPriority, usize)> = searched.map(|row| (self.rank(row), row)).collect();
+    /// Returns up to `limit` of the `row_indices`, in ascending order. Less important rows are left
+    /// out first, and among equals the older ones. The indices refer to [`all`](Self::all).
+    pub fn most_important(&self, row_indices: Range<usize>, limit: usize) -> Vec<usize> {
+        let newest_first = row_indices.rev().take(SEARCHED_PER_SHOWN_ROW * limit);
+        let mut ranked_rows: Vec<RankedRow> = newest_first
+            .map(|index| RankedRow {
+                priority: self.row_priority(index),
+                index,
+            })
+            .collect();
+        self.promote_latest_leader_change(&mut ranked_rows);
+        self.promote_latest_outcome(&mut ranked_rows);
 
-        // No later row would show that this leader's lifeline has ended.
-        let is_undecided =
-            |row: usize| matches!(self.kept[row].latest(), RowContent::Election(own) if own.winner.is_none());
-        let mut latest = ranked
-            .iter_mut()
-            .take_while(|(priority, row)| *priority != RowPriority::Essential || is_undecided(*row));
-        if let Some((priority, _)) = latest.find(|(_, row)| self.changes_leaders(*row)) {
-            *priority = RowPriority::Essential;
+        ranked_rows.sort_unstable();
+        let best_rows = ranked_rows.iter().rev().take(limit);
+        let mut chosen_indices: Vec<usize> = best_rows.map(|row| row.index).collect();
+        chosen_indices.sort_unstable();
+        chosen_indices
+    }
+
+    /// Makes the latest change of leaders essential, unless an essential row follows it. Otherwise
+    /// no visible row would show that a leader's lifeline has ended.
+    fn promote_latest_leader_change(&self, newest_first: &mut [RankedRow]) {
+        for row in newest_first {
+            let content = self.rows[row.index].latest();
+            let is_undecided_election =
+                matches!(content, RowContent::Election(election) if election.winner.is_none());
+            if row.priority == RowPriority::Essential && !is_undecided_election {
+                return;
+            }
+
+            if self.changes_leaders(row.index) {
+                row.priority = RowPriority::Essential;
+                return;
+            }
         }
-        // The newest outcome shows what the last command has led to. Snapshots come by themselves.
-        let is_news = |row: usize| {
-            !matches!(
-                self.kept[row].latest(),
-                RowContent::Snapshots(_) | RowContent::Workload(_)
-            )
-        };
-        if let Some((priority, _)) = ranked.iter_mut().find(|(_, row)| is_news(*row)) {
-            *priority = RowPriority::Essential;
+    }
+
+    /// Makes the newest outcome essential, because it shows what the last command has led to.
+    /// Snapshots and the workload don't count, because they happen by themselves.
+    fn promote_latest_outcome(&self, newest_first: &mut [RankedRow]) {
+        for row in newest_first {
+            let content = self.rows[row.index].latest();
+            let is_background = matches!(content, RowContent::Snapshots(_) | RowContent::Workload(_));
+            if !is_background {
+                row.priority = RowPriority::Essential;
+                return;
+            }
         }
-
-        ranked.sort_unstable();
-
-        let mut chosen: Vec<usize> = ranked.iter().rev().take(room).map(|(_, row)| *row).collect();
-        chosen.sort_unstable();
-        chosen
     }
 
-    /// True if a row is among the last to give way.
-    pub fn is_essential(&self, row: usize) -> bool {
-        self.rank(row) == RowPriority::Essential
+    /// True if a row is among the last to be left out when a view has too little room.
+    pub fn is_essential(&self, row_index: usize) -> bool {
+        self.row_priority(row_index) == RowPriority::Essential
     }
 
-    fn changes_leaders(&self, row: usize) -> bool {
-        let leaders = |row: usize| {
-            let lifelines = self.kept[row].lifelines.iter();
-            lifelines
-                .filter(|own| own.role == LifelineRole::Leader)
-                .map(|own| own.id)
+    /// True if a row ends with different leaders than the row before it.
+    fn changes_leaders(&self, row_index: usize) -> bool {
+        let leaders_after = |index: usize| {
+            let servers = self.rows[index].lifelines.iter();
+            servers
+                .filter(|server| server.role == LifelineRole::Leader)
+                .map(|leader| leader.id)
         };
-        row > 0 && !leaders(row).eq(leaders(row - 1))
+        row_index > 0 && !leaders_after(row_index).eq(leaders_after(row_index - 1))
     }
 
-    fn rank(&self, row: usize) -> RowPriority {
-        let is_outdated = |told: &TrackedRequest| {
-            let is_interim = matches!(told.status(), RequestStatus::Waits | RequestStatus::Doomed);
-            is_interim
-                && self
-                    .requests
-                    .get(told.id)
-                    .is_some_and(|(latest, _)| latest.status() != told.status())
-        };
-        match self.kept[row].latest() {
-            // While elections keep failing, that is the news.
-            RowContent::Election(election)
-                if election.failure.is_some() && self.joinable.election == Some(self.taken + row) =>
-            {
+    fn row_priority(&self, row_index: usize) -> RowPriority {
+        let is_current_election = self.mergeable.election == Some(self.removed_count + row_index);
+        match self.rows[row_index].latest() {
+            // While elections keep failing, that is the main news.
+            RowContent::Election(election) if election.failure.is_some() && is_current_election => {
                 RowPriority::Essential
             }
+
             RowContent::Election(election) if election.winner.is_none() => RowPriority::Routine,
             RowContent::Repair(repair) if repair.deleted.named.is_empty() => RowPriority::Routine,
             RowContent::Snapshots(_)
             | RowContent::Event(RowEventKind::Deposed | RowEventKind::NewServer(_), _) => {
                 RowPriority::Routine
             }
-            RowContent::Results(requests) if requests.iter().all(is_outdated) => RowPriority::Reason,
+
+            RowContent::Results(requests)
+                if requests.iter().all(|request| self.is_status_outdated(request)) =>
+            {
+                RowPriority::Reason
+            }
             RowContent::Violation(violation) if violation.is_side_effect => RowPriority::Reason,
             RowContent::Repair(_)
             | RowContent::Workload(_)
             | RowContent::Entries(_)
             | RowContent::Event(RowEventKind::Other, _) => RowPriority::Reason,
+
             RowContent::Election(_)
             | RowContent::Actions(_)
             | RowContent::Request(_)
@@ -105,5 +130,15 @@ impl StoryRows {
             | RowContent::Omitted(_)
             | RowContent::Event(RowEventKind::Failure, _) => RowPriority::Essential,
         }
+    }
+
+    /// True if a row's copy of a request has an interim status that has changed since.
+    fn is_status_outdated(&self, request_in_row: &TrackedRequest) -> bool {
+        let Some((current, _)) = self.requests.get(request_in_row.id) else {
+            return false;
+        };
+        let status_in_row = request_in_row.status();
+        let is_interim = matches!(status_in_row, RequestStatus::Waits | RequestStatus::Doomed);
+        is_interim && current.status() != status_in_row
     }
 }

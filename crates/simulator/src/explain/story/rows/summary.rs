@@ -1,100 +1,123 @@
-//! Changes the rows of the old part of a long Story.
+//! Shortens and truncates the rows in the old part of a long Story.
 
 use super::StoryRows;
 use crate::explain::story::Weight;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::RowContent;
 
-/// The number of rows after a command that count as its outcomes.
-const OUTCOMES: usize = 4;
+/// Number of rows after a command that count as its outcomes.
+const OUTCOME_ROWS_PER_COMMAND: usize = 4;
 
 impl StoryRow {
-    /// Merges the next row into this one. The result only counts the rows that it replaces.
-    fn absorb(&mut self, next: Self) {
-        let count = |row: &Self| match row.latest() {
+    /// Merges the next row into this one, which becomes a placeholder that only counts the rows
+    /// that it replaces.
+    fn merge_as_omitted(&mut self, next: Self) {
+        let represented_rows = |row: &Self| match row.latest() {
             RowContent::Omitted(count) => *count,
             _ => 1,
         };
-        self.states = vec![(self.first, RowContent::Omitted(count(self) + count(&next)))];
+        let omitted_count = represented_rows(self) + represented_rows(&next);
+
+        self.states = vec![(self.first, RowContent::Omitted(omitted_count))];
         self.lifelines = next.lifelines;
         self.lines.extend(next.lines);
     }
 }
 
 impl StoryRows {
-    /// Returns the lines that have changed a request.
+    /// Returns the indices of the lines that have changed a tracked request.
     pub(in crate::explain::story) fn request_lines(&self) -> impl Iterator<Item = usize> {
         self.request_lines.iter().copied()
     }
 
-    /// Folds the oldest closed rows until `most` are left. Commands and their outcomes are the last to go.
-    pub(in crate::explain::story) fn omit_beyond(&mut self, most: usize) {
-        for spares_commands in [true, false] {
-            let (closed, mut surplus) = (self.closed - self.taken, self.kept.len().saturating_sub(most));
-            let (mut command, mut can_absorb) = (0, false);
-
-            for (place, row) in std::mem::take(&mut self.kept).into_iter().enumerate() {
-                if row.weight() == Weight::Act {
-                    command = place;
-                }
-                let is_outcome = place <= command + OUTCOMES
-                    || matches!(row.latest(), RowContent::Results(_) | RowContent::Violation(_));
-                let can_go = place < closed && surplus > 0 && !(spares_commands && is_outcome);
-
-                match self.kept.last_mut() {
-                    Some(last) if can_go && can_absorb => {
-                        last.absorb(row);
-                        surplus -= 1;
-
-                        // The open rows keep their numbers.
-                        self.taken += 1;
-                    }
-                    _ => self.kept.push(row),
-                }
-                can_absorb = can_go;
-            }
+    /// Replaces the oldest closed rows by placeholders until `row_limit` rows are left. Commands
+    /// and their outcomes are the last to go.
+    pub(in crate::explain::story) fn omit_old_rows(&mut self, row_limit: usize) {
+        for spare_outcomes in [true, false] {
+            self.merge_surplus_rows(row_limit, spare_outcomes);
         }
     }
 
-    /// Numbers the lines again. A state whose line is gone begins at the next line, so it is never early.
-    pub(in crate::explain::story) fn keep_lines(&mut self, kept: &[usize]) {
-        let moved = |line: usize| kept.partition_point(|own| *own < line);
-        let remaining = |lines: &[usize]| -> Vec<usize> {
+    /// Merges runs of adjacent closed rows into placeholders, oldest first, while there are more
+    /// than `row_limit` rows. If `spare_outcomes` is true, commands and their outcomes stay.
+    fn merge_surplus_rows(&mut self, row_limit: usize, spare_outcomes: bool) {
+        let first_open_index = self.closed_count - self.removed_count;
+        let mut surplus = self.rows.len().saturating_sub(row_limit);
+        let mut last_command_index = 0;
+        let mut can_omit_previous = false;
+
+        for (index, row) in std::mem::take(&mut self.rows).into_iter().enumerate() {
+            if row.weight() == Weight::Act {
+                last_command_index = index;
+            }
+            let is_outcome = index <= last_command_index + OUTCOME_ROWS_PER_COMMAND
+                || matches!(row.latest(), RowContent::Results(_) | RowContent::Violation(_));
+            let is_spared = spare_outcomes && is_outcome;
+            let can_omit = index < first_open_index && surplus > 0 && !is_spared;
+
+            // A placeholder is a row itself, so only two or more adjacent rows are worth merging.
+            match self.rows.last_mut() {
+                Some(previous) if can_omit && can_omit_previous => {
+                    previous.merge_as_omitted(row);
+                    surplus -= 1;
+
+                    // Count the row as removed, so that the open rows keep their numbers.
+                    self.removed_count += 1;
+                }
+                _ => self.rows.push(row),
+            }
+            can_omit_previous = can_omit;
+        }
+    }
+
+    /// Updates all line indices after the Story has dropped all but the sorted `retained_lines`.
+    ///
+    /// A state whose line was dropped begins at the next retained line, so it never shows early.
+    pub(in crate::explain::story) fn retain_lines(&mut self, retained_lines: &[usize]) {
+        let new_index_or_next = |line: usize| retained_lines.partition_point(|retained| *retained < line);
+        let new_indices_of_retained = |lines: &[usize]| -> Vec<usize> {
             lines
                 .iter()
-                .filter_map(|line| kept.binary_search(line).ok())
+                .filter_map(|line| retained_lines.binary_search(line).ok())
                 .collect()
         };
 
-        for row in &mut self.kept {
-            (row.first, row.closed_by) = (moved(row.first), row.closed_by.map(moved));
-            row.lines = remaining(&row.lines);
+        for row in &mut self.rows {
+            row.first = new_index_or_next(row.first);
+            row.closed_by = row.closed_by.map(new_index_or_next);
+            row.lines = new_indices_of_retained(&row.lines);
             row.lines.sort_unstable();
-            for (line, state) in std::mem::take(&mut row.states) {
-                row.states.pop_if(|(earlier, _)| *earlier == moved(line));
-                row.states.push((moved(line), state));
+
+            // If several states move to the same line, the last one wins.
+            for (old_line, state) in std::mem::take(&mut row.states) {
+                let new_line = new_index_or_next(old_line);
+                row.states.pop_if(|(previous_line, _)| *previous_line == new_line);
+                row.states.push((new_line, state));
             }
         }
-        self.request_lines = remaining(&self.request_lines);
-        self.passed = kept.len();
+
+        self.request_lines = new_indices_of_retained(&self.request_lines);
+        self.line_count = retained_lines.len();
     }
 
-    /// Keeps the rows as they were after `passed` lines, and closes them. `then` has read those lines.
-    pub(in crate::explain::story) fn cut(&mut self, passed: usize, then: Self) {
-        let mut kept = std::mem::take(&mut self.kept);
-        kept.retain(|row| row.first < passed);
-        for row in &mut kept {
-            row.states.retain(|(line, _)| *line < passed);
-            row.closed_by.get_or_insert(passed);
+    /// Resets the rows to their state after `line_count` lines, and closes them. All other state,
+    /// such as the open requests, comes from `replayed`, which must have been given those lines.
+    pub(in crate::explain::story) fn truncate_and_close(&mut self, line_count: usize, replayed: Self) {
+        let mut rows = std::mem::take(&mut self.rows);
+        rows.retain(|row| row.first < line_count);
+        for row in &mut rows {
+            row.states.retain(|(line, _)| *line < line_count);
+            row.closed_by.get_or_insert(line_count);
         }
 
-        // The numbers of its rows all lie before these, so they count as closed.
-        let taken = then.count();
+        // The maps in `replayed` refer to its rows. Number our rows after those, so that all these
+        // references count as closed.
+        let removed_count = replayed.total_row_count();
         *self = Self {
-            closed: taken + kept.len(),
-            kept,
-            taken,
-            ..then
+            closed_count: removed_count + rows.len(),
+            rows,
+            removed_count,
+            ..replayed
         };
     }
 }

@@ -1,76 +1,107 @@
-//! The words for a closed row, while later rows are visible below it.
+//! The wording of a closed row, while later rows are visible below it.
 //!
-//! A word such as "pending" or "yet" is about the present. In a closed row it would contradict a later one, so
-//! that row says only what has happened.
+//! A word such as "pending" or "yet" is about the present. In a closed row it would contradict a
+//! later row, so a closed row says only what has happened.
 
-use super::request::{combined, heads, heads_of_results};
-use super::{SentenceTone, StyledSentence, entry, of_workload, piece, plain, subject};
+use super::request::{combine_variants, describe_request_command, list_request_names};
+use super::{
+    SentenceTone, StyledSentence, describe_workload, entry_part, format_servers_with_verb, piece, plain,
+    to_plain_sentences,
+};
 use crate::explain::story::row::StoryRow;
-use crate::explain::story::row_content::{RequestStatus, RowContent, WorkloadSummary};
+use crate::explain::story::row_content::{
+    ElectionSummary, EntriesWithoutRequests, RequestStatus, RowContent, WorkloadSummary,
+};
+use crate::playground::names::ServerNames;
 
 impl StoryRow {
-    /// Like [`sentences`](Self::sentences), for a list of rows that is redrawn as time passes.
-    pub fn sentences_in_list(&self, passed: usize) -> Vec<StyledSentence> {
+    /// Like [`sentences`](Self::sentences), for a list of rows that is redrawn as time passes. A
+    /// closed row drops words such as "pending", which a later row could contradict.
+    pub fn sentences_in_list(&self, line_count: usize) -> Vec<StyledSentence> {
         // A row that has not begun is shown as it will end.
-        let shown_after = if self.first < passed { passed } else { usize::MAX };
-        if !self.is_open_after(shown_after)
-            && let Some(sentences) = self.timeless_sentences(self.after(passed))
+        let has_begun = self.first < line_count;
+        let shown_line_count = if has_begun { line_count } else { usize::MAX };
+
+        if !self.is_open_after(shown_line_count)
+            && let Some(sentences) = self.describe_closed_row(self.after(line_count))
         {
             return sentences;
         }
-        self.sentences(passed)
+        self.sentences(line_count)
     }
 
-    /// Returns `None` if the usual words stay true.
-    fn timeless_sentences(&self, content: &RowContent) -> Option<Vec<StyledSentence>> {
-        let texts = match content {
+    /// Describes `content` without words about the present, e.g. `You write x=4 at S3` for a
+    /// pending write. Returns `None` if the usual wording stays true.
+    fn describe_closed_row(&self, content: &RowContent) -> Option<Vec<StyledSentence>> {
+        match content {
             RowContent::Request(request) => {
-                let heads = heads(request, self);
-                return match request.status() {
-                    RequestStatus::Waits => Some(heads),
-                    RequestStatus::Doomed => Some(with_result(&heads, ": ", "can't be committed")),
+                let commands = describe_request_command(request, self);
+                match request.status() {
+                    RequestStatus::Waits => Some(commands),
+                    RequestStatus::Doomed => Some(append_failure(&commands, ": ", "can't be committed")),
                     _ => None,
-                };
+                }
             }
             RowContent::Results(requests) if requests[0].status() == RequestStatus::Doomed => {
-                let heads = heads_of_results(requests);
-                return Some(with_result(&heads, " ", "can no longer be committed"));
+                let subjects = list_request_names(requests);
+                Some(append_failure(&subjects, " ", "can no longer be committed"))
             }
             RowContent::Entries(entries) if entries.committed + entries.lost == 0 => {
-                let appends = plain(format!("{} appends ", self.names.of(entries.leader?)));
-                let mut sentence = vec![appends, entry(&entries.first, false)];
-                if entries.count > 1 {
-                    sentence.extend([plain(" … "), entry(&entries.last, false)]);
-                }
-                return Some(vec![sentence]);
+                Some(vec![describe_appended_entries(entries, &self.names)?])
             }
             RowContent::Election(election) if election.winner.is_none() => {
-                let (first, last) = (election.first, election.last);
-                if !election.is_real || !election.is_pending || first == last {
-                    return None;
-                }
-                let ask = subject(&self.names, election.candidates.keys(), "asks", "ask");
-                vec![
-                    format!("{ask} for votes in terms {first}–{last}"),
-                    format!("Elections in terms {first}–{last}"),
-                ]
+                describe_unfinished_elections(election, &self.names).map(to_plain_sentences)
             }
             RowContent::Workload(workload) if workload.done + workload.refused + workload.unknown > 0 => {
-                of_workload(WorkloadSummary {
+                let without_waiting = WorkloadSummary {
                     waiting: 0,
                     ..*workload
-                })
+                };
+                Some(to_plain_sentences(describe_workload(without_waiting)))
             }
-            RowContent::Violation(violation) if violation.is_side_effect => vec![
+            RowContent::Violation(violation) if violation.is_side_effect => Some(to_plain_sentences(vec![
                 format!("An unsafe step: {}. {}", violation.title, violation.detail),
                 "An unsafe step".to_owned(),
-            ],
-            _ => return None,
-        };
-        Some(texts.into_iter().map(|text| vec![plain(text)]).collect())
+            ])),
+            _ => None,
+        }
     }
 }
 
-fn with_result(heads: &[StyledSentence], joint: &str, failure: &str) -> Vec<StyledSentence> {
-    combined(heads, joint, &piece(failure, SentenceTone::Bad), &[String::new()])
+/// Returns e.g. `S1 appends x=1 … x=3`, or `None` if the row names no leader.
+fn describe_appended_entries(
+    entries: &EntriesWithoutRequests,
+    names: &ServerNames,
+) -> Option<StyledSentence> {
+    let leader = names.of(entries.leader?);
+    let mut sentence = vec![
+        plain(format!("{leader} appends ")),
+        entry_part(&entries.first, false),
+    ];
+    if entries.count > 1 {
+        sentence.extend([plain(" … "), entry_part(&entries.last, false)]);
+    }
+    Some(sentence)
+}
+
+/// Returns e.g. `S1 asks for votes in terms 2–4`, and a shorter variant. Returns `None` unless the
+/// usual wording would say "no winner yet".
+fn describe_unfinished_elections(election: &ElectionSummary, names: &ServerNames) -> Option<Vec<String>> {
+    let first_term = election.first;
+    let last_term = election.last;
+    if !election.is_real || !election.is_pending || first_term == last_term {
+        return None;
+    }
+
+    let candidates_ask = format_servers_with_verb(names, election.candidates.keys(), "asks", "ask");
+    Some(vec![
+        format!("{candidates_ask} for votes in terms {first_term}–{last_term}"),
+        format!("Elections in terms {first_term}–{last_term}"),
+    ])
+}
+
+/// Ends each of the `beginnings` with `separator` and with `failure`, styled as a bad result.
+fn append_failure(beginnings: &[StyledSentence], separator: &str, failure: &str) -> Vec<StyledSentence> {
+    let result = piece(failure, SentenceTone::Bad);
+    combine_variants(beginnings, separator, &result, &[String::new()])
 }

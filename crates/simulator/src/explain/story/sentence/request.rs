@@ -1,8 +1,11 @@
-//! The words for a request, and for what has become of it.
+//! The wording of a request and of its result.
 
 use raft_consensus::ReadWay;
 
-use super::{SentencePart, SentenceTone, StyledSentence, counted, entry, forms, listed, piece, plain};
+use super::{
+    SentencePart, SentenceTone, StyledSentence, capitalized_line_texts, entry_part, format_count,
+    join_with_and, piece, plain,
+};
 use crate::explain::line_facts::{LifelineRole, RequestAnswer, RequestContent};
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, TrackedRequest};
@@ -11,7 +14,7 @@ use crate::explain::story::row_content::{RequestStatus, TrackedRequest};
 const NAMED_MAX: usize = 12;
 
 impl RequestStatus {
-    /// Returns the word that each view has for it.
+    /// Returns the label that all views show for this status, e.g. `pending`.
     pub fn word(self) -> SentencePart {
         match self {
             Self::Waits => piece("pending", SentenceTone::Waiting),
@@ -24,24 +27,27 @@ impl RequestStatus {
         }
     }
 
-    /// Returns the same as the end of a sentence about this number of requests: `are lost`.
-    pub fn predicate(self, count: usize) -> SentencePart {
-        let SentencePart { text, tone } = self.word();
-        let text = match (self, count) {
-            (Self::Doomed, _) => text,
-            (Self::Unanswered, 1) => format!("gets {text}"),
-            (Self::Unanswered, _) => format!("get {text}"),
-            (_, 1) => format!("is {text}"),
-            (_, _) => format!("are {text}"),
+    /// Returns the status with a verb that agrees with `request_count`, e.g. `are lost`.
+    pub fn predicate(self, request_count: usize) -> SentencePart {
+        let SentencePart { text: label, tone } = self.word();
+        let text = match (self, request_count) {
+            // `will be lost` has its verb already.
+            (Self::Doomed, _) => label,
+            (Self::Unanswered, 1) => format!("gets {label}"),
+            (Self::Unanswered, _) => format!("get {label}"),
+            (_, 1) => format!("is {label}"),
+            (_, _) => format!("are {label}"),
         };
         SentencePart { text, tone }
     }
 }
 
-/// Names a request at the beginning of a sentence.
-fn name(request: &TrackedRequest) -> SentencePart {
+/// Names a request as the subject of a sentence, e.g. `x=4` or `The read of x`.
+fn format_request_name(request: &TrackedRequest) -> SentencePart {
     match (&request.content, &request.entry) {
-        (RequestContent::Write(_), Some(own)) => entry(own, request.status() == RequestStatus::Committed),
+        (RequestContent::Write(_), Some(entry)) => {
+            entry_part(entry, request.status() == RequestStatus::Committed)
+        }
         (
             RequestContent::Write(name)
             | RequestContent::InSession(name)
@@ -50,7 +56,7 @@ fn name(request: &TrackedRequest) -> SentencePart {
             | RequestContent::Other(name),
             _,
         ) => plain(name),
-        (RequestContent::Retry(name), _) if request.is_repeated => {
+        (RequestContent::Retry(name), _) if request.was_retried => {
             plain(format!("An earlier retry of {name}"))
         }
         (RequestContent::Retry(name), _) => plain(format!("The retry of {name}")),
@@ -58,68 +64,84 @@ fn name(request: &TrackedRequest) -> SentencePart {
     }
 }
 
-/// Returns what a read has found.
-fn found(request: &TrackedRequest) -> Option<SentencePart> {
-    let (RequestContent::Read(key, _), Some(RequestAnswer::Done(value))) =
-        (&request.content, &request.answer)
-    else {
+/// Returns e.g. `x is 4`, or `None` if the request is not a read that has succeeded.
+fn format_read_result(request: &TrackedRequest) -> Option<SentencePart> {
+    let RequestContent::Read(key, _) = &request.content else {
         return None;
     };
+    let Some(RequestAnswer::Done(value)) = &request.answer else {
+        return None;
+    };
+
     let value = if value.is_empty() { "empty" } else { value };
     Some(piece(format!("{key} is {value}"), SentenceTone::Good))
 }
 
-/// Returns the words that can follow the status, longest first.
-fn details(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
-    // A lifeline that is down has no sign for its copy.
-    let down = row.lifelines.iter().filter(|own| own.role == LifelineRole::Down);
-    let holders: Vec<_> = request.counted_holders().collect();
-    let count = holders.len();
-    let down = down.filter(|own| holders.contains(&own.id)).count();
-    let is_all_up = down == 0;
-    let copies = match down {
-        _ if count == 0 || !matches!(request.content, RequestContent::Write(_)) => String::new(),
-        0 => format!(", {}", counted(count, "copy", "copies")),
-        down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
-    };
+/// The copies of a request's entry that count toward a majority.
+#[derive(Clone, Copy)]
+struct CopyCount {
+    total: usize,
+    /// How many of them are on servers that are down.
+    down: usize,
+}
 
-    // Only a broken rule allows this, so it is never left out.
-    if count == 0
-        && request.status() == RequestStatus::Committed
-        && matches!(request.content, RequestContent::Write(_))
-    {
+/// Counts the voters that have a request's entry on disk, and those of them that are down in `row`.
+fn count_copies(request: &TrackedRequest, row: &StoryRow) -> CopyCount {
+    let holders: Vec<_> = request.counted_holders().collect();
+    let servers = row.lifelines.iter();
+    let down_holders =
+        servers.filter(|server| server.role == LifelineRole::Down && holders.contains(&server.id));
+    CopyCount {
+        total: holders.len(),
+        down: down_holders.count(),
+    }
+}
+
+/// Returns e.g. `, 3 copies` or `, 3 copies (1 down)`. Returns an empty string if there is no copy,
+/// or if the request is not a plain write.
+fn format_copies_suffix(request: &TrackedRequest, copies: CopyCount) -> String {
+    if copies.total == 0 || !matches!(request.content, RequestContent::Write(_)) {
+        return String::new();
+    }
+
+    // The lifeline of a server that is down doesn't show its copy, so the text mentions it.
+    let total = format_count(copies.total, "copy", "copies");
+    match copies.down {
+        0 => format!(", {total}"),
+        down => format!(", {total} ({down} down)"),
+    }
+}
+
+/// Returns the texts that can follow a request's status, longest first, e.g. `, 3 copies`. The last
+/// one is usually empty, so that a narrow view can leave the detail out.
+fn format_status_details(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
+    let status = request.status();
+    let copies = count_copies(request, row);
+
+    // Only a broken rule allows a committed write without copies, so this is never left out.
+    let is_plain_write = matches!(request.content, RequestContent::Write(_));
+    if is_plain_write && status == RequestStatus::Committed && copies.total == 0 {
         return vec![", 0 copies".to_owned()];
     }
 
-    let mut details = match (request.status(), &request.answer) {
-        (RequestStatus::Waits, _) if request.is_withheld() => {
-            vec![format!("{copies}, but of an old term"), copies]
-        }
-        (RequestStatus::Waits, _) => match request.needs().filter(|_| !copies.is_empty()) {
-            Some(needs) if count < needs && is_all_up => vec![
-                format!(", with {count} of the {needs} copies it needs"),
-                format!("{copies}, needs {needs}"),
-                copies,
-            ],
-            Some(needs) if count < needs => vec![format!("{copies}, needs {needs}"), copies],
-            // Alone, a sufficient number of copies would contradict the status.
-            Some(_) => vec![format!("{copies}, but too few replies yet")],
-            None => vec![copies],
-        },
+    let copies_suffix = format_copies_suffix(request, copies);
+    let mut details = match (status, &request.answer) {
+        (RequestStatus::Waits, _) => format_pending_details(request, copies, copies_suffix),
         (RequestStatus::Committed, Some(RequestAnswer::Unknown)) => {
-            vec![format!("{copies}. The client got no answer"), copies]
+            vec![
+                format!("{copies_suffix}. The client got no answer"),
+                copies_suffix,
+            ]
         }
-        // The usual answer to a write adds nothing.
-        (RequestStatus::Committed | RequestStatus::Done, Some(RequestAnswer::Done(value)))
-            if !matches!(&**value, "" | "ok")
-                && !matches!(
-                    request.content,
-                    RequestContent::Read(..) | RequestContent::Members(_)
-                ) =>
+        (RequestStatus::Committed | RequestStatus::Done, Some(RequestAnswer::Done(answer)))
+            if is_answer_worth_showing(request, answer) =>
         {
-            vec![format!("{copies}. Answer: {value}"), format!(": {value}")]
+            vec![
+                format!("{copies_suffix}. Answer: {answer}"),
+                format!(": {answer}"),
+            ]
         }
-        (RequestStatus::Committed, _) => vec![copies],
+        (RequestStatus::Committed, _) => vec![copies_suffix],
         (RequestStatus::Refused, _) if request.is_committed() => vec![" by its session".to_owned()],
         (RequestStatus::Lost, Some(RequestAnswer::Done(_))) => {
             vec![", although the client got ok".to_owned(), " after ok".to_owned()]
@@ -130,116 +152,177 @@ fn details(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
     details
 }
 
-/// Returns each head with each detail. The result matters most, so it is in all of them.
-pub(super) fn combined(
-    heads: &[StyledSentence],
-    joint: &str,
+/// True if an answer adds something to the status. The usual answer to a write does not, and the
+/// value of a read is shown in place of the status.
+fn is_answer_worth_showing(request: &TrackedRequest, answer: &str) -> bool {
+    let is_usual_answer = matches!(answer, "" | "ok");
+    let is_read_or_membership_change = matches!(
+        request.content,
+        RequestContent::Read(..) | RequestContent::Members(_)
+    );
+    !is_usual_answer && !is_read_or_membership_change
+}
+
+/// Returns what a pending request waits for, longest first, e.g. `, 2 copies, needs 3`.
+fn format_pending_details(request: &TrackedRequest, copies: CopyCount, copies_suffix: String) -> Vec<String> {
+    if request.is_withheld() {
+        return vec![format!("{copies_suffix}, but of an old term"), copies_suffix];
+    }
+    if copies_suffix.is_empty() {
+        return vec![copies_suffix];
+    }
+    let Some(needed) = request.needs() else {
+        return vec![copies_suffix];
+    };
+
+    // Without an explanation, enough copies would seem to contradict the status.
+    if copies.total >= needed {
+        return vec![format!("{copies_suffix}, but too few replies yet")];
+    }
+
+    let mut details = Vec::new();
+    if copies.down == 0 {
+        details.push(format!(", with {} of the {needed} copies it needs", copies.total));
+    }
+    details.push(format!("{copies_suffix}, needs {needed}"));
+    details.push(copies_suffix);
+    details
+}
+
+/// Builds a sentence for each pair of a beginning and a detail, e.g. `x=4 at S3` + `: ` +
+/// `committed` + `, 3 copies`. The result matters most, so it is in all of them.
+pub(super) fn combine_variants(
+    beginnings: &[StyledSentence],
+    separator: &str,
     result: &SentencePart,
     details: &[String],
 ) -> Vec<StyledSentence> {
     let mut sentences = Vec::new();
-    for head in heads {
+    for beginning in beginnings {
         for detail in details {
-            let end = piece(format!("{}{detail}", result.text), result.tone);
-            sentences.push([&head[..], &[plain(joint), end]].concat());
+            let ending = piece(format!("{}{detail}", result.text), result.tone);
+            sentences.push([&beginning[..], &[plain(separator), ending]].concat());
         }
     }
     sentences
 }
 
-/// Returns the words for its command, longest first.
-pub(super) fn heads(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
-    let at = request
-        .node
-        .map(|node| format!(" at {}", row.names.of(node)))
-        .unwrap_or_default();
-    let [writes, reads] = if row.is_scripted {
-        ["A client writes ", "A client reads "]
-    } else {
-        ["You write ", "You read "]
+/// Describes the command that sent a request, longest first, e.g. `You write x=4 at S3`.
+pub(super) fn describe_request_command(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
+    let at_server = match request.node {
+        Some(server) => format!(" at {}", row.names.of(server)),
+        None => String::new(),
     };
+
     match &request.content {
-        RequestContent::Write(_) => vec![
-            vec![plain(writes), name(request), plain(&at)],
-            vec![name(request), plain(&at)],
-        ],
+        RequestContent::Write(_) => {
+            let client_writes = if row.is_scripted {
+                "A client writes "
+            } else {
+                "You write "
+            };
+            vec![
+                vec![
+                    plain(client_writes),
+                    format_request_name(request),
+                    plain(&at_server),
+                ],
+                vec![format_request_name(request), plain(&at_server)],
+            ]
+        }
         RequestContent::Read(key, way) => {
-            let way = match way {
+            let client_reads = if row.is_scripted {
+                "A client reads "
+            } else {
+                "You read "
+            };
+            let by_method = match way {
                 ReadWay::Index => "",
                 ReadWay::Log => " by log",
                 ReadWay::Lease => " by lease",
             };
             vec![
-                vec![plain(format!("{reads}{key}{at}{way}"))],
-                vec![plain(format!("Read {key}{at}{way}"))],
+                vec![plain(format!("{client_reads}{key}{at_server}{by_method}"))],
+                vec![plain(format!("Read {key}{at_server}{by_method}"))],
             ]
         }
+        // All other requests use the narrator's line for their command.
         RequestContent::InSession(_)
         | RequestContent::Retry(_)
         | RequestContent::Members(_)
         | RequestContent::Transfer(_)
         | RequestContent::Other(_) => {
-            let [long, short] = forms(&row.head, &row.names).map(plain);
-            vec![vec![long], vec![short], vec![name(request)]]
+            let [long, short] = capitalized_line_texts(&row.head, &row.names).map(plain);
+            vec![vec![long], vec![short], vec![format_request_name(request)]]
         }
     }
 }
 
-pub(super) fn of_request(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
+/// Describes a request with its status, longest first, e.g.
+/// `You write x=4 at S3: committed, 3 copies`.
+pub(super) fn describe_request(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
+    let commands = describe_request_command(request, row);
+
     // The user needs the number of a new session for the next command, so it is never left out.
-    if let (RequestContent::Other(_), Some(RequestAnswer::Done(number))) = (&request.content, &request.answer)
-        && !number.is_empty()
+    if matches!(request.content, RequestContent::Other(_))
+        && let Some(RequestAnswer::Done(session_number)) = &request.answer
+        && !session_number.is_empty()
     {
-        return combined(
-            &heads(request, row),
-            ": ",
-            &piece(number, SentenceTone::Good),
-            &[String::new()],
-        );
+        let result = piece(session_number, SentenceTone::Good);
+        return combine_variants(&commands, ": ", &result, &[String::new()]);
     }
 
     let result = match (&request.content, request.status()) {
+        // The leader answers when it begins the transfer, not when the transfer has succeeded.
         (RequestContent::Transfer(_), RequestStatus::Done) => piece("started", SentenceTone::Good),
-        (_, status) => found(request).unwrap_or_else(|| status.word()),
+        (_, status) => format_read_result(request).unwrap_or_else(|| status.word()),
     };
-    combined(&heads(request, row), ": ", &result, &details(request, row))
+    combine_variants(&commands, ": ", &result, &format_status_details(request, row))
 }
 
-/// Names the requests of a row of results, longest first.
-pub(super) fn heads_of_results(requests: &[TrackedRequest]) -> Vec<StyledSentence> {
+/// Names one or more requests as the subject of a sentence, longest first, e.g. `x=1, x=2 and x=3`
+/// and `x=1 … x=3`.
+pub(super) fn list_request_names(requests: &[TrackedRequest]) -> Vec<StyledSentence> {
     let count = requests.len();
+    let first = &requests[0];
     let last = &requests[count - 1];
 
-    let mut heads = Vec::new();
-    if last.is_repeated && !matches!(last.content, RequestContent::Retry(_)) {
-        heads.push(vec![plain("The first try of "), name(last)]);
+    let mut variants = Vec::new();
+    let is_first_try = last.was_retried && !matches!(last.content, RequestContent::Retry(_));
+    if is_first_try {
+        variants.push(vec![plain("The first try of "), format_request_name(last)]);
     } else if count <= NAMED_MAX {
-        heads.push(listed(requests.iter().map(name).collect()));
+        variants.push(join_with_and(requests.iter().map(format_request_name).collect()));
     }
+
     if count > 2 {
-        heads.push(vec![name(&requests[0]), plain(" … "), name(last)]);
+        variants.push(vec![
+            format_request_name(first),
+            plain(" … "),
+            format_request_name(last),
+        ]);
     }
-    heads
+    variants
 }
 
-pub(super) fn of_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<StyledSentence> {
+/// Describes the common status of one or more requests without their commands, longest first, e.g.
+/// `x=1 and x=2 are committed, 3 copies`.
+pub(super) fn describe_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<StyledSentence> {
     let count = requests.len();
     let last = &requests[count - 1];
-    if let Some(found) = found(last) {
-        return vec![vec![plain("The read returns: "), found]];
+    if let Some(read_result) = format_read_result(last) {
+        return vec![vec![plain("The read returns: "), read_result]];
     }
 
-    // A detail must be true of each one.
-    let mut common = details(last, row);
-    for other in &requests[..count - 1] {
-        let own = details(other, row);
-        common.retain(|detail| own.contains(detail));
+    // Show a detail only if it is true of every request.
+    let mut common_details = format_status_details(last, row);
+    for request in &requests[..count - 1] {
+        let details = format_status_details(request, row);
+        common_details.retain(|detail| details.contains(detail));
     }
-    common.push(String::new());
-    combined(
-        &heads_of_results(requests),
-        " ",
-        &last.status().predicate(count),
-        &common,
-    )
+    common_details.push(String::new());
+
+    let subjects = list_request_names(requests);
+    let predicate = last.status().predicate(count);
+    combine_variants(&subjects, " ", &predicate, &common_details)
 }
