@@ -1,20 +1,21 @@
-//! "Can this happen?": answers questions about logs with a run, or with a proof that there is none.
+//! "Can this happen?": answers a question about logs with a run, or with a proof that none exists.
 //!
-//! The search does not try single messages, because interesting runs have dozens. It tries *rounds*, one
-//! for each term: a server wins, appends entries, and gives some followers a prefix of its log.
+//! The search does not try single messages, because interesting runs have dozens. It tries
+//! *rounds*, one per term: a server wins, appends entries, and gives some followers a prefix of its
+//! log. A server is identified by its *position* in [`State::servers`].
 //!
-//! | question | yes | never |
+//! | question | module that finds a run | module that proves "never" |
 //! |---|---|---|
 //! | Can this state occur? | `past` | `obstacle` |
 //! | What can happen next? | `future` | `proof` |
 //!
-//! `play` repeats each "yes" in the simulator.
+//! `play` replays each run that was found in the simulator.
 //!
-//! Tests compare the search with a separate model of single steps, for all states of three servers with up
-//! to three terms and two entries. An ignored test does that for four terms and three entries. Random runs
-//! of the simulator have snapshots, learners, crashes and extensions. A test asks questions during these
-//! runs. It fails if a reached state is called impossible, or if a "never" happens later. It also plays
-//! each "yes" again.
+//! Tests compare the search with a separate model of single steps, for all states of three servers
+//! with up to three terms and two entries. An ignored test does that for four terms and three
+//! entries. Another test asks questions during random runs of the simulator, which have snapshots,
+//! learners, crashes and extensions. It fails if a reached state is called impossible, or if a
+//! "never" happens later. It also replays each "yes".
 
 mod future;
 mod happens;
@@ -53,13 +54,13 @@ use self::survey::LogOutcomeReport;
 pub use crate::language::typed_logs::{ENTRIES_MAX, TERM_MAX};
 use crate::save::Save;
 
-/// Goes with a violation in a run whose start has an [`obstacle()`].
+/// The sentence shown with a violation in a run whose start has an [`obstacle()`].
 pub const CAUSE: &str = "The cause is the impossible start, not Raft.";
 const UNREACHABLE: &str = "Raft can't reach this state.";
 /// Work after which a search gives up. It takes a few seconds, and is the same on every machine.
 const STEPS_MAX: usize = 4_000_000;
-/// Work between two questions whether to go on.
-const STEPS_AT_ONCE: usize = 20_000;
+/// Number of search steps between two calls of the `should_continue` callback.
+const STEPS_PER_POLL: usize = 20_000;
 
 /// The kind of an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -89,12 +90,13 @@ pub struct Answer {
     /// For a yes, the cluster from which the run starts, and the run.
     #[serde(skip)]
     pub run: Option<(Box<Save>, Run)>,
-    /// The beginning of the reason, which the user must read before the verdict.
+    /// The prefix of `reason` that is shown before the verdict, e.g. that the start is impossible.
     #[serde(skip)]
     preface: String,
     /// True for a yes that holds only after other things have happened.
     #[serde(skip)]
     is_later: bool,
+    /// The answers to [`Question::All`] as data.
     #[serde(flatten)]
     survey: Option<LogOutcomeReport>,
 }
@@ -112,16 +114,41 @@ impl Answer {
         }
     }
 
-    /// Puts a text before the verdict.
-    fn after(mut self, text: &str) -> Self {
-        let space = if self.survey.is_some() { '\n' } else { ' ' };
-        self.preface = format!("{text}{space}{}", self.preface);
-        self.reason = format!("{text}{space}{}", self.reason);
+    /// Returns a yes if the simulator has replayed `rounds` as `run`, and otherwise an unknown.
+    fn from_replay(rounds: &[TermTransition], reason: String, run: Option<(Box<Save>, Run)>) -> Self {
+        if run.is_none() {
+            return Self::without_run(
+                Verdict::Unknown,
+                format!(
+                    "The search found a run, but the simulator could not play it within its limits. {reason}"
+                ),
+            );
+        }
+
+        Self {
+            elections: Some(count_elections(rounds)),
+            run,
+            ..Self::without_run(Verdict::Yes, reason)
+        }
+    }
+
+    /// Returns the answer to a question about the future of a state that Raft can't reach.
+    /// `addition` is appended to the reason, so it is empty or starts with a space.
+    fn for_unreachable_state(obstacle: &str, addition: &str) -> Self {
+        Self::without_run(Verdict::Unknown, format!("It has no future.{addition}"))
+            .with_preface(&format!("{UNREACHABLE} {obstacle}"))
+    }
+
+    /// Prepends `text` to the reason, as a part that is shown before the verdict.
+    fn with_preface(mut self, text: &str) -> Self {
+        let separator = if self.is_survey() { '\n' } else { ' ' };
+        self.preface = format!("{text}{separator}{}", self.preface);
+        self.reason = format!("{text}{separator}{}", self.reason);
         self
     }
 
-    /// Returns the verdict as it holds now.
-    fn verdict(&self) -> String {
+    /// Returns e.g. `Yes.` or `Never.`, or `Not now.` for a yes that only holds later.
+    fn format_verdict(&self) -> String {
         match self.answer {
             Verdict::Yes if self.is_later => "Not now.".to_owned(),
             verdict => format!("{verdict:?}."),
@@ -133,28 +160,36 @@ impl Answer {
         self.survey.is_some()
     }
 
-    /// Returns the verdict in a word or two, and the rest of the [`sentence`](Self::sentence). If the start
-    /// is impossible, the headline says so.
+    /// Returns the verdict in a word or two, e.g. `Never.`, and the rest of the
+    /// [`sentence`](Self::sentence). If the start is impossible, the headline says so.
     pub fn headline(&self) -> (String, String) {
-        match (self.preface.is_empty(), &self.survey) {
-            (true, None) => (self.verdict(), self.reason.clone()),
-            (true, Some(_)) => (String::new(), self.reason.clone()),
-            (false, _) => ("Mind the start.".to_owned(), self.sentence()),
+        if !self.preface.is_empty() {
+            return ("Mind the start.".to_owned(), self.sentence());
         }
+        if self.is_survey() {
+            return (String::new(), self.reason.clone());
+        }
+        (self.format_verdict(), self.reason.clone())
     }
 
-    /// Returns the verdict with its reason.
+    /// Returns the verdict with its reason, e.g. `Yes. No election is needed.`
     pub fn sentence(&self) -> String {
-        match (&self.survey, self.reason.strip_prefix(&self.preface)) {
-            (None, Some(rest)) => format!("{}{} {rest}", self.preface, self.verdict()),
-            _ => self.reason.clone(),
+        // A survey has a verdict in each line, and needs no overall one.
+        if self.is_survey() {
+            return self.reason.clone();
+        }
+
+        // The verdict goes between the preface and the rest of the reason.
+        match self.reason.strip_prefix(&self.preface) {
+            Some(rest) => format!("{}{} {rest}", self.preface, self.format_verdict()),
+            None => self.reason.clone(),
         }
     }
 
-    /// Returns the run as a scene with a note for each step.
+    /// Returns the run as a scene with a note for each step, or `None` if the answer has no run.
     pub fn save(&self, question: Question) -> Option<Save> {
         let (start, run) = self.run.as_ref()?;
-        let end = format!(
+        let last_note = format!(
             "That is the end of the run. {} {:?}{}.",
             question.sentence(),
             self.answer,
@@ -162,7 +197,7 @@ impl Answer {
         );
         Some(Save {
             title: Some(question.sentence()),
-            notes: run.notes().chain([end.into()]).collect(),
+            notes: run.notes().chain([last_note.into()]).collect(),
             image: start.image.clone(),
             then: run.commands.clone(),
             solution: None,
@@ -170,59 +205,82 @@ impl Answer {
     }
 }
 
-/// The work that a search may still do.
+/// Limits the work of a search, and lets the caller cancel it.
 struct SearchBudget<'a> {
-    steps: usize,
-    goes_on: &'a mut dyn FnMut() -> bool,
+    steps_left: usize,
+    /// Polled every [`STEPS_PER_POLL`] steps. It returns false to cancel the search.
+    should_continue: &'a mut dyn FnMut() -> bool,
 }
 
 impl<'a> SearchBudget<'a> {
-    fn new(steps: usize, goes_on: &'a mut dyn FnMut() -> bool) -> Self {
-        Self { steps, goes_on }
+    fn new(steps: usize, should_continue: &'a mut dyn FnMut() -> bool) -> Self {
+        Self {
+            steps_left: steps,
+            should_continue,
+        }
     }
 
-    /// Returns false if the search must end, and from then on always.
-    fn spend(&mut self, steps: usize) -> bool {
-        let left = self.steps.saturating_sub(steps);
-        let asks = left > 0 && left.div_ceil(STEPS_AT_ONCE) != self.steps.div_ceil(STEPS_AT_ONCE);
-        self.steps = if asks && !(self.goes_on)() { 0 } else { left };
-        self.steps > 0
+    /// Deducts `steps`. Returns false if the budget is used up or the search was cancelled. All
+    /// later calls then return false, too.
+    fn try_spend(&mut self, steps: usize) -> bool {
+        let interval_before = self.steps_left.div_ceil(STEPS_PER_POLL);
+        self.steps_left = self.steps_left.saturating_sub(steps);
+        let interval_after = self.steps_left.div_ceil(STEPS_PER_POLL);
+
+        if self.steps_left > 0 && interval_after != interval_before {
+            let is_cancelled = !(self.should_continue)();
+            if is_cancelled {
+                self.steps_left = 0;
+            }
+        }
+        self.steps_left > 0
     }
 }
 
-/// Returns why Raft can't reach this moment, or `None` if there is no known reason. It is cheap.
+/// Returns why Raft can't reach the cluster's state, or `None` if no reason is known.
+/// This is cheap, because it does not search.
 pub fn obstacle(cluster: &ClusterView) -> Option<String> {
-    obstacle::obstacle(&plain_state(cluster).ok()?).or_else(|| present::differing(cluster))
+    let state = plain_state(cluster).ok()?;
+    obstacle::obstacle(&state).or_else(|| present::find_log_contradiction(cluster))
 }
 
-/// Returns why Raft can't reach this moment and what would repair it, or `None` if there is no known reason.
+/// Returns `Raft can't reach this state.`, followed by the [`objection`], or `None` if there is no
+/// objection.
 pub fn warning(cluster: &ClusterView) -> Option<String> {
     objection(cluster).map(|reason| format!("{UNREACHABLE} {reason}"))
 }
 
-/// Returns the reason in the [`warning`].
+/// Returns why Raft can't reach the cluster's state and what would repair it, or `None` if no
+/// reason is known.
 pub fn objection(cluster: &ClusterView) -> Option<String> {
-    refutation(&plain_state(cluster).ok()?, StateSyntax::Save).or_else(|| present::differing(cluster))
+    let state = plain_state(cluster).ok()?;
+    describe_obstacle_and_repair(&state, StateSyntax::Save)
+        .or_else(|| present::find_log_contradiction(cluster))
 }
 
-/// Returns the state of a cluster that has had no snapshot and no change of its members.
+/// Returns the state of a cluster that has had no snapshot and no membership change.
 ///
 /// # Errors
 ///
 /// Says what the search does not cover.
 pub fn plain_state(cluster: &ClusterView) -> Result<State, String> {
-    if cluster.is_observed || !present::has_plain_past(cluster) {
+    if cluster.is_observed || !present::has_no_snapshot_or_membership_change(cluster) {
         return Err("The search for a past does not cover snapshots and changes of the members.".to_owned());
     }
-    present::state_of(cluster)
+    present::extract_voter_state(cluster)
 }
 
-fn refutation(state: &State, syntax: StateSyntax) -> Option<String> {
+/// Returns why Raft can't reach `state`, or `None` if no reason is known. If a small change makes
+/// the state reachable, the text ends with it, e.g. ``Set `t3` for S1.``
+fn describe_obstacle_and_repair(state: &State, syntax: StateSyntax) -> Option<String> {
     let reason = obstacle::obstacle(state)?;
-    Some(repair::repair(state, syntax).map_or_else(|| reason.clone(), |repair| format!("{reason} {repair}")))
+    match repair::suggest_repair(state, syntax) {
+        Some(repair) => Some(format!("{reason} {repair}")),
+        None => Some(reason),
+    }
 }
 
-/// Answers a question about typed logs. `goes_on` can stop a long search.
+/// Answers a question about typed logs. A long search stops if `should_continue` returns false.
 ///
 /// # Errors
 ///
@@ -230,146 +288,178 @@ fn refutation(state: &State, syntax: StateSyntax) -> Option<String> {
 pub fn ask_of_logs(
     state: &State,
     question: Question,
-    goes_on: &mut dyn FnMut() -> bool,
+    should_continue: &mut dyn FnMut() -> bool,
 ) -> Result<Answer, String> {
-    let answer = match (question, obstacle::malformed(state)) {
-        (_, None) if state.has_unknown_log() => return unknown::answer(state, question, goes_on),
-        (Question::Occurs, _) => occurs::typed(state, &mut SearchBudget::new(STEPS_MAX, goes_on)),
-        (_, Some(reason)) => {
-            // Exams often make such logs up, and mean only the rule for votes.
-            let is_asked = |server: &&Server| {
-                [Question::LeadsNext(server.id), Question::All].contains(&question.plain())
-            };
-            let votes = state
-                .servers
-                .iter()
-                .filter(is_asked)
-                .filter(|_| !state.has_unknown_log())
-                .map(|server| {
-                    let voters = state.names(supporters(&server.log, &state.logs()));
-                    format!(
-                        " By the last entries alone, {voters} would vote for {} (§5.4.1).",
-                        server.id
-                    )
-                });
-            unreachable_state(&reason, &votes.collect::<String>())
-        }
-        (_, None) => {
-            let save = state.save().map_err(|error| error.to_string())?;
-            let answer = ask(&save, question, goes_on).map_err(|error| state.named(&error))?;
-            match occurs::usual_objection(state) {
-                Some(objection) => {
-                    answer.after(&format!("{objection} The answer is for term {}.", state.term()))
-                }
-                None => answer,
-            }
-        }
+    let malformation = obstacle::malformed(state);
+    if malformation.is_none() && state.has_unknown_log() {
+        return unknown::answer_with_guessed_logs(state, question, should_continue);
+    }
+
+    let answer = if question == Question::Occurs {
+        occurs::answer_for_typed_logs(state, &mut SearchBudget::new(STEPS_MAX, should_continue))
+    } else if let Some(reason) = malformation {
+        // Exams often make such logs up, and only ask about the voting rule.
+        Answer::for_unreachable_state(&reason, &describe_votes_by_last_entry(state, question))
+    } else {
+        ask_about_future_of_logs(state, question, should_continue)?
     };
     Ok(typed::with_names(answer, state))
 }
 
-/// Answers a question about a cluster. `goes_on` can stop a long search.
+/// Says who would vote for each server that `question` asks about, with a space before each
+/// sentence: ` By the last entries alone, S1 S2 would vote for S1 (§5.4.1).`
+///
+/// The text is empty if a log is unknown, or if the question is not about the next leader.
+fn describe_votes_by_last_entry(state: &State, question: Question) -> String {
+    if state.has_unknown_log() {
+        return String::new();
+    }
+
+    let question = question.plain();
+    let mut sentences = Vec::new();
+    for server in &state.servers {
+        if question == Question::All || question == Question::LeadsNext(server.id) {
+            let voters = state.format_names(supporters(&server.log, &state.logs()));
+            sentences.push(format!(
+                " By the last entries alone, {voters} would vote for {} (§5.4.1).",
+                server.id
+            ));
+        }
+    }
+    sentences.concat()
+}
+
+/// Builds a cluster from well-formed typed logs, and asks about its future.
+fn ask_about_future_of_logs(
+    state: &State,
+    question: Question,
+    should_continue: &mut dyn FnMut() -> bool,
+) -> Result<Answer, String> {
+    let save = state.save().map_err(|error| error.to_string())?;
+    let answer = ask(&save, question, should_continue).map_err(|error| state.named(&error))?;
+
+    // Warn the user if the parser had to choose later terms to make the logs possible.
+    let Some(objection) = occurs::describe_obstacle_without_later_terms(state) else {
+        return Ok(answer);
+    };
+    let preface = format!("{objection} The answer is for term {}.", state.highest_term());
+    Ok(answer.with_preface(&preface))
+}
+
+/// Answers a question about a cluster. A long search stops if `should_continue` returns false.
 ///
 /// # Errors
 ///
 /// If the question is about a server or an entry that does not exist.
-pub fn ask(save: &Save, question: Question, goes_on: &mut dyn FnMut() -> bool) -> Result<Answer, String> {
-    let budget = &mut SearchBudget::new(STEPS_MAX, goes_on);
-    let mut world = world_of(save)?;
-    let seen = world.snapshot();
+pub fn ask(
+    save: &Save,
+    question: Question,
+    should_continue: &mut dyn FnMut() -> bool,
+) -> Result<Answer, String> {
+    let budget = &mut SearchBudget::new(STEPS_MAX, should_continue);
+    let mut world = restore_world(save)?;
+    let cluster = world.snapshot();
     if question == Question::Occurs {
-        return Ok(occurs::saved(&seen, budget));
+        return Ok(occurs::answer_for_cluster(&cluster, budget));
     }
-    for node in seen
-        .nodes
-        .iter()
-        .filter(|node| !node.writes.is_empty() || node.disk.unsynced > 0)
-    {
-        world
-            .command(Command::CutPower(node.id))
-            .map_err(|error| error.to_string())?;
+
+    // Cut the power to find out what each disk holds: a future can start with a power failure.
+    for node in &cluster.nodes {
+        let has_unsynced_data = !node.writes.is_empty() || node.disk.unsynced > 0;
+        if has_unsynced_data {
+            world
+                .command(Command::CutPower(node.id))
+                .map_err(|error| error.to_string())?;
+        }
     }
-    let present = match SearchStartState::of(&seen, &world.snapshot(), question != question.plain()) {
-        Ok(present) => present,
+    let after_power_failure = world.snapshot();
+
+    let stays_down = matches!(question, Question::WhileDown(_));
+    let start = match SearchStartState::from_cluster(&cluster, &after_power_failure, stays_down) {
+        Ok(start) => start,
         Err(reason) => return Ok(Answer::without_run(Verdict::Unknown, reason)),
     };
-    let violation = save
-        .image
-        .violations
-        .first()
-        .map(|violation| violation.detail.clone());
-    let malformed = obstacle::malformed(&present.state).filter(|_| present::floor(&seen).index == 0);
-    if let Some(reason) = malformed.or_else(|| present::differing(&seen)).or(violation) {
-        return Ok(unreachable_state(&reason, ""));
+    if let Some(reason) = find_corruption(save, &cluster, &start.state) {
+        return Ok(Answer::for_unreachable_state(&reason, ""));
     }
+
     let moment = QueriedClusterMoment {
         save,
-        seen: &seen,
-        present: &present,
+        cluster: &cluster,
+        start: &start,
     };
-    let answer = match question.completed(&present.state)?.plain() {
-        Question::All => survey::of(&moment, budget),
-        question => moment.answer(question, budget)?,
+    let answer = match question.resolve_entry_term(&start.state)?.plain() {
+        Question::All => survey::answer_all_questions(&moment, budget),
+        question => moment.answer_question(question, budget)?,
     };
-    Ok(match obstacle(&seen) {
+
+    let Some(reason) = obstacle(&cluster) else {
+        return Ok(answer);
+    };
+    if answer.answer == Verdict::Unknown && !answer.is_survey() {
         // The simulator stops at the violation to which such a start leads.
-        Some(reason) if answer.answer == Verdict::Unknown && !answer.is_survey() => {
-            unreachable_state(&reason, "")
-        }
-        Some(reason) => answer.after(&format!(
-            "{UNREACHABLE} {reason} If it were reached all the same:"
-        )),
-        None => answer,
-    })
+        return Ok(Answer::for_unreachable_state(&reason, ""));
+    }
+    Ok(answer.with_preface(&format!(
+        "{UNREACHABLE} {reason} If it were reached all the same:"
+    )))
 }
 
-fn unreachable_state(reason: &str, more: &str) -> Answer {
-    Answer::without_run(Verdict::Unknown, format!("It has no future.{more}"))
-        .after(&format!("{UNREACHABLE} {reason}"))
+/// Returns why the cluster is too broken for a search: its logs are inconsistent, or a guarantee is
+/// already violated.
+fn find_corruption(save: &Save, cluster: &ClusterView, state: &State) -> Option<String> {
+    // With a snapshot, the logs in `state` have placeholder terms, which can't be compared.
+    let has_snapshot = present::last_compacted_entry(cluster).index > 0;
+    if !has_snapshot && let Some(reason) = obstacle::malformed(state) {
+        return Some(reason);
+    }
+    if let Some(reason) = present::find_log_contradiction(cluster) {
+        return Some(reason);
+    }
+
+    let violation = save.image.violations.first()?;
+    Some(violation.detail.clone())
 }
 
-fn world_of(save: &Save) -> Result<World<KeyValue>, String> {
+fn restore_world(save: &Save) -> Result<World<KeyValue>, String> {
     World::restore(save.image.clone(), HostKind::Inline, None).map_err(|error| error.to_string())
 }
 
-fn elections(rounds: &[TermTransition]) -> usize {
-    rounds.iter().filter(|round| !round.voters.is_empty()).count()
+/// Counts the rounds that start with an election, as opposed to those of a current leader.
+fn count_elections(rounds: &[TermTransition]) -> usize {
+    rounds.iter().filter(|round| round.has_election()).count()
 }
 
-/// Names the leaders of a run.
-fn leaders(state: &State, rounds: &[TermTransition]) -> String {
-    let name = |round: &TermTransition| format!("{} in term {}", state.servers[round.leader].id, round.term);
-    let sentence =
-        |round: &TermTransition| match (state.servers[round.leader].id, round.term, &round.voters[..]) {
-            (id, term, []) => format!("{id} leads term {term} and sends entries."),
-            (id, term, voters) => format!(
-                "{id} wins term {term} with the votes of {}.",
-                state.names(voters.iter().copied())
-            ),
-        };
+/// Describes the leaders of a run. The more rounds it has, the less is said about each:
+///
+/// - `S1 wins term 2 with the votes of S1 S3.`
+/// - `The leaders are S1 in term 2, S3 in term 3, S1 in term 4.`
+/// - `The run has 12 leaders.`
+fn describe_leaders(state: &State, rounds: &[TermTransition]) -> String {
     match rounds.len() {
-        ..=2 => rounds.iter().map(sentence).collect::<Vec<_>>().join(" "),
-        3..=9 => format!(
-            "The leaders are {}.",
-            rounds.iter().map(name).collect::<Vec<_>>().join(", ")
-        ),
+        ..=2 => {
+            let sentences: Vec<String> = rounds.iter().map(|round| describe_round(state, round)).collect();
+            sentences.join(" ")
+        }
+        3..=9 => {
+            let leaders: Vec<String> = rounds
+                .iter()
+                .map(|round| format!("{} in term {}", state.servers[round.leader].id, round.term))
+                .collect();
+            format!("The leaders are {}.", leaders.join(", "))
+        }
         count => format!("The run has {count} leaders."),
     }
 }
 
-/// Returns a yes if the simulator has played the rounds.
-fn shown(rounds: &[TermTransition], reason: String, run: Option<(Box<Save>, Run)>) -> Answer {
-    if run.is_none() {
-        return Answer::without_run(
-            Verdict::Unknown,
-            format!(
-                "The search found a run, but the simulator could not play it within its limits. {reason}"
-            ),
-        );
-    }
-    Answer {
-        elections: Some(elections(rounds)),
-        run,
-        ..Answer::without_run(Verdict::Yes, reason)
+/// Returns e.g. `S1 wins term 2 with the votes of S1 S3.` or `S1 leads term 2 and sends entries.`
+fn describe_round(state: &State, round: &TermTransition) -> String {
+    let leader = state.servers[round.leader].id;
+    let term = round.term;
+    if round.has_election() {
+        let voters = state.format_names(round.voters.iter().copied());
+        format!("{leader} wins term {term} with the votes of {voters}.")
+    } else {
+        format!("{leader} leads term {term} and sends entries.")
     }
 }

@@ -1,9 +1,9 @@
 //! "What goes wrong without this rule?": a counterexample for each rule, from `assets/without.ron`.
 //! Its released type is called `Story`.
 //!
-//! A story is a list of actions. They are played once to find their times, and then become a scene with a
-//! note for each. A second branch has the same actions with the rule. `steps` turns that scene into
-//! the steps that the screen plays.
+//! A story is a list of actions. They are played once to find their times, and then become a scene
+//! with a note for each action. A second branch repeats the actions with the rule switched on.
+//! `steps` turns that scene into the steps that the screen plays.
 
 pub(crate) mod any;
 pub(crate) mod steps;
@@ -28,13 +28,16 @@ use crate::save::past::{Begun, PastBranch, Position};
 use crate::save::{self, Past, Save, SavedRun};
 
 /// Time after an action, in milliseconds. It is enough for an election and a commit.
-const USUAL_MS: u64 = 30;
+const DEFAULT_ACTION_MS: u64 = 30;
 /// Time after each command that prepares the cluster.
-const SETTLING: Duration = Duration::from_millis(200);
+const SETTLE_TIME: Duration = Duration::from_millis(200);
+/// Extra time after the setup, so that the story begins between two heartbeats.
+const HEARTBEAT_OFFSET: Duration = Duration::from_millis(12);
 /// Time between the end of a note and the next action, so that the screen can stop between them.
-const GAP: Duration = Duration::from_millis(1);
+const NOTE_GAP: Duration = Duration::from_millis(1);
+const NANOS_PER_MILLI: u64 = 1_000_000;
 
-/// The harm at the end of a story.
+/// What goes wrong at the end of a story.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Harm {
@@ -55,7 +58,7 @@ pub enum Harm {
 }
 
 impl Harm {
-    /// Returns the harm in a few words.
+    /// Returns a short description, e.g. `a stale read`.
     pub fn words(self) -> &'static str {
         match self {
             Self::TwoLeaders => "two leaders in a term",
@@ -69,7 +72,7 @@ impl Harm {
     }
 }
 
-/// The difficulty of a question.
+/// The difficulty of a quiz question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename = "Level")]
 pub(crate) enum Difficulty {
@@ -78,7 +81,7 @@ pub(crate) enum Difficulty {
     Hard,
 }
 
-/// The story of a rule.
+/// A counterexample: a scripted run that shows what goes wrong without one rule.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
@@ -115,7 +118,7 @@ pub struct Story {
     result: String,
 }
 
-/// One thing that happens.
+/// One numbered step of a story: its text, its commands, and how long it lasts.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[serde(rename = "Action")]
@@ -139,8 +142,19 @@ struct CounterexampleAction {
 /// Plays the actions of a story.
 struct CounterexampleRecorder {
     rehearsal: Rehearsal,
-    /// The delayed message.
-    held: Option<MessageId>,
+    /// The message that an action has delayed, until a later action delivers it.
+    held_message: Option<MessageId>,
+}
+
+/// The commands and times that result from playing a story without its rule.
+struct StoryRecording {
+    commands: Vec<TimedCommand>,
+    /// The time at which each of the story's notes ends.
+    note_ends: Vec<VirtualTime>,
+    /// The time at which the second branch switches the rule on.
+    fork_time: VirtualTime,
+    /// The end of the note that shows the result.
+    end_time: VirtualTime,
 }
 
 impl Story {
@@ -150,9 +164,9 @@ impl Story {
         stories.filter(|story| story.part.is_none()).collect()
     }
 
-    /// Returns the stories in the order of their file, on which printed quizzes depend.
+    /// Returns all stories in the order of their file. Printed quizzes depend on that order.
     pub(crate) fn for_quiz() -> &'static [Self] {
-        // The palette needs them for each key that the user types.
+        // The stories are cached, because the palette needs them on every keystroke.
         static STORIES: LazyLock<Vec<Story>> = LazyLock::new(|| {
             let stories = save::ron_options().from_str(included!("assets/without.ron"));
             stories.expect("a test reads all stories")
@@ -160,7 +174,7 @@ impl Story {
         &STORIES
     }
 
-    /// Returns the story of a rule.
+    /// Returns the story that shows what goes wrong without `rule`.
     pub fn of(rule: Rule) -> Self {
         any::story_of(AnyRule::Whole(rule))
     }
@@ -177,98 +191,170 @@ impl Story {
         self.actions.len()
     }
 
-    /// Returns the action at which the rule saves the cluster, by number, and what it does there.
+    /// Returns the number of the action at which the rule prevents the harm, counted from 1, and a
+    /// text that says how.
     pub fn rescue(&self) -> (usize, &str) {
-        let mut saved = self
-            .actions
-            .iter()
-            .zip(1..)
-            .filter_map(|(action, number)| Some((number, action.saved.as_deref()?)));
-        saved.next().unwrap_or_default()
+        for (action, number) in self.actions.iter().zip(1..) {
+            if let Some(rule_effect) = &action.saved {
+                return (number, rule_effect);
+            }
+        }
+        (0, "")
     }
 
     /// Returns the notes: the rule, the start, each action, the result, and what the rule does.
     pub fn notes(&self) -> Vec<String> {
-        let (rule, (number, saved)) = (rule_of(self), self.rescue());
         let start = self.start.as_deref().unwrap_or("S1 leads, and x is 1.");
-        let mut notes = vec![format!("Not kept: {}.", rule.sentence()), start.to_owned()];
-        notes.extend(self.actions.iter().zip(1..).map(|(action, number)| {
-            let question =
-                (number == self.actions.len()).then(|| format!(" Predict: {}", self.harm.question()));
-            format!("{number}. {}{}", action.text, question.unwrap_or_default())
-        }));
-        notes.extend([
-            self.result.clone(),
-            format!("With the rule, at step {number}: {saved}"),
-        ]);
+        let mut notes = vec![
+            format!("Not kept: {}.", rule_of(self).sentence()),
+            start.to_owned(),
+        ];
+
+        for (action, number) in self.actions.iter().zip(1..) {
+            // Before the last action, the reader is asked to predict the outcome.
+            let prompt = if number == self.actions.len() {
+                format!(" Predict: {}", self.harm.question())
+            } else {
+                String::new()
+            };
+            notes.push(format!("{number}. {}{prompt}", action.text));
+        }
+
+        let (rescue_step, rule_effect) = self.rescue();
+        notes.push(self.result.clone());
+        notes.push(format!("With the rule, at step {rescue_step}: {rule_effect}"));
         notes
     }
 
-    /// Returns the scene at its beginning, with both branches.
+    /// Returns the story as a scene at its beginning. Its first branch runs without the rule, and
+    /// its second branch with it.
     ///
     /// # Errors
     ///
     /// If the simulator does not do what the story says. A test plays all stories.
     pub fn scene(&self) -> Result<SavedRun, String> {
         let mut start = self.prepared()?;
-        let begin = start.image.now;
-        let mut recorder = CounterexampleRecorder::new(&start)?;
-        // The first two notes have no action.
-        let mut ends = vec![recorder.pass(GAP)?, recorder.pass(GAP)?];
-        let mut sound_until = begin;
-        for action in &self.actions {
-            if recorder.rehearsal.world_mut().violations().is_empty() {
-                sound_until = recorder.rehearsal.now();
-            }
-            recorder
-                .play(action)
-                .map_err(|error| format!("{}: {error}", action.text))?;
-            ends.push(recorder.rehearsal.now());
-        }
+        let recording = self.record_actions(&start)?;
 
-        // The branch with the rule must not inherit a violation.
-        let fork = ends[self.rescue().0].min(sound_until);
-        let end = recorder.pass(GAP)?;
-        ends.extend([end, recorder.pass(GAP)?]);
-        let note = |(text, end): (&String, &VirtualTime)| Step {
-            until: format!("time {} ms", end.nanos() / 1_000_000).parse().ok(),
-            ..Step::from(text)
-        };
-        start.notes = self.notes().iter().zip(&ends).map(note).collect();
-        let last = "`:compare b1` shows both runs side by side, from where they part. `:branch b1` opens the one with the rule.";
-        start.notes.push(last.to_owned().into());
         start.title = Some(format!("Without {}", rule_of(self)));
-        start.then = recorder.rehearsal.run_after(0).commands;
+        start.notes = self.timed_notes(&recording.note_ends);
+        start.then = recording.commands;
 
-        let moment = |at, commands| Moment {
-            at,
+        let moment = |time, command_count| Moment {
+            at: time,
             after: 0,
-            commands,
+            commands: command_count,
         };
-        // The first branch has no future yet, because the Story would give the end away.
         let beginning = Position {
             branch: 0,
-            moment: moment(begin, 0),
+            moment: moment(start.image.now, 0),
         };
+
+        // The first branch ends after the first note. Otherwise the Story pane would reveal the
+        // end.
         let mut past = Past::new(Some(Begun::Save(Box::new(start.clone()))));
-        (past.shown, past.branches[0].end) = (beginning, moment(ends[0], 0));
+        past.shown = beginning;
+        past.branches[0].end = moment(recording.note_ends[0], 0);
+
+        // The second branch switches the rule back on, just before it makes a difference.
         past.branches.push(PastBranch {
             from: Some(beginning),
             commands: vec![TimedCommand {
-                at: fork,
+                at: recording.fork_time,
                 after: 0,
                 command: Command::Keep(self.rule),
             }],
-            end: moment(end, 1),
+            end: moment(recording.end_time, 1),
             reached: None,
         });
         Ok(SavedRun::new(start, Some(past)))
     }
 
-    /// Returns the cluster before the first action.
+    /// Plays the actions from `start` without the rule, to find their commands and times.
+    fn record_actions(&self, start: &Save) -> Result<StoryRecording, String> {
+        let mut recorder = CounterexampleRecorder::new(start)?;
+
+        // The first two notes have no action.
+        let mut note_ends = vec![recorder.advance_time(NOTE_GAP)?, recorder.advance_time(NOTE_GAP)?];
+
+        let mut last_safe_time = start.image.now;
+        for action in &self.actions {
+            if recorder.rehearsal.world_mut().violations().is_empty() {
+                last_safe_time = recorder.rehearsal.now();
+            }
+            recorder
+                .play_action(action)
+                .map_err(|error| format!("{}: {error}", action.text))?;
+            note_ends.push(recorder.rehearsal.now());
+        }
+
+        // After the two opening notes, `note_ends[n]` is the time at which action `n` starts.
+        // The branch with the rule forks there, or earlier if it would inherit a violation.
+        let (rescue_step, _) = self.rescue();
+        let fork_time = note_ends[rescue_step].min(last_safe_time);
+
+        // The last two notes have no action either.
+        let end_time = recorder.advance_time(NOTE_GAP)?;
+        note_ends.push(end_time);
+        note_ends.push(recorder.advance_time(NOTE_GAP)?);
+
+        Ok(StoryRecording {
+            commands: recorder.rehearsal.run_after(0).commands,
+            note_ends,
+            fork_time,
+            end_time,
+        })
+    }
+
+    /// Returns the [`notes`](Self::notes), each of which waits for its time in `note_ends`, and a
+    /// closing hint on how to compare the branches.
+    fn timed_notes(&self, note_ends: &[VirtualTime]) -> Vec<Step> {
+        let mut notes = Vec::new();
+        for (text, end) in self.notes().iter().zip(note_ends) {
+            let end_ms = end.nanos() / NANOS_PER_MILLI;
+            notes.push(Step {
+                until: format!("time {end_ms} ms").parse().ok(),
+                ..Step::from(text)
+            });
+        }
+
+        let hint = "`:compare b1` shows both runs side by side, from where they part. `:branch b1` opens the one with the rule.";
+        notes.push(hint.to_owned().into());
+        notes
+    }
+
+    /// Returns the cluster before the first action: the setup is done, and the rule is switched
+    /// off.
     pub(crate) fn prepared(&self) -> Result<Save, String> {
-        let (term, servers) = (self.term.unwrap_or(1), self.servers.unwrap_or(3));
-        let node = |id| {
+        let mut start = self.build_initial_cluster()?;
+
+        // A command can only switch off a whole rule, so a part is removed from the settings.
+        let mut setup = self.setup.clone();
+        if self.part.is_some() {
+            let rules = &mut start.image.settings.rules;
+            *rules = rule_of(self).removed_from(*rules);
+        } else {
+            setup.push(Command::Break(self.rule));
+        }
+
+        let mut recorder = CounterexampleRecorder::new(&start)?;
+        for command in setup {
+            recorder.advance_time(SETTLE_TIME)?;
+            recorder.execute(command)?;
+        }
+        recorder.advance_time(SETTLE_TIME + HEARTBEAT_OFFSET)?;
+
+        let image = recorder.rehearsal.world_mut().image();
+        start.image = image.map_err(|error| error.to_string())?;
+        Ok(start)
+    }
+
+    /// Builds the cluster before the setup. All servers have committed `x=1`, all latencies are
+    /// fixed, and the election timeouts are so long that only commands start elections.
+    fn build_initial_cluster(&self) -> Result<Save, String> {
+        let term = self.term.unwrap_or(1);
+        let server_count = self.servers.unwrap_or(3);
+        let format_node = |id| {
             let role = if id == 1 && !self.leaderless {
                 "Leader"
             } else {
@@ -276,29 +362,13 @@ impl Story {
             };
             format!("(term: {term}, role: {role}, log: [(1, \"x=1\")], commit: 1), ")
         };
+
+        let nodes: String = (1..=server_count).map(format_node).collect();
         let text = format!(
             "(settings: (election_timeout_ms: (50000, 60000), link: (latency_ms: (5, 5)), disk: (latency_ms: (1, 1)), \
-             auto_promote: Off), nodes: [{}])",
-            (1..=servers).map(node).collect::<String>()
+             auto_promote: Off), nodes: [{nodes}])"
         );
-        let mut start = save::parse(&text, "the story").map_err(|error| error.to_string())?;
-        let mut breaking = Some(Command::Break(self.rule));
-        if self.part.is_some() {
-            let rules = &mut start.image.settings.rules;
-            *rules = rule_of(self).removed_from(*rules);
-            breaking = None;
-        }
-
-        let mut recorder = CounterexampleRecorder::new(&start)?;
-        for command in self.setup.iter().chain(&breaking) {
-            recorder.pass(SETTLING)?;
-            recorder.give(command.clone())?;
-        }
-        // The story begins between two heartbeats.
-        recorder.pass(SETTLING + Duration::from_millis(12))?;
-        let image = recorder.rehearsal.world_mut().image();
-        start.image = image.map_err(|error| error.to_string())?;
-        Ok(start)
+        save::parse(&text, "the story").map_err(|error| error.to_string())
     }
 }
 
@@ -308,62 +378,78 @@ impl CounterexampleRecorder {
         rehearsal.world_mut().keep_no_records();
         Ok(Self {
             rehearsal,
-            held: None,
+            held_message: None,
         })
     }
 
-    /// Lets time pass, and returns its end. The events at that time are not executed yet.
-    fn pass(&mut self, time: Duration) -> Result<VirtualTime, String> {
-        self.wait(&WaitCommand::For(time))?;
+    /// Runs for `duration`, and returns the new time. The events at that time are not executed yet.
+    fn advance_time(&mut self, duration: Duration) -> Result<VirtualTime, String> {
+        self.execute_wait(&WaitCommand::For(duration))?;
         Ok(self.rehearsal.now())
     }
 
-    fn wait(&mut self, wait: &WaitCommand) -> Result<(), String> {
-        let waited = self.rehearsal.wait(wait);
-        waited.map_err(|error| format!("`{wait}`: {error}"))
+    fn execute_wait(&mut self, wait: &WaitCommand) -> Result<(), String> {
+        self.rehearsal
+            .wait(wait)
+            .map_err(|error| format!("`{wait}`: {error}"))
     }
 
-    fn give(&mut self, command: Command) -> Result<(), String> {
+    fn execute(&mut self, command: Command) -> Result<(), String> {
         self.rehearsal.give(command).map_err(|error| error.to_string())
     }
 
-    fn play(&mut self, action: &CounterexampleAction) -> Result<(), String> {
-        self.pass(GAP)?;
-        action
-            .commands
-            .iter()
-            .try_for_each(|command| self.give(command.clone()))?;
-        if let Some(link) = action.hold {
-            let messages = self.rehearsal.snapshot().messages;
-            let on_link = messages
-                .iter()
-                .filter(|message| (message.envelope.from, message.envelope.to) == link);
-            let id = on_link
-                .map(|message| message.id)
-                .max()
-                .ok_or("no such message is in flight")?;
-            if action.copy {
-                self.give(Command::Duplicate(id))?;
-            }
-            self.give(Command::Hold(id))?;
-            self.held = Some(id);
+    /// Executes an action's commands, delays or delivers a message, and runs until the action ends.
+    fn play_action(&mut self, action: &CounterexampleAction) -> Result<(), String> {
+        self.advance_time(NOTE_GAP)?;
+        for command in &action.commands {
+            self.execute(command.clone())?;
         }
-        if let Some(id) = self.held.take_if(|_| action.deliver) {
-            self.give(Command::Deliver(id))?;
-        }
-        let Some(until) = action.until.clone() else {
-            let time = Duration::from_millis(action.for_ms.unwrap_or(USUAL_MS));
-            return self.pass(time).map(drop);
-        };
 
-        let before = self.rehearsal.moment();
-        self.wait(&WaitCommand::Until(until))?;
-        if self.rehearsal.moment() == before {
+        if let Some((from, to)) = action.hold {
+            let message_id = self.find_newest_message(from, to)?;
+            if action.copy {
+                self.execute(Command::Duplicate(message_id))?;
+            }
+            self.execute(Command::Hold(message_id))?;
+            self.held_message = Some(message_id);
+        }
+        if action.deliver
+            && let Some(message_id) = self.held_message
+        {
+            self.held_message = None;
+            self.execute(Command::Deliver(message_id))?;
+        }
+
+        if let Some(condition) = &action.until {
+            return self.run_until(condition.clone());
+        }
+        let duration_ms = action.for_ms.unwrap_or(DEFAULT_ACTION_MS);
+        self.advance_time(Duration::from_millis(duration_ms))?;
+        Ok(())
+    }
+
+    /// Returns the ID of the newest message in flight from `from` to `to`.
+    fn find_newest_message(&mut self, from: NodeId, to: NodeId) -> Result<MessageId, String> {
+        let messages = self.rehearsal.snapshot().messages;
+        messages
+            .iter()
+            .filter(|message| message.envelope.from == from && message.envelope.to == to)
+            .map(|message| message.id)
+            .max()
+            .ok_or_else(|| "no such message is in flight".to_owned())
+    }
+
+    /// Runs until `condition` holds, and then on to the next whole millisecond, because that is the
+    /// unit in which a note names its end. Does nothing if the condition already holds.
+    fn run_until(&mut self, condition: Condition) -> Result<(), String> {
+        let moment_before = self.rehearsal.moment();
+        self.execute_wait(&WaitCommand::Until(condition))?;
+        if self.rehearsal.moment() == moment_before {
             return Ok(());
         }
 
-        // A note names its end in whole milliseconds.
-        let fraction = Duration::from_nanos(self.rehearsal.now().nanos() % 1_000_000);
-        self.pass(GAP.saturating_sub(fraction)).map(drop)
+        let nanos_to_next_milli = NANOS_PER_MILLI - self.rehearsal.now().nanos() % NANOS_PER_MILLI;
+        self.advance_time(Duration::from_nanos(nanos_to_next_milli))?;
+        Ok(())
     }
 }

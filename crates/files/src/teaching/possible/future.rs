@@ -1,12 +1,12 @@
-//! Searches for the fewest elections after which something happens.
+//! Searches for the run with the fewest elections that reaches a goal.
 
 use std::collections::BTreeSet;
 
 use super::SearchBudget;
 use super::log::{Entry, Log};
-use super::state::{State, TermTransition, majority_for};
+use super::state::{State, TermTransition, choose_majority};
 
-/// The outcome that is asked for.
+/// The outcome that a question asks about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ElectionSearchGoal {
     /// The server at this position wins the next election.
@@ -18,33 +18,45 @@ pub(super) enum ElectionSearchGoal {
 }
 
 impl ElectionSearchGoal {
-    /// True if the goal follows once this server wins with this log.
-    pub(super) fn is_met_by(self, place: usize, log: &Log) -> bool {
+    /// True if the goal can be reached once the server at `position` wins an election with `log`.
+    pub(super) fn is_met_by_winner(self, position: usize, log: &Log) -> bool {
         match self {
-            Self::Leads(wanted) => place == wanted,
+            Self::Leads(wanted_leader) => position == wanted_leader,
             Self::Lost(entry) => !log.has(entry),
             Self::Committed(entry) => log.has(entry),
         }
     }
 
-    /// Returns the lengths at which a prefix of one of these logs differs in a way that matters.
-    pub(super) fn lengths<'a>(self, logs: impl IntoIterator<Item = &'a Log>) -> BTreeSet<u64> {
-        let ends = logs
-            .into_iter()
-            .flat_map(|log| log.runs().map(|(_, last)| last.index))
-            .chain([0]);
-        let asked = match self {
-            Self::Leads(_) => None,
-            Self::Lost(entry) | Self::Committed(entry) => Some(entry.index - 1),
-        };
-        ends.chain(asked).flat_map(|end| [end, end + 1]).collect()
+    /// True if the goal is about who wins the next election, and not about an entry.
+    pub(super) fn is_about_next_leader(self) -> bool {
+        matches!(self, Self::Leads(_))
+    }
+
+    /// Returns the prefix lengths of `logs` that are worth trying for this goal.
+    ///
+    /// Prefixes only differ in a way that matters at a few boundaries: the start of the log, the
+    /// end of each term, and the goal's entry. The result has the lengths on both sides of each.
+    pub(super) fn relevant_prefix_lengths<'a>(
+        self,
+        logs: impl IntoIterator<Item = &'a Log>,
+    ) -> BTreeSet<u64> {
+        let mut lengths = BTreeSet::from([0, 1]);
+        for log in logs {
+            for (_, last_of_term) in log.term_ranges() {
+                lengths.extend([last_of_term.index, last_of_term.index + 1]);
+            }
+        }
+        if let Self::Lost(entry) | Self::Committed(entry) = self {
+            lengths.extend([entry.index - 1, entry.index]);
+        }
+        lengths
     }
 }
 
-/// Logs, and the rounds that led to them.
+/// A node of the search: the logs of all servers, and the rounds that led to them.
 #[derive(Clone, Debug)]
 struct ElectionSearchPath<'a> {
-    /// The beginning.
+    /// The state in which the search started.
     state: &'a State,
     logs: Vec<Log>,
     rounds: Vec<TermTransition>,
@@ -52,14 +64,18 @@ struct ElectionSearchPath<'a> {
 
 /// A leader that can begin a round.
 struct PossibleLeader {
-    /// The round, in which no follower gets anything.
+    /// Its round before any replication: only the leader's log has changed.
     round: TermTransition,
-    /// The servers that accept its entries.
+    /// The positions of the servers that accept its entries.
     followers: Vec<usize>,
 }
 
-/// Returns rounds that reach the goal, or else the number of elections that were searched completely.
-pub(super) fn search(
+/// Returns rounds that lead from `state` to `goal`, with as few elections as possible.
+///
+/// # Errors
+///
+/// If no rounds are found, returns the number of elections up to which the search was complete.
+pub(super) fn find_rounds_to_goal(
     state: &State,
     goal: ElectionSearchGoal,
     budget: &mut SearchBudget<'_>,
@@ -69,236 +85,344 @@ pub(super) fn search(
         logs: state.logs(),
         rounds: Vec::new(),
     };
-    let mut in_office = state.those(|server| server.leads);
-    in_office.sort_by_key(|place| state.servers[*place].term);
-    let possible_leader = |leader: usize, path: &ElectionSearchPath<'_>| {
-        let term = state.servers[leader].term;
-        let log = state.servers[leader].log.clone();
-        let log = if log.last().term == term {
-            log
-        } else {
-            log.with(term, 1)
-        };
-        let mut followers =
-            state.those(|server| server.term <= term && !(server.leads && server.term == term));
-        followers.retain(|place| !state.is_absent(*place));
-        PossibleLeader::new(
-            TermTransition {
-                term,
-                leader,
-                voters: Vec::new(),
-                log,
-                after: path.logs.clone(),
-            },
-            followers,
-        )
-    };
-    if let Some(round) = in_office
-        .iter()
-        .find_map(|leader| possible_leader(*leader, &start).finishes(goal, state))
-    {
-        return Ok(vec![round]);
+    let mut current_leaders = state.positions_where(|server| server.leads);
+    current_leaders.sort_by_key(|position| state.servers[*position].term);
+
+    // Without an election: a current leader replicates its log.
+    for &position in &current_leaders {
+        let leader = start.resume_current_leader(position);
+        if let Some(round) = leader.reach_goal_by_replication(goal, state) {
+            return Ok(vec![round]);
+        }
     }
-    let first = state.term() + 1;
-    if let Some(rounds) = start.elect(goal, first) {
+
+    // With one election, first with the logs as they are, then with the help of a current leader.
+    let next_term = state.highest_term() + 1;
+    if let Some(rounds) = start.reach_goal_by_election(goal, next_term) {
         return Ok(rounds);
     }
-    if let Some(rounds) = in_office
-        .iter()
-        .find_map(|leader| start.prepare(&possible_leader(*leader, &start), goal, first))
-    {
-        return Ok(rounds);
+    for &position in &current_leaders {
+        let leader = start.resume_current_leader(position);
+        if let Some(rounds) = start.reach_goal_with_help_of(&leader, goal, next_term) {
+            return Ok(rounds);
+        }
     }
-    if matches!(goal, ElectionSearchGoal::Leads(_)) {
+
+    // The winner of a second election would not be the next leader.
+    if goal.is_about_next_leader() {
         return Err(1);
     }
-    let lengths = goal.lengths(&start.logs);
-    let mut seen = BTreeSet::new();
-    let two_more = |path: &ElectionSearchPath<'_>, term: u64| {
-        path.offices(term)
-            .find_map(|possible_leader| path.prepare(&possible_leader, goal, term + 1))
-    };
-    // Each level has all states after one more election. Two further ones need no search.
-    let mut level = vec![start.clone()];
-    for leader in in_office {
-        let next = level
+
+    let prefix_lengths = goal.relevant_prefix_lengths(&start.logs);
+    let paths = list_paths_without_election(start, &current_leaders, &prefix_lengths, budget);
+    search_breadth_first(paths, goal, next_term, &prefix_lengths, budget)
+}
+
+/// Returns `start`, and all paths on which some of the current leaders replicate entries, in the
+/// given order. The list is incomplete if the budget runs out.
+fn list_paths_without_election<'a>(
+    start: ElectionSearchPath<'a>,
+    current_leaders: &[usize],
+    prefix_lengths: &BTreeSet<u64>,
+    budget: &mut SearchBudget<'_>,
+) -> Vec<ElectionSearchPath<'a>> {
+    let mut paths = vec![start];
+    for &leader in current_leaders {
+        let successors = paths
             .iter()
-            .flat_map(|path| path.successors(possible_leader(leader, path), &lengths));
-        let next: Vec<ElectionSearchPath<'_>> =
-            next.take_while(|path| budget.spend(path.logs.len())).collect();
-        level.extend(next);
-    }
-    if let Some(rounds) = level
-        .iter()
-        .take_while(|path| budget.spend(path.logs.len().pow(2)))
-        .find_map(|path| two_more(path, first))
-    {
-        return Ok(rounds);
-    }
-    for (term, searched) in (first..).zip(2..) {
-        let mut next = Vec::new();
-        let paths = level.iter().flat_map(|path| {
-            path.offices(term)
-                .flat_map(|possible_leader| path.successors(possible_leader, &lengths))
-        });
-        for path in paths.take_while(|path| budget.spend(path.logs.len().pow(2))) {
-            // Servers with equal logs are interchangeable.
-            let present = (0..path.logs.len()).filter(|place| !state.is_absent(*place));
-            let mut logs: Vec<Log> = present.map(|place| path.logs[place].clone()).collect();
-            logs.sort();
-            if seen.insert(logs) {
-                if let Some(rounds) = two_more(&path, term + 1) {
-                    return Ok(rounds);
-                }
-                next.push(path);
+            .flat_map(|path| path.successors(path.resume_current_leader(leader), prefix_lengths));
+
+        let mut new_paths = Vec::new();
+        for successor in successors {
+            if !budget.try_spend(successor.logs.len()) {
+                break;
             }
+            new_paths.push(successor);
         }
-        if !budget.spend(1) || next.is_empty() {
-            return Err(searched);
+        paths.extend(new_paths);
+    }
+    paths
+}
+
+/// Searches for runs with two or more elections, the first of which is in `first_term`.
+///
+/// Each level holds all states after one more election. The last two elections of a run need no
+/// search, so each state is checked with `reach_goal_by_two_elections`. The result is like that of
+/// [`find_rounds_to_goal`].
+fn search_breadth_first(
+    mut level: Vec<ElectionSearchPath<'_>>,
+    goal: ElectionSearchGoal,
+    first_term: u64,
+    prefix_lengths: &BTreeSet<u64>,
+    budget: &mut SearchBudget<'_>,
+) -> Result<Vec<TermTransition>, usize> {
+    for path in &level {
+        if !budget.try_spend(path.logs.len().pow(2)) {
+            break;
         }
-        level = next;
+        if let Some(rounds) = path.reach_goal_by_two_elections(goal, first_term) {
+            return Ok(rounds);
+        }
+    }
+
+    let mut visited = BTreeSet::new();
+    for (term, searched_elections) in (first_term..).zip(2..) {
+        let successors = level.iter().flat_map(|path| {
+            path.possible_winners(term)
+                .flat_map(|winner| path.successors(winner, prefix_lengths))
+        });
+
+        let mut next_level = Vec::new();
+        for path in successors {
+            if !budget.try_spend(path.logs.len().pow(2)) {
+                break;
+            }
+
+            // Servers with equal logs are interchangeable, so the order of the logs is ignored.
+            let is_new = visited.insert(path.sorted_logs_of_available_servers());
+            if !is_new {
+                continue;
+            }
+            if let Some(rounds) = path.reach_goal_by_two_elections(goal, term + 1) {
+                return Ok(rounds);
+            }
+            next_level.push(path);
+        }
+
+        let has_budget_left = budget.try_spend(1);
+        if !has_budget_left || next_level.is_empty() {
+            return Err(searched_elections);
+        }
+        level = next_level;
     }
     unreachable!("the effort ends before the terms do")
 }
 
 impl PossibleLeader {
+    /// Creates a leader that has appended the entries of `round` to its log, but has sent none.
     fn new(mut round: TermTransition, followers: Vec<usize>) -> Self {
-        round.after[round.leader] = round.log.clone();
+        round.logs_after[round.leader] = round.leader_log.clone();
         Self { round, followers }
     }
 
     /// Returns the round in which all followers get the whole log, if that reaches the goal.
-    fn finishes(self, goal: ElectionSearchGoal, state: &State) -> Option<TermTransition> {
+    fn reach_goal_by_replication(self, goal: ElectionSearchGoal, state: &State) -> Option<TermTransition> {
         let Self { mut round, followers } = self;
-        for follower in &followers {
-            round.after[*follower] = round.log.clone();
+        for &follower in &followers {
+            round.logs_after[follower] = round.leader_log.clone();
         }
-        let is_met = match goal {
+
+        let is_goal_reached = match goal {
             ElectionSearchGoal::Leads(_) => false,
-            ElectionSearchGoal::Lost(entry) => {
-                (0..round.after.len()).all(|place| state.is_absent(place) || !round.after[place].has(entry))
-            }
+            ElectionSearchGoal::Lost(entry) => state
+                .available_positions()
+                .all(|position| !round.logs_after[position].has(entry)),
             ElectionSearchGoal::Committed(entry) => {
-                round.log.has(entry) && 2 * (followers.len() + 1) > round.after.len()
+                let copies = followers.len() + 1;
+                round.leader_log.has(entry) && copies >= state.majority()
             }
         };
-        is_met.then_some(round)
+        is_goal_reached.then_some(round)
+    }
+
+    /// Returns the logs that the server at `position` can have after this leader's round: its
+    /// unchanged log, or, for a follower, a prefix of the leader's log with at least one new entry.
+    fn possible_logs_after_round(&self, position: usize, prefix_lengths: &BTreeSet<u64>) -> Vec<Log> {
+        let unchanged_log = &self.round.logs_after[position];
+        let mut logs = vec![unchanged_log.clone()];
+        if !self.followers.contains(&position) {
+            return logs;
+        }
+
+        let leader_log = &self.round.leader_log;
+        let shortest = unchanged_log.common_prefix_len(leader_log) + 1;
+        let longest = leader_log.last().index;
+        let lengths: BTreeSet<u64> = prefix_lengths
+            .iter()
+            .copied()
+            .chain([shortest, longest])
+            .filter(|length| (shortest..=longest).contains(length))
+            .collect();
+
+        logs.extend(lengths.into_iter().map(|length| leader_log.up_to(length)));
+        logs
     }
 }
 
 impl ElectionSearchPath<'_> {
-    fn with(&self, round: TermTransition) -> Self {
+    /// Returns this path, extended by `round`.
+    fn with_round(&self, round: TermTransition) -> Self {
         Self {
             state: self.state,
-            logs: round.after.clone(),
+            logs: round.logs_after.clone(),
             rounds: self.rounds.iter().cloned().chain([round]).collect(),
         }
     }
 
-    /// Returns the servers that can win an election.
-    fn offices(&self, term: u64) -> impl Iterator<Item = PossibleLeader> {
-        let count = self.logs.len();
-        let present = (0..count).filter(|place| !self.state.is_absent(*place));
-        present.clone().filter_map(move |leader| {
-            let voters = majority_for(
-                leader,
-                &self.state.voters_for(&self.logs[leader], &self.logs),
-                count,
-            )?;
+    fn sorted_logs_of_available_servers(&self) -> Vec<Log> {
+        let positions = self.state.available_positions();
+        let mut logs: Vec<Log> = positions.map(|position| self.logs[position].clone()).collect();
+        logs.sort();
+        logs
+    }
+
+    /// Begins a round without an election, for a server that already leads at the start.
+    fn resume_current_leader(&self, leader: usize) -> PossibleLeader {
+        let term = self.state.servers[leader].term;
+
+        // A leader needs an entry of its own term to commit anything (§5.4.2).
+        let mut leader_log = self.state.servers[leader].log.clone();
+        if leader_log.last().term != term {
+            leader_log = leader_log.with(term, 1);
+        }
+
+        let mut followers = self.state.positions_where(|server| {
+            let leads_this_term = server.leads && server.term == term;
+            server.term <= term && !leads_this_term
+        });
+        followers.retain(|position| !self.state.is_permanently_down(*position));
+
+        let round = TermTransition {
+            term,
+            leader,
+            voters: Vec::new(),
+            leader_log,
+            logs_after: self.logs.clone(),
+        };
+        PossibleLeader::new(round, followers)
+    }
+
+    /// Returns the servers that can win the election of `term`. Each has appended one entry.
+    fn possible_winners(&self, term: u64) -> impl Iterator<Item = PossibleLeader> {
+        self.state.available_positions().filter_map(move |candidate| {
+            let candidate_log = &self.logs[candidate];
+            let willing_voters = self.state.find_willing_voters(candidate_log, &self.logs);
+            let voters = choose_majority(candidate, &willing_voters, self.logs.len())?;
+
             let round = TermTransition {
                 term,
-                leader,
+                leader: candidate,
                 voters,
-                log: self.logs[leader].clone().with(term, 1),
-                after: self.logs.clone(),
+                leader_log: candidate_log.clone().with(term, 1),
+                logs_after: self.logs.clone(),
             };
-            Some(PossibleLeader::new(
-                round,
-                present.clone().filter(|place| *place != leader).collect(),
-            ))
+            let followers = self
+                .state
+                .available_positions()
+                .filter(|position| *position != candidate);
+            Some(PossibleLeader::new(round, followers.collect()))
         })
     }
 
-    /// Returns all rounds so far and one more, if one election reaches the goal.
-    fn elect(&self, goal: ElectionSearchGoal, term: u64) -> Option<Vec<TermTransition>> {
-        let leader = self
-            .offices(term)
-            .find(|leader| goal.is_met_by(leader.round.leader, &self.logs[leader.round.leader]))?;
-        let round = if matches!(goal, ElectionSearchGoal::Leads(_)) {
-            leader.round
+    /// Returns the rounds of this path and one more, if an election in `term` reaches the goal.
+    fn reach_goal_by_election(&self, goal: ElectionSearchGoal, term: u64) -> Option<Vec<TermTransition>> {
+        let winner = self.possible_winners(term).find(|winner| {
+            let position = winner.round.leader;
+            goal.is_met_by_winner(position, &self.logs[position])
+        })?;
+
+        let round = if goal.is_about_next_leader() {
+            winner.round
         } else {
-            leader.finishes(goal, self.state)?
+            winner.reach_goal_by_replication(goal, self.state)?
         };
-        Some(self.with(round).rounds)
+        Some(self.with_round(round).rounds)
     }
 
-    /// Lets a leader help some candidate, whose election then reaches the goal. The best help is to make
-    /// the other logs as old as possible.
-    fn prepare(
+    /// Returns the rounds of this path and two more, if the winner of `term` can help a candidate
+    /// whose election in the next term reaches the goal.
+    fn reach_goal_by_two_elections(
         &self,
-        leader: &PossibleLeader,
         goal: ElectionSearchGoal,
         term: u64,
     ) -> Option<Vec<TermTransition>> {
-        let PossibleLeader { round, followers } = leader;
-        let mut candidates = (0..self.logs.len()).filter(|place| goal.is_met_by(*place, &self.logs[*place]));
-        candidates.find_map(|candidate| {
-            let mut round = round.clone();
-            if matches!(goal, ElectionSearchGoal::Leads(_))
-                && followers.contains(&candidate)
-                && round.log.last() > self.logs[candidate].last()
-            {
-                round.after[candidate] = round.log.clone();
-            }
-            let bar = round.after[candidate].last();
-            for follower in followers.iter().filter(|follower| **follower != candidate) {
-                let (log, older) = (
-                    &self.logs[*follower],
-                    self.logs[*follower].oldest_under(&round.log),
-                );
-                let lacks_votes = 2 * self.state.voters_for(&round.after[candidate], &round.after).len()
-                    <= round.after.len();
-                if lacks_votes && log.last() > bar && older.last() <= bar {
-                    round.after[*follower] = older;
-                }
-            }
-            (2 * self.state.voters_for(&round.after[candidate], &round.after).len() > round.after.len())
-                .then(|| self.with(round).elect(goal, term))?
-        })
+        self.possible_winners(term)
+            .find_map(|winner| self.reach_goal_with_help_of(&winner, goal, term + 1))
     }
 
-    /// Returns all ways in which a round can end.
+    /// Returns the rounds of this path and two more, if `leader` can change the logs so that the
+    /// election in `election_term` reaches the goal.
+    fn reach_goal_with_help_of(
+        &self,
+        leader: &PossibleLeader,
+        goal: ElectionSearchGoal,
+        election_term: u64,
+    ) -> Option<Vec<TermTransition>> {
+        for (candidate, log) in self.logs.iter().enumerate() {
+            if !goal.is_met_by_winner(candidate, log) {
+                continue;
+            }
+
+            let round = self.plan_round_favoring(candidate, leader, goal);
+            if !self.can_win(candidate, &round.logs_after) {
+                continue;
+            }
+            if let Some(rounds) = self.with_round(round).reach_goal_by_election(goal, election_term) {
+                return Some(rounds);
+            }
+        }
+        None
+    }
+
+    /// Returns the round of `leader` that best helps `candidate` to win the next election.
+    fn plan_round_favoring(
+        &self,
+        candidate: usize,
+        leader: &PossibleLeader,
+        goal: ElectionSearchGoal,
+    ) -> TermTransition {
+        let mut round = leader.round.clone();
+
+        // If the candidate only has to win, give it the most up-to-date log possible.
+        if goal.is_about_next_leader()
+            && leader.followers.contains(&candidate)
+            && round.leader_log.last() > self.logs[candidate].last()
+        {
+            round.logs_after[candidate] = round.leader_log.clone();
+        }
+
+        // Make other logs as old as possible, until enough servers would vote for the candidate.
+        let candidate_last = round.logs_after[candidate].last();
+        for &follower in leader.followers.iter().filter(|follower| **follower != candidate) {
+            let log = &self.logs[follower];
+            let oldest_log = log.oldest_after_append_from(&round.leader_log);
+            let gains_vote = log.last() > candidate_last && oldest_log.last() <= candidate_last;
+            if gains_vote && !self.can_win(candidate, &round.logs_after) {
+                round.logs_after[follower] = oldest_log;
+            }
+        }
+        round
+    }
+
+    /// True if a majority would vote for `candidate` if the servers had `logs`.
+    fn can_win(&self, candidate: usize, logs: &[Log]) -> bool {
+        self.state.find_willing_voters(&logs[candidate], logs).len() >= self.state.majority()
+    }
+
+    /// Returns a path for each way in which the round of `leader` can end.
     fn successors(
         &self,
-        PossibleLeader { round, followers }: PossibleLeader,
-        lengths: &BTreeSet<u64>,
+        leader: PossibleLeader,
+        prefix_lengths: &BTreeSet<u64>,
     ) -> impl Iterator<Item = Self> {
-        let options = |(place, log): (usize, &Log)| {
-            let (shared, end) = (log.shared(&round.log), round.log.last().index);
-            let is_sent = |length: &u64| followers.contains(&place) && (shared + 1..=end).contains(length);
-            let sent: BTreeSet<u64> = lengths
-                .iter()
-                .copied()
-                .chain([shared + 1, end])
-                .filter(is_sent)
-                .collect();
-            std::iter::once(log.clone())
-                .chain(sent.into_iter().map(|length| round.log.up_to(length)))
-                .collect()
-        };
-        let options: Vec<Vec<Log>> = round.after.iter().enumerate().map(options).collect();
-        let count = options
+        let choices_by_server: Vec<Vec<Log>> = (0..self.logs.len())
+            .map(|position| leader.possible_logs_after_round(position, prefix_lengths))
+            .collect();
+        let combination_count = choices_by_server
             .iter()
-            .fold(1, |count: usize, logs| count.saturating_mul(logs.len()));
-        (0..count).map(move |mut number| {
-            let choose = |logs: &Vec<Log>| {
-                let log = logs[number % logs.len()].clone();
-                number /= logs.len();
-                log
-            };
-            self.with(TermTransition {
-                after: options.iter().map(choose).collect(),
-                ..round.clone()
+            .map(Vec::len)
+            .fold(1, usize::saturating_mul);
+
+        // Read the number of each combination as digits, one per server, that select its log.
+        (0..combination_count).map(move |mut digits| {
+            let mut logs_after = Vec::with_capacity(choices_by_server.len());
+            for choices in &choices_by_server {
+                logs_after.push(choices[digits % choices.len()].clone());
+                digits /= choices.len();
+            }
+            self.with_round(TermTransition {
+                logs_after,
+                ..leader.round.clone()
             })
         })
     }

@@ -1,297 +1,422 @@
-//! Questions about the future of a moment.
+//! Answers a question about a cluster's future: tries a proof, then searches and replays a run.
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
 use raft_simulator::playground::ClusterView;
 
 use super::future::{self, ElectionSearchGoal};
 use super::log::Entry;
-use super::obstacle::committed_by;
+use super::obstacle::find_committing_entry;
 use super::play::{self, Run, WitnessRunRecorder};
 use super::present::{self, CommitStatus, SearchStartState};
 use super::state::{State, TermTransition};
 use super::{
-    Answer, Question, STEPS_AT_ONCE, SearchBudget, Verdict, elections, leaders, obstacle, proof, shown,
-    world_of,
+    Answer, Question, STEPS_PER_POLL, SearchBudget, Verdict, count_elections, describe_leaders, obstacle,
+    proof, restore_world,
 };
 use crate::save::Save;
 
-/// The moment that a question is about.
+/// The moment that a question is about, in the three forms that an answer needs.
 pub(super) struct QueriedClusterMoment<'a> {
     pub(super) save: &'a Save,
-    pub(super) seen: &'a ClusterView,
-    pub(super) present: &'a SearchStartState,
+    pub(super) cluster: &'a ClusterView,
+    pub(super) start: &'a SearchStartState,
 }
 
-/// A way to a goal.
+/// The steps that lead to a goal.
 struct ElectionSequencePlan {
-    /// The servers whose power fails at first.
-    failing: Vec<usize>,
-    /// The crashed servers that restart.
-    needed: Vec<usize>,
+    /// The positions of the servers whose power fails first.
+    power_failures: Vec<usize>,
+    /// The positions of the crashed servers that restart.
+    restarts: Vec<usize>,
     rounds: Vec<TermTransition>,
 }
 
 impl QueriedClusterMoment<'_> {
-    /// Answers a question about one server or one entry.
-    pub(super) fn answer(&self, question: Question, budget: &mut SearchBudget<'_>) -> Result<Answer, String> {
-        let state = &self.present.state;
+    /// Answers a question about one server or one entry. Fails if that does not exist.
+    pub(super) fn answer_question(
+        &self,
+        question: Question,
+        budget: &mut SearchBudget<'_>,
+    ) -> Result<Answer, String> {
+        let state = &self.start.state;
         let (entry, goal) = match question {
             Question::LeadsNext(id) => {
-                let place = state.servers.iter().position(|server| server.id == id);
-                let voters = state.names(0..state.servers.len());
-                let place = place.ok_or_else(|| format!("{id} is not a voter. The voters are {voters}"))?;
-                return Ok(self.reach(ElectionSearchGoal::Leads(place), budget));
+                let position = find_voter_position(state, id)?;
+                return Ok(self.prove_or_search(ElectionSearchGoal::Leads(position), budget));
             }
-            Question::IsCommitted(entry) => return self.is_committed(entry, budget),
+            Question::IsCommitted(entry) => return self.answer_whether_committed(entry, budget),
             Question::Lost(entry) => (entry, ElectionSearchGoal::Lost(entry)),
             Question::Committed(entry) => (entry, ElectionSearchGoal::Committed(entry)),
             Question::Occurs | Question::All | Question::WhileDown(_) => unreachable!("`ask` answers these"),
         };
-        let never = |reason| Ok(Answer::without_run(Verdict::Never, reason));
-        match (present::commit_status(self.seen, entry), goal) {
-            (CommitStatus::Committed, ElectionSearchGoal::Committed(_)) if obstacle(self.seen).is_none() => {
-                let steps = vec![(
-                    format!("Nothing has to happen: {entry} is committed."),
-                    self.seen.now,
-                )];
-                let run = (
-                    Box::new(self.save.clone()),
-                    Run {
-                        commands: Vec::new(),
-                        steps,
-                    },
-                );
-                Ok(shown(&[], "It is committed already.".to_owned(), Some(run)))
-            }
-            (CommitStatus::Committed, ElectionSearchGoal::Lost(_)) if present::floor(self.seen).index > 0 => {
-                never(format!(
-                    "All later leaders have {entry}, because it is committed (§5.4.3)."
+
+        if let Some(answer) = self.answer_from_commit_status(entry, goal) {
+            return Ok(answer);
+        }
+        if state.copies(entry) == 0 {
+            return Err(describe_missing_entry(state, entry));
+        }
+        Ok(self.prove_or_search(goal, budget))
+    }
+
+    /// Answers without a search if `entry` is already committed, or a snapshot covers its index.
+    fn answer_from_commit_status(&self, entry: Entry, goal: ElectionSearchGoal) -> Option<Answer> {
+        let has_snapshot = present::last_compacted_entry(self.cluster).index > 0;
+        match (present::commit_status(self.cluster, entry), goal) {
+            (CommitStatus::Committed, ElectionSearchGoal::Committed(_))
+                if obstacle(self.cluster).is_none() =>
+            {
+                let note = format!("Nothing has to happen: {entry} is committed.");
+                let empty_run = Run {
+                    commands: Vec::new(),
+                    steps: vec![(note, self.cluster.now)],
+                };
+                let run = Some((Box::new(self.save.clone()), empty_run));
+                Some(Answer::from_replay(
+                    &[],
+                    "It is committed already.".to_owned(),
+                    run,
                 ))
             }
-            (CommitStatus::Replaced, ElectionSearchGoal::Committed(_)) => never(format!(
-                "A snapshot has another entry at index {}, and that one is committed (§5.4.3).",
-                entry.index
-            )),
-            (CommitStatus::Forgotten, _) => Ok(Answer::without_run(
-                Verdict::Unknown,
-                format!(
+            (CommitStatus::Committed, ElectionSearchGoal::Lost(_)) if has_snapshot => {
+                let reason = format!("All later leaders have {entry}, because it is committed (§5.4.3).");
+                Some(Answer::without_run(Verdict::Never, reason))
+            }
+            (CommitStatus::Replaced, ElectionSearchGoal::Committed(_)) => {
+                let reason = format!(
+                    "A snapshot has another entry at index {}, and that one is committed (§5.4.3).",
+                    entry.index
+                );
+                Some(Answer::without_run(Verdict::Never, reason))
+            }
+            (CommitStatus::Forgotten, _) => {
+                let reason = format!(
                     "A snapshot covers index {}, so an entry is committed there. But the snapshot does not say of which term.",
                     entry.index
-                ),
-            )),
-            _ if state.copies(entry) == 0 => {
-                let there = state
-                    .servers
-                    .iter()
-                    .filter_map(|server| server.log.at(entry.index));
-                let there: BTreeSet<Entry> = there.filter(|entry| entry.term > 0).collect();
-                let there: Vec<String> = there.iter().map(|entry| format!(" There is {entry}.")).collect();
-                Err(format!("No voter has {entry}.{}", there.concat()))
+                );
+                Some(Answer::without_run(Verdict::Unknown, reason))
             }
-            _ => Ok(self.reach(goal, budget)),
+            _ => None,
         }
     }
 
-    fn is_committed(&self, entry: Entry, budget: &mut SearchBudget<'_>) -> Result<Answer, String> {
-        let mut answer = self.answer(Question::Lost(entry), budget)?;
-        let (verdict, first) = match answer.answer {
+    /// Answers "Is this entry committed for sure?" by negating the answer to "Can it be lost?".
+    fn answer_whether_committed(
+        &self,
+        entry: Entry,
+        budget: &mut SearchBudget<'_>,
+    ) -> Result<Answer, String> {
+        let mut answer = self.answer_question(Question::Lost(entry), budget)?;
+        let (verdict, first_sentence) = match answer.answer {
             Verdict::Never => (Verdict::Yes, "It can't be lost any more."),
             Verdict::Yes => (Verdict::No, "It can still be lost."),
             Verdict::Unknown | Verdict::No => (Verdict::Unknown, "It is committed if it can't be lost."),
         };
-        (answer.answer, answer.reason) = (verdict, format!("{first} {}", answer.reason));
+
+        answer.answer = verdict;
+        answer.reason = format!("{first_sentence} {}", answer.reason);
         Ok(answer)
     }
 
-    fn reach(&self, goal: ElectionSearchGoal, budget: &mut SearchBudget<'_>) -> Answer {
-        let state = &self.present.state;
-        let is_gone = matches!(goal, ElectionSearchGoal::Lost(entry) if is_gone(state, entry));
-        if let Some(reason) = proof::never(self.present, goal, budget).filter(|_| !is_gone) {
-            let may_be_committed =
-                |entry| committed_by(state, &state.leaders_logs(), entry, u64::MAX).is_some();
-            if state.stays_down
-                && matches!(goal, ElectionSearchGoal::Committed(entry) if may_be_committed(entry))
-            {
-                let reason = format!("It may be committed already. If not, it never will be. {reason}");
-                return Answer::without_run(Verdict::Unknown, reason);
-            }
-            return Answer::without_run(Verdict::Never, reason);
+    /// Proves that `goal` is never reached, or else searches for a run that reaches it.
+    fn prove_or_search(&self, goal: ElectionSearchGoal, budget: &mut SearchBudget<'_>) -> Answer {
+        let state = &self.start.state;
+
+        // The proof is about future leaders. An entry that is already lost needs none.
+        let proof = proof::prove_unreachable(self.start, goal, budget);
+        if let Some(reason) = proof
+            && !is_already_lost(state, goal)
+        {
+            return answer_from_proof(state, goal, reason);
         }
-        let plan = match self.plan(goal, budget) {
+
+        let plan = match self.find_plan(goal, budget) {
             Ok(plan) => plan,
-            Err(elections) => return self.not_found(elections),
+            Err(searched_elections) => return self.answer_after_failed_search(searched_elections),
         };
-        let ElectionSequencePlan {
-            failing,
-            needed,
-            rounds,
-        } = &plan;
-        let needs_help =
-            matches!(goal, ElectionSearchGoal::Leads(_)) && (rounds.len() > 1 || !failing.is_empty());
-        let lack = match goal {
-            ElectionSearchGoal::Leads(place) if needs_help => lack_of_votes(state, place),
-            ElectionSearchGoal::Leads(_) | ElectionSearchGoal::Lost(_) | ElectionSearchGoal::Committed(_) => {
-                None
-            }
-        };
-        let is_later = lack.is_some();
-        let sentences = [
-            lack.or_else(|| needs_help.then(|| "But only after the logs have changed.".to_owned())),
-            (!needed.is_empty())
-                .then(|| format!("{} must restart first.", state.names(needed.iter().copied()))),
-            (!failing.is_empty()).then(|| play::power_failure(state, failing)),
-            is_gone.then(|| "No running server has it.".to_owned()),
-            (!rounds.is_empty()).then(|| leaders(state, rounds)),
-            match goal {
-                _ if rounds.is_empty() => None,
-                ElectionSearchGoal::Leads(_) => None,
-                ElectionSearchGoal::Lost(_) => {
-                    Some("That leader lacks the entry, and replaces it.".to_owned())
-                }
-                ElectionSearchGoal::Committed(_) => {
-                    Some("That leader has the entry, and gets its log to a majority.".to_owned())
-                }
-            },
-        ];
-        let reason = sentences.into_iter().flatten().collect::<Vec<_>>().join(" ");
+
+        let mut sentences = Vec::new();
+        let mut is_later = false;
+        let changes_logs_first = plan.rounds.len() > 1 || !plan.power_failures.is_empty();
+        if let ElectionSearchGoal::Leads(candidate) = goal
+            && changes_logs_first
+        {
+            let missing_votes = describe_missing_votes(state, candidate);
+            is_later = missing_votes.is_some();
+            sentences
+                .push(missing_votes.unwrap_or_else(|| "But only after the logs have changed.".to_owned()));
+        }
+        sentences.extend(plan.describe_steps(state, goal));
+
         let run = self
-            .play(&plan, goal)
+            .replay_plan(&plan, goal)
             .map(|run| (Box::new(self.save.clone()), run));
         Answer {
             is_later,
-            ..shown(rounds, reason, run)
+            ..Answer::from_replay(&plan.rounds, sentences.join(" "), run)
         }
     }
 
-    fn not_found(&self, elections: usize) -> Answer {
-        let elections = match elections {
+    /// Returns an unknown with a reason such as
+    /// `No run with up to 4 elections was found, but no proof against one either.`
+    fn answer_after_failed_search(&self, searched_elections: usize) -> Answer {
+        let elections = match searched_elections {
             1 => "1 election".to_owned(),
             count => format!("up to {count} elections"),
         };
-        let left_out = if self.present.can_change_voters {
+
+        let has_entries_in_flight = self.start.senders.iter().any(|sender| sender.receiver.is_some());
+        let limitation = if self.start.can_change_voters {
             " The voters can still change, and the search leaves that out."
-        } else if self.present.senders.iter().any(|sender| sender.to.is_some()) {
+        } else if has_entries_in_flight {
             " The search leaves out the messages in flight."
         } else {
             ""
         };
+
         Answer::without_run(
             Verdict::Unknown,
-            format!("No run with {elections} was found, but no proof against one either.{left_out}"),
+            format!("No run with {elections} was found, but no proof against one either.{limitation}"),
         )
     }
 
-    /// Returns the run if the simulator reaches the goal.
-    fn play(
-        &self,
-        ElectionSequencePlan {
-            failing,
-            needed,
-            rounds,
-        }: &ElectionSequencePlan,
-        goal: ElectionSearchGoal,
-    ) -> Option<Run> {
-        let state = &self.present.state;
-        let mut recorder = WitnessRunRecorder::new(world_of(self.save).ok()?, state, failing, needed)?;
-        rounds.iter().try_for_each(|round| recorder.round(round))?;
-        if let ElectionSearchGoal::Lost(entry) = goal {
-            recorder.reach_learners(entry)?;
+    /// Plays `plan` in the simulator. Returns the recorded run if it reaches the goal.
+    fn replay_plan(&self, plan: &ElectionSequencePlan, goal: ElectionSearchGoal) -> Option<Run> {
+        let state = &self.start.state;
+        let world = restore_world(self.save).ok()?;
+        let mut recorder = WitnessRunRecorder::new(world, state, &plan.power_failures, &plan.restarts)?;
+
+        for round in &plan.rounds {
+            recorder.play_round(round)?;
         }
-        recorder.finish(|seen| match goal {
-            ElectionSearchGoal::Leads(place) => seen
-                .leaders()
-                .first()
-                .is_some_and(|leader| leader.id == state.servers[place].id),
-            ElectionSearchGoal::Lost(entry) => {
-                let mut nodes = seen.nodes.iter().filter(|node| node.is_up() || !state.stays_down);
-                nodes.all(|node| !present::has(&node.log, entry))
-                    && matches!(
-                        present::commit_status(seen, entry),
-                        CommitStatus::Open | CommitStatus::Replaced
-                    )
-            }
-            ElectionSearchGoal::Committed(entry) => {
-                present::commit_status(seen, entry) == CommitStatus::Committed
-            }
-        })
+        if let ElectionSearchGoal::Lost(entry) = goal {
+            recorder.replace_entry_on_learners(entry)?;
+        }
+        recorder.finish_if(|cluster| has_reached_goal(cluster, state, goal))
     }
 
-    /// Returns the plan with the fewest elections. Of equal ones, it prefers one without failures and restarts.
-    fn plan(
+    /// Returns the plan with the fewest elections. In a tie, it prefers a plan without power
+    /// failures and restarts. The error is the number of elections that were searched completely.
+    fn find_plan(
         &self,
         goal: ElectionSearchGoal,
         budget: &mut SearchBudget<'_>,
     ) -> Result<ElectionSequencePlan, usize> {
-        let state = &self.present.state;
-        let briefly = |state: &State| match goal {
-            ElectionSearchGoal::Lost(entry) if is_gone(state, entry) => Some(Vec::new()),
-            _ => future::search(state, goal, &mut SearchBudget::new(STEPS_AT_ONCE, &mut || true)).ok(),
+        let state = &self.start.state;
+        let (unsynced_servers, state_after_failure) = self.start.after_power_failure();
+        let rounds_after_failure = if unsynced_servers.is_empty() {
+            None
+        } else {
+            search_briefly(&state_after_failure, goal)
         };
-        let (failing, weakened) = self.present.after_power_failure();
-        let with_failure = (!failing.is_empty()).then(|| briefly(&weakened)).flatten();
-        let (failing, from, rounds) = match (briefly(state), with_failure) {
-            (Some(rounds), Some(other)) if elections(&other) < elections(&rounds) => {
-                (failing, weakened, other)
-            }
-            (Some(rounds), _) => (Vec::new(), state.clone(), rounds),
-            (None, Some(other)) => (failing, weakened, other),
-            (None, None) => (Vec::new(), state.clone(), future::search(state, goal, budget)?),
+        let rounds_without_failure = search_briefly(state, goal);
+
+        // Start with a power failure only if that saves an election.
+        if let Some(rounds) = rounds_after_failure
+            && rounds_without_failure
+                .as_ref()
+                .is_none_or(|without_failure| count_elections(&rounds) < count_elections(without_failure))
+        {
+            let plan = ElectionSequencePlan::new(&state_after_failure, goal, unsynced_servers, rounds);
+            return Ok(plan.avoid_restarts(&state_after_failure, goal));
+        }
+
+        let rounds = match rounds_without_failure {
+            Some(rounds) => rounds,
+            None => future::find_rounds_to_goal(state, goal, budget)?,
         };
-        let takes_part = |place: &usize| {
-            rounds.iter().any(|round| {
-                let has_all =
-                    round.after[*place] == round.log && !matches!(goal, ElectionSearchGoal::Leads(_));
-                round.voters.contains(place) || round.after[*place] != from.servers[*place].log || has_all
-            })
-        };
-        let mut needed = from.those(|server| server.is_down && !from.stays_down);
-        needed.retain(takes_part);
-        let keeps_entry = matches!(goal, ElectionSearchGoal::Lost(entry) if needed.iter().any(|place| from.servers[*place].log.has(entry)));
-        let running = (!needed.is_empty() && !keeps_entry).then(|| {
-            briefly(&State {
-                stays_down: true,
-                ..from
-            })
-        });
-        Ok(
-            match running
-                .flatten()
-                .filter(|other| elections(other) <= elections(&rounds))
-            {
-                Some(rounds) => ElectionSequencePlan {
-                    failing,
-                    needed: Vec::new(),
-                    rounds,
-                },
-                None => ElectionSequencePlan {
-                    failing,
-                    needed,
-                    rounds,
-                },
-            },
-        )
+        let plan = ElectionSequencePlan::new(state, goal, Vec::new(), rounds);
+        Ok(plan.avoid_restarts(state, goal))
     }
 }
 
-/// Says why a server can't win with the logs as they are, or returns `None` if it can.
-fn lack_of_votes(state: &State, place: usize) -> Option<String> {
-    let mut voters = state.voters_for(&state.servers[place].log, &state.logs());
-    voters.sort_unstable();
+impl ElectionSequencePlan {
+    /// Creates a plan that restarts each crashed server that takes part in one of the `rounds`.
+    /// `state` is the state after the `power_failures`.
+    fn new(
+        state: &State,
+        goal: ElectionSearchGoal,
+        power_failures: Vec<usize>,
+        rounds: Vec<TermTransition>,
+    ) -> Self {
+        let takes_part = |position: usize, round: &TermTransition| {
+            let log = &round.logs_after[position];
+            let votes = round.voters.contains(&position);
+            let receives_entries = *log != state.servers[position].log;
+            let acknowledges = *log == round.leader_log && !goal.is_about_next_leader();
+            votes || receives_entries || acknowledges
+        };
 
-    let needed = state.majority();
-    (voters.len() < needed).then(|| {
-        format!(
-            "It needs {needed} votes, and only {} would vote for it. It can win after the logs have changed.",
-            state.names(voters)
-        )
+        let mut restarts = state.positions_where(|server| server.is_down && !state.stays_down);
+        restarts.retain(|position| rounds.iter().any(|round| takes_part(*position, round)));
+        Self {
+            power_failures,
+            restarts,
+            rounds,
+        }
+    }
+
+    /// Returns a plan without restarts if a brief search finds one that needs no more elections.
+    /// Otherwise, returns this plan. `state` is the state after the power failures.
+    fn avoid_restarts(mut self, state: &State, goal: ElectionSearchGoal) -> Self {
+        if self.restarts.is_empty() {
+            return self;
+        }
+
+        // A crashed server that has the entry must restart in order to lose it.
+        if let ElectionSearchGoal::Lost(entry) = goal
+            && self
+                .restarts
+                .iter()
+                .any(|position| state.servers[*position].log.has(entry))
+        {
+            return self;
+        }
+
+        let state_without_restarts = State {
+            stays_down: true,
+            ..state.clone()
+        };
+        if let Some(rounds) = search_briefly(&state_without_restarts, goal)
+            && count_elections(&rounds) <= count_elections(&self.rounds)
+        {
+            self.restarts.clear();
+            self.rounds = rounds;
+        }
+        self
+    }
+
+    /// Returns sentences such as `S3 must restart first.` and
+    /// `S1 wins term 2 with the votes of S1 S3.`
+    fn describe_steps(&self, state: &State, goal: ElectionSearchGoal) -> Vec<String> {
+        let mut sentences = Vec::new();
+        if !self.restarts.is_empty() {
+            let names = state.format_names(self.restarts.iter().copied());
+            sentences.push(format!("{names} must restart first."));
+        }
+        if !self.power_failures.is_empty() {
+            sentences.push(play::describe_power_failure(state, &self.power_failures));
+        }
+        if is_already_lost(state, goal) {
+            sentences.push("No running server has it.".to_owned());
+        }
+        if self.rounds.is_empty() {
+            return sentences;
+        }
+
+        sentences.push(describe_leaders(state, &self.rounds));
+        match goal {
+            ElectionSearchGoal::Leads(_) => {}
+            ElectionSearchGoal::Lost(_) => {
+                sentences.push("That leader lacks the entry, and replaces it.".to_owned());
+            }
+            ElectionSearchGoal::Committed(_) => {
+                sentences.push("That leader has the entry, and gets its log to a majority.".to_owned());
+            }
+        }
+        sentences
+    }
+}
+
+/// Searches for rounds that reach `goal`, with a budget so small that it needs no cancellation.
+fn search_briefly(state: &State, goal: ElectionSearchGoal) -> Option<Vec<TermTransition>> {
+    if is_already_lost(state, goal) {
+        return Some(Vec::new());
+    }
+
+    let mut always_continue = || true;
+    let mut budget = SearchBudget::new(STEPS_PER_POLL, &mut always_continue);
+    future::find_rounds_to_goal(state, goal, &mut budget).ok()
+}
+
+/// Returns the answer for a goal that is proved to be unreachable, usually a "never".
+fn answer_from_proof(state: &State, goal: ElectionSearchGoal, reason: String) -> Answer {
+    // The proof only covers the future. A server that stays down may have committed the entry.
+    if state.stays_down
+        && let ElectionSearchGoal::Committed(entry) = goal
+        && find_committing_entry(state, &state.leader_logs_by_term(), entry, u64::MAX).is_some()
+    {
+        let reason = format!("It may be committed already. If not, it never will be. {reason}");
+        return Answer::without_run(Verdict::Unknown, reason);
+    }
+    Answer::without_run(Verdict::Never, reason)
+}
+
+/// True if `goal` holds in the simulated `cluster`, whose run began in `start`.
+fn has_reached_goal(cluster: &ClusterView, start: &State, goal: ElectionSearchGoal) -> bool {
+    match goal {
+        ElectionSearchGoal::Leads(position) => cluster
+            .leaders()
+            .first()
+            .is_some_and(|leader| leader.id == start.servers[position].id),
+        ElectionSearchGoal::Lost(entry) => {
+            let is_in_some_log = cluster
+                .nodes
+                .iter()
+                .filter(|node| node.is_up() || !start.stays_down)
+                .any(|node| present::log_contains(&node.log, entry));
+            if is_in_some_log {
+                return false;
+            }
+
+            // The entry could also live on in a snapshot.
+            let status = present::commit_status(cluster, entry);
+            matches!(status, CommitStatus::Open | CommitStatus::Replaced)
+        }
+        ElectionSearchGoal::Committed(entry) => {
+            present::commit_status(cluster, entry) == CommitStatus::Committed
+        }
+    }
+}
+
+fn find_voter_position(state: &State, id: NodeId) -> Result<usize, String> {
+    state.position_of(id).ok_or_else(|| {
+        let voters = state.format_names(0..state.servers.len());
+        format!("{id} is not a voter. The voters are {voters}")
     })
 }
 
-/// True if no server that counts has the entry.
-fn is_gone(state: &State, entry: Entry) -> bool {
+/// Returns e.g. `No voter has entry 2 of term 4. There is entry 2 of term 3.`
+fn describe_missing_entry(state: &State, entry: Entry) -> String {
+    // Term 0 is a placeholder for the entries in a snapshot.
+    let alternatives: BTreeSet<Entry> = state
+        .servers
+        .iter()
+        .filter_map(|server| server.log.at(entry.index))
+        .filter(|alternative| alternative.term > 0)
+        .collect();
+
+    let hints: Vec<String> = alternatives
+        .iter()
+        .map(|alternative| format!(" There is {alternative}."))
+        .collect();
+    format!("No voter has {entry}.{}", hints.concat())
+}
+
+/// Says why `candidate` can't win with the current logs, or returns `None` if it can. The text
+/// starts with e.g. `It needs 2 votes, and only S3 would vote for it.`
+fn describe_missing_votes(state: &State, candidate: usize) -> Option<String> {
+    let mut voters = state.find_willing_voters(&state.servers[candidate].log, &state.logs());
+    let majority = state.majority();
+    if voters.len() >= majority {
+        return None;
+    }
+
+    voters.sort_unstable();
+    Some(format!(
+        "It needs {majority} votes, and only {} would vote for it. It can win after the logs have changed.",
+        state.format_names(voters)
+    ))
+}
+
+/// True if the goal is to lose an entry, and no server has it, apart from servers that stay down.
+fn is_already_lost(state: &State, goal: ElectionSearchGoal) -> bool {
+    let ElectionSearchGoal::Lost(entry) = goal else {
+        return false;
+    };
     state
-        .those(|server| server.log.has(entry))
-        .into_iter()
-        .all(|place| state.is_absent(place))
+        .available_positions()
+        .all(|position| !state.servers[position].log.has(entry))
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// An entry. The order is that of §5.4.1: first the term, then the index.
+/// Identifies a log entry. Entries are ordered as in §5.4.1: by term, then by index.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[expect(clippy::exhaustive_structs, reason = "a term and an index identify an entry")]
 pub struct Entry {
@@ -13,8 +13,9 @@ pub struct Entry {
 }
 
 impl fmt::Display for Entry {
+    /// Writes e.g. `entry 2 of term 4`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A question can leave out the term.
+        // Term 0 means that a question has left out the term.
         if self.term == 0 && self.index > 0 {
             return write!(formatter, "entry {}", self.index);
         }
@@ -22,12 +23,15 @@ impl fmt::Display for Entry {
     }
 }
 
-/// A log, stored as the last entry of each of its terms. So the cost of a search does not depend on the
-/// number of entries. Compare two logs by their [`last`](Self::last) entries.
+/// A log, stored as the last entry of each of its terms, so that the cost of a search does not
+/// depend on the number of entries.
+///
+/// To find out which log is more up-to-date, compare their [`last`](Self::last) entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Log(Vec<Entry>);
 
 impl FromIterator<u64> for Log {
+    /// Builds a log from the term of each entry.
     fn from_iter<I: IntoIterator<Item = u64>>(terms: I) -> Self {
         terms
             .into_iter()
@@ -36,116 +40,127 @@ impl FromIterator<u64> for Log {
 }
 
 impl Log {
-    /// Returns the last entry. That of an empty log has the index 0 and the term 0.
+    /// Returns the last entry. For an empty log, its index and its term are 0.
     pub fn last(&self) -> Entry {
         self.0.last().copied().unwrap_or_default()
     }
 
     /// Returns the term of each entry.
     pub fn terms(&self) -> impl Iterator<Item = u64> {
-        self.runs()
-            .flat_map(|(first, last)| (first..=last.index).map(move |_| last.term))
+        self.term_ranges()
+            .flat_map(|(first_index, last)| (first_index..=last.index).map(move |_| last.term))
     }
 
-    /// Returns the entry at an index.
+    /// Returns the entry at `index`, or `None` if the index is 0 or beyond the end of the log.
     pub fn at(&self, index: u64) -> Option<Entry> {
-        let run = self.0.get(self.0.partition_point(|last| last.index < index))?;
-        (index > 0).then_some(Entry {
-            term: run.term,
-            index,
-        })
+        if index == 0 {
+            return None;
+        }
+
+        // The entry belongs to the first term that ends at or after `index`.
+        let earlier_term_count = self.0.partition_point(|last| last.index < index);
+        let term = self.0.get(earlier_term_count)?.term;
+        Some(Entry { term, index })
     }
 
-    /// True if the log has this entry.
+    /// True if the log has this entry. Index 0 stands for the empty prefix, which every log has.
     pub fn has(&self, entry: Entry) -> bool {
         entry.index == 0 || self.at(entry.index) == Some(entry)
     }
 
-    /// Returns the first index and the last entry of each term.
-    pub(crate) fn runs(&self) -> impl Iterator<Item = (u64, Entry)> {
-        let firsts = std::iter::once(1).chain(self.0.iter().map(|last| last.index + 1));
-        firsts.zip(self.0.iter().copied())
+    pub(super) fn has_entry_of_term(&self, term: u64) -> bool {
+        self.0.iter().any(|last| last.term == term)
     }
 
-    /// Returns the log with `count` more entries of a term.
+    /// Returns the first index and the last entry of each term in the log.
+    pub(crate) fn term_ranges(&self) -> impl Iterator<Item = (u64, Entry)> {
+        let first_indices = std::iter::once(1).chain(self.0.iter().map(|last| last.index + 1));
+        first_indices.zip(self.0.iter().copied())
+    }
+
+    /// Returns the log with `count` entries of `term` appended.
     pub(crate) fn with(mut self, term: u64, count: u64) -> Self {
         let index = self.last().index + count;
-        match self.0.last_mut() {
-            Some(last) if last.term == term => last.index = index,
-            _ if count > 0 => self.0.push(Entry { term, index }),
-            _ => {}
+        if let Some(last) = self.0.last_mut()
+            && last.term == term
+        {
+            last.index = index;
+        } else if count > 0 {
+            self.0.push(Entry { term, index });
         }
         self
     }
 
-    /// Returns the entries up to an index.
-    pub(crate) fn up_to(&self, index: u64) -> Self {
-        let runs = self.runs().take_while(|(first, _)| *first <= index);
-        Self(
-            runs.map(|(_, last)| Entry {
-                index: last.index.min(index),
-                ..last
-            })
-            .collect(),
-        )
+    /// Returns the prefix that ends at `last_index`, or the whole log if it is shorter.
+    pub(crate) fn up_to(&self, last_index: u64) -> Self {
+        let last_entries = self
+            .term_ranges()
+            .take_while(|(first_index, _)| *first_index <= last_index)
+            .map(|(_, last)| Entry {
+                term: last.term,
+                index: last.index.min(last_index),
+            });
+        Self(last_entries.collect())
     }
 
-    /// Returns the entries of the terms before this one.
-    pub(crate) fn before(&self, term: u64) -> Self {
-        Self(
-            self.0
-                .iter()
-                .copied()
-                .take_while(|last| last.term < term)
-                .collect(),
-        )
+    /// Returns the prefix with the entries of all terms before `term`.
+    pub(crate) fn prefix_before_term(&self, term: u64) -> Self {
+        let last_entries = self.0.iter().copied().take_while(|last| last.term < term);
+        Self(last_entries.collect())
     }
 
-    /// Returns the number of entries with which both logs begin.
-    pub(crate) fn shared(&self, other: &Self) -> u64 {
-        let mut shared = 0;
-        for (own, theirs) in self
-            .0
-            .iter()
-            .zip(&other.0)
-            .take_while(|(own, theirs)| own.term == theirs.term)
-        {
-            shared = own.index.min(theirs.index);
-            if own.index != theirs.index {
+    /// Returns the number of entries at the start of the logs in which both agree.
+    pub(crate) fn common_prefix_len(&self, other: &Self) -> u64 {
+        let mut common_len = 0;
+        for (last, other_last) in self.0.iter().zip(&other.0) {
+            if last.term != other_last.term {
+                break;
+            }
+
+            // If this term ends earlier in one log, the logs differ from there on.
+            common_len = last.index.min(other_last.index);
+            if last.index != other_last.index {
                 break;
             }
         }
-        shared
+        common_len
     }
 
-    /// True if this log is equal to the other one, or continues it.
-    pub(crate) fn begins_with(&self, other: &Self) -> bool {
-        self.shared(other) == other.last().index
+    /// True if this log is equal to `prefix`, or continues it.
+    pub(crate) fn begins_with(&self, prefix: &Self) -> bool {
+        self.common_prefix_len(prefix) == prefix.last().index
     }
 
-    /// Returns the least up-to-date log that a leader can make of this one. A leader can replace a
-    /// long or new ending with one old entry.
-    pub(crate) fn oldest_under(&self, leader: &Self) -> Self {
-        let shared = self.shared(leader);
-        match leader.at(shared + 1) {
-            Some(next) if next < self.last() => leader.up_to(next.index),
+    /// Returns the least up-to-date log that a leader with `leader_log` can turn this log into.
+    ///
+    /// One conflicting entry replaces the follower's whole tail, however long or new that is
+    /// (§5.3).
+    pub(crate) fn oldest_after_append_from(&self, leader_log: &Self) -> Self {
+        let first_different_index = self.common_prefix_len(leader_log) + 1;
+        match leader_log.at(first_different_index) {
+            Some(replacement) if replacement < self.last() => leader_log.up_to(replacement.index),
             Some(_) | None => self.clone(),
         }
     }
 }
 
 impl fmt::Display for Log {
-    /// Writes the terms, and `5×12` for a long row of equal ones.
+    /// Writes the term of each entry, e.g. `[1 1 2]`. Many entries of one term are abbreviated, as
+    /// in `[1 5×12]`, and `…` stands for the entries in a snapshot.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let run = |(first, last): (u64, Entry)| match last.index + 1 - first {
-            _ if last.term == 0 => "…".to_owned(),
-            count @ 6.. => format!("{}×{count}", last.term),
-            count => (0..count)
-                .map(|_| last.term.to_string())
-                .collect::<Vec<_>>()
-                .join(" "),
-        };
-        let runs: Vec<String> = self.runs().map(run).collect();
-        write!(formatter, "[{}]", runs.join(" "))
+        const SHORTEST_ABBREVIATED_RANGE: u64 = 6;
+
+        let mut words = Vec::new();
+        for (first_index, last) in self.term_ranges() {
+            let count = last.index + 1 - first_index;
+            if last.term == 0 {
+                words.push("…".to_owned());
+            } else if count >= SHORTEST_ABBREVIATED_RANGE {
+                words.push(format!("{}×{count}", last.term));
+            } else {
+                words.extend((0..count).map(|_| last.term.to_string()));
+            }
+        }
+        write!(formatter, "[{}]", words.join(" "))
     }
 }

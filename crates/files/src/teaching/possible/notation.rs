@@ -1,5 +1,6 @@
-//! A state from typed logs, and as typed logs.
+//! Parses a state from typed logs, and formats it in the same notation.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -9,27 +10,36 @@ use raft_consensus::types::NodeId;
 use super::log::Entry;
 use super::repair;
 use super::state::{KnownServerDetail, Server, State};
-use crate::language::typed_logs::{FIGURE_2, TypedLogEntry, TypedLogRow, TypedLogs};
+use crate::language::typed_logs::{FIGURE_2, TypedLogRow, TypedLogs};
 
 impl FromStr for State {
     type Err = String;
 
-    /// Reads logs such as `1 1 2 / - / 1 3 t4 c1`. Missing terms are chosen so that the state is possible.
+    /// Parses logs such as `1 1 2 / - / 1 3 t4 c1`. Missing current terms are chosen so that the
+    /// state is possible.
     fn from_str(text: &str) -> Result<Self, String> {
         let logs = text.parse::<TypedLogs>().map_err(|error| error.to_string())?;
-        let is_open: Vec<bool> = logs.rows.iter().map(|row| row.term.is_none()).collect();
+        let is_term_open: Vec<bool> = logs.rows.iter().map(|row| row.term.is_none()).collect();
+        let servers = logs
+            .rows
+            .iter()
+            .zip(1..)
+            .map(|(row, number)| row_to_server(row, NodeId::new(number)))
+            .collect();
+
         let mut state = Self {
-            servers: logs.rows.iter().zip(1..).map(server_of).collect(),
+            servers,
             stays_down: false,
             labels: logs.labels,
             is_figure_2: logs.is_figure_2,
             ambiguities: logs.ambiguities,
         };
         if !state.has_unknown_log() {
-            return Ok(repair::with_fitting_terms(&state, &is_open));
+            return Ok(repair::choose_open_terms(&state, &is_term_open));
         }
 
-        for (server, is_open) in state.servers.iter_mut().zip(is_open) {
+        // The terms depend on the unknown logs, so only mark them as missing for now.
+        for (server, is_open) in state.servers.iter_mut().zip(is_term_open) {
             if is_open && server.given == KnownServerDetail::All {
                 server.given = KnownServerDetail::Log;
             }
@@ -38,102 +48,112 @@ impl FromStr for State {
     }
 }
 
-fn server_of((row, id): (&TypedLogRow, u64)) -> Server {
-    let command = |(entry, index): (&TypedLogEntry, u64)| {
-        let place = Entry {
-            term: entry.term,
-            index,
-        };
-        Some((place, entry.command.clone()?))
-    };
+/// Converts a parsed row. If it has no current term, the server gets the term of its last entry.
+fn row_to_server(row: &TypedLogRow, id: NodeId) -> Server {
+    let mut commands = BTreeMap::new();
+    for (entry, index) in row.entries.iter().zip(1..) {
+        if let Some(command) = &entry.command {
+            commands.insert(
+                Entry {
+                    term: entry.term,
+                    index,
+                },
+                command.clone(),
+            );
+        }
+    }
 
-    let server = Server::new(
-        NodeId::new(id),
-        row.entries.iter().map(|entry| entry.term).collect(),
-    );
+    let log = row.entries.iter().map(|entry| entry.term).collect();
+    let follower = Server::new(id, log);
     Server {
-        term: row.term.unwrap_or(server.term),
+        term: row.term.unwrap_or(follower.term),
         commit: row.commit.unwrap_or(0),
         leads: row.leads,
         is_down: row.is_down,
-        commands: Arc::new(row.entries.iter().zip(1..).filter_map(command).collect()),
+        commands: Arc::new(commands),
         given: if row.is_unknown {
             KnownServerDetail::Nothing
         } else {
             KnownServerDetail::All
         },
-        ..server
+        ..follower
     }
 }
 
 impl fmt::Display for State {
-    /// Writes the text that `from_str` reads. With `{:#}`, it also has names and commands.
+    /// Writes the text that `from_str` parses, e.g. `1 1 t1 / - t1 / 1 t2 c1`. With `{:#}`, the
+    /// text also has the servers' names and the commands.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let unwritten = self.unwritten();
+        let omitted_entries = self.omitted_entry_count();
         if self.is_figure_2 {
             write!(formatter, "{FIGURE_2} / ")?;
         }
-        if unwritten > 0 {
-            write!(formatter, "index: {} / ", unwritten + 1)?;
+        if omitted_entries > 0 {
+            write!(formatter, "index: {} / ", omitted_entries + 1)?;
         }
 
-        let has_names = formatter.alternate() && !self.labels.names.is_empty();
-        for (place, server) in self.servers.iter().enumerate() {
-            formatter.write_str(if place == 0 { "" } else { " / " })?;
-            if has_names {
+        let shows_commands = formatter.alternate();
+        let shows_names = formatter.alternate() && !self.labels.names.is_empty();
+        for (position, server) in self.servers.iter().enumerate() {
+            if position > 0 {
+                formatter.write_str(" / ")?;
+            }
+            if shows_names {
                 write!(formatter, "{}: ", self.named(&server.id.to_string()))?;
             }
-            formatter.write_str(&row_of(server, unwritten, formatter.alternate()))?;
+            formatter.write_str(&format_server_row(server, omitted_entries, shows_commands))?;
         }
         Ok(())
     }
 }
 
-fn row_of(server: &Server, unwritten: u64, has_commands: bool) -> String {
+/// Returns e.g. `1 (2,x=1) t2 c1 leader`. The first `omitted_entries` entries are left out.
+fn format_server_row(server: &Server, omitted_entries: u64, shows_commands: bool) -> String {
     if server.given == KnownServerDetail::Nothing {
         return "?".to_owned();
     }
 
-    let entry = |(term, index): (u64, u64)| {
-        let command = server
-            .commands
-            .get(&Entry { term, index })
-            .filter(|_| has_commands);
-        match command.and_then(|command| as_typed(command)) {
-            Some(command) => format!("({term},{command})"),
-            None => term.to_string(),
+    let mut words = Vec::new();
+    let entries = server.log.terms().zip(1..);
+    for (term, index) in entries.filter(|(_, index)| *index > omitted_entries) {
+        if shows_commands
+            && let Some(command) = server.commands.get(&Entry { term, index })
+            && let Some(typed_command) = quote_command_if_needed(command)
+        {
+            words.push(format!("({term},{typed_command})"));
+        } else {
+            words.push(term.to_string());
         }
-    };
-    let written = server
-        .log
-        .terms()
-        .zip(1..)
-        .filter(|(_, index)| *index > unwritten);
-    let mut words: Vec<String> = written.map(entry).collect();
+    }
     if words.is_empty() {
         words.push("-".to_owned());
     }
 
-    words.extend((server.given == KnownServerDetail::All).then(|| format!("t{}", server.term)));
-    words.extend((server.commit > 0).then(|| format!("c{}", server.commit)));
-    match (server.is_down, server.leads) {
-        (true, _) => words.push("down".to_owned()),
-        (false, true) => words.push("leader".to_owned()),
-        (false, false) => {}
+    if server.given == KnownServerDetail::All {
+        words.push(format!("t{}", server.term));
+    }
+    if server.commit > 0 {
+        words.push(format!("c{}", server.commit));
+    }
+    if server.is_down {
+        words.push("down".to_owned());
+    } else if server.leads {
+        words.push("leader".to_owned());
     }
     words.join(" ")
 }
 
-/// Returns a command as the reader gives it back. That is impossible for some commands from a run, such as
-/// one with a `/`.
-fn as_typed(command: &str) -> Option<String> {
-    [command.to_owned(), format!("\"{command}\"")]
-        .into_iter()
-        .find(|typed| {
-            let logs = format!("(1,{typed}) t1 / -").parse::<TypedLogs>();
-            logs.is_ok_and(|logs| {
-                let commands = logs.rows.iter().flat_map(|row| &row.entries);
-                commands.map(|entry| entry.command.as_deref()).eq([Some(command)])
-            })
-        })
+/// Returns `command`, plain or in quotes, so that the parser of typed logs reads it back unchanged.
+/// Returns `None` if neither form works, e.g. for a command from a run that contains `/`.
+fn quote_command_if_needed(command: &str) -> Option<String> {
+    let parses_back = |spelling: &str| {
+        let Ok(logs) = format!("(1,{spelling}) t1 / -").parse::<TypedLogs>() else {
+            return false;
+        };
+        let entries = logs.rows.iter().flat_map(|row| &row.entries);
+        entries.map(|entry| entry.command.as_deref()).eq([Some(command)])
+    };
+
+    let spellings = [command.to_owned(), format!("\"{command}\"")];
+    spellings.into_iter().find(|spelling| parses_back(spelling))
 }

@@ -1,96 +1,109 @@
-//! Why Raft can't reach a state. Each condition here holds in every run, so a state that breaks one is
-//! impossible.
+//! Finds the reason why Raft can't reach a state.
+//!
+//! Each check here tests an invariant that holds in every run, so a state that fails one is
+//! impossible. A check returns a sentence about the violation, or `None` if it finds none.
 
 use std::collections::BTreeMap;
 
 use super::log::{Entry, Log};
 use super::state::{Server, State};
 
-/// Maximum number of terms with entries for which the terms between them are examined, too.
+/// If more terms than this have entries, the elections of the terms in between are not examined.
 const EXAMINED_TERMS: usize = 24;
 
-/// The logs of the leaders, by term.
+/// The log of each term's leader. See [`State::leader_logs_by_term`].
 type LeaderLogs = BTreeMap<u64, Log>;
 
-/// Returns why Raft can't reach the state, or `None` if no condition says so.
+/// Returns why Raft can't reach the state, or `None` if the state passes all checks.
 pub fn obstacle(state: &State) -> Option<String> {
-    malformed(state).or_else(|| {
-        let leaders = state.leaders_logs();
-        in_office(state, &leaders)
-            .or_else(|| unasked_vote(state))
-            .or_else(|| too_few_in_term(state, &leaders))
-            .or_else(|| {
-                state
-                    .servers
-                    .iter()
-                    .find_map(|server| not_committed(state, &leaders, server))
-            })
-            .or_else(|| ahead_of_its_leader(state, &leaders))
-            .or_else(|| PastVoteCounter::of(state, &leaders).too_few_votes())
-    })
+    if let Some(reason) = malformed(state) {
+        return Some(reason);
+    }
+
+    let leader_logs = state.leader_logs_by_term();
+    find_impossible_current_leader(state)
+        .or_else(|| find_vote_for_non_candidate(state))
+        .or_else(|| find_leader_term_without_majority(state, &leader_logs))
+        .or_else(|| {
+            let mut servers = state.servers.iter();
+            servers.find_map(|server| find_unjustified_commit_index(state, &leader_logs, server))
+        })
+        .or_else(|| find_commit_index_ahead_of_leader(state, &leader_logs))
+        .or_else(|| PastVoteCounter::new(state, &leader_logs).find_unwinnable_election())
 }
 
-/// Returns why the logs do not even fit together.
+/// Returns why a server's state is invalid in itself, or why two logs contradict each other.
 pub(crate) fn malformed(state: &State) -> Option<String> {
     state
         .servers
         .iter()
         .find_map(wrong_alone)
-        .or_else(|| two_beginnings(state))
+        .or_else(|| find_log_matching_violation(state))
 }
 
-/// Returns why no single server can be in this state.
-pub fn wrong_alone(
-    Server {
+/// Returns why no server can be in this state, whatever the other servers hold, or `None`.
+///
+/// The terms in the log must not decrease or exceed the current term, and the commit index must be
+/// within the log.
+pub fn wrong_alone(server: &Server) -> Option<String> {
+    let Server {
         id,
         log,
         term,
         commit,
         ..
-    }: &Server,
-) -> Option<String> {
-    let mut pairs = log.runs().zip(log.runs().skip(1));
-    if let Some(((_, earlier), (index, later))) =
-        pairs.find(|((_, earlier), (_, later))| later.term < earlier.term)
-    {
-        let (earlier, later) = (earlier.term, later.term);
-        return Some(format!(
-            "In the log of {id}, entry {index} has term {later}, but the entry before it has term {earlier}. Terms never decrease in a log (§5.3)."
-        ));
+    } = server;
+
+    let mut previous_term = 0;
+    for (first_index, Entry { term: entry_term, .. }) in log.term_ranges() {
+        if entry_term < previous_term {
+            return Some(format!(
+                "In the log of {id}, entry {first_index} has term {entry_term}, but the entry before it has term {previous_term}. Terms never decrease in a log (§5.3)."
+            ));
+        }
+        previous_term = entry_term;
     }
+
     let last = log.last();
     if last.term > *term {
         return Some(format!(
             "{id} is in term {term}, but has {last}. A server takes over the term of each message (§5.1)."
         ));
     }
-    (*commit > last.index).then(|| {
-        format!(
+    if *commit > last.index {
+        return Some(format!(
             "{id} has the commit index {commit}, but its log up to {}.",
             last.index
-        )
-    })
+        ));
+    }
+    None
 }
 
-fn two_beginnings(state: &State) -> Option<String> {
-    let mut beginnings: BTreeMap<u64, (&Server, u64)> = BTreeMap::new();
+/// Finds two logs in which the same term starts at different indices, or after different entries.
+fn find_log_matching_violation(state: &State) -> Option<String> {
+    // For each term: the first server that has entries of it, and the index at which they start.
+    let mut term_starts: BTreeMap<u64, (&Server, u64)> = BTreeMap::new();
     for server in &state.servers {
-        for (first, Entry { term, .. }) in server.log.runs() {
-            let (other, theirs) = *beginnings.entry(term).or_insert((server, first));
-            let (one, two) = (other.id, server.id);
-            let both = Entry {
+        for (start, Entry { term, .. }) in server.log.term_ranges() {
+            let (other, other_start) = *term_starts.entry(term).or_insert((server, start));
+
+            let entry = Entry {
                 term,
-                index: first.max(theirs),
+                index: start.max(other_start),
             };
-            let differs = other.log.shared(&server.log) < first.min(theirs);
-            if differs && other.log.has(both) && server.log.has(both) {
+            let both_have_entry = other.log.has(entry) && server.log.has(entry);
+            let differ_earlier = other.log.common_prefix_len(&server.log) < start.min(other_start);
+            if both_have_entry && differ_earlier {
                 return Some(format!(
-                    "{one} and {two} both have {both}, but differ before it. That violates Log Matching (§5.3)."
+                    "{} and {} both have {entry}, but differ before it. That violates Log Matching (§5.3).",
+                    other.id, server.id
                 ));
             }
-            if first != theirs {
+
+            if start != other_start {
                 return Some(format!(
-                    "Term {term} begins at index {theirs} in the log of {one}, and at {first} in that of {two}. A term has one leader, which only appends (§5.2, §5.3)."
+                    "Term {term} begins at index {other_start} in the log of {}, and at {start} in that of {}. A term has one leader, which only appends (§5.2, §5.3).",
+                    other.id, server.id
                 ));
             }
         }
@@ -98,224 +111,330 @@ fn two_beginnings(state: &State) -> Option<String> {
     None
 }
 
-fn in_office(state: &State, leaders: &LeaderLogs) -> Option<String> {
-    state.servers.iter().filter(|server| server.leads).find_map(|Server { id, log, term, .. }| {
-        let all = state.those(|other| other.leads && other.term == *term);
-        if all.len() > 1 {
-            return Some(format!("{} lead term {term}, but a term has at most one leader (§5.2).", state.names(all)));
+/// Finds a leader that shares its term with another leader, or that lacks entries of its own term.
+fn find_impossible_current_leader(state: &State) -> Option<String> {
+    for leader in state.servers.iter().filter(|server| server.leads) {
+        let term = leader.term;
+        let leaders_of_term = state.positions_where(|server| server.leads && server.term == term);
+        if leaders_of_term.len() > 1 {
+            return Some(format!(
+                "{} lead term {term}, but a term has at most one leader (§5.2).",
+                state.format_names(leaders_of_term)
+            ));
         }
-        let is_ahead = |other: &&Server| !log.begins_with(&other.log.before(term + 1)) && other.log.runs().any(|(_, last)| last.term == *term);
-        let ahead = state.servers.iter().find(is_ahead).filter(|_| leaders.contains_key(term))?;
-        Some(format!("{} has entries of term {term} that its leader {id} lacks. A leader never deletes entries (§5.3).", ahead.id))
-    })
+
+        for server in &state.servers {
+            let log_through_term = server.log.prefix_before_term(term + 1);
+            if server.log.has_entry_of_term(term) && !leader.log.begins_with(&log_through_term) {
+                return Some(format!(
+                    "{} has entries of term {term} that its leader {} lacks. A leader never deletes entries (§5.3).",
+                    server.id, leader.id
+                ));
+            }
+        }
+    }
+    None
 }
 
-fn unasked_vote(state: &State) -> Option<String> {
-    state.servers.iter().find_map(|Server { id, term, vote, .. }| {
-        let candidate = state.servers.iter().find(|server| Some(server.id) == *vote)?;
-        let has_not_asked = candidate.term < *term
-            || candidate.term == *term && candidate.vote.is_some_and(|vote| vote != candidate.id);
-        has_not_asked.then(|| {
-            format!(
-                "{id} has voted for {} in term {term}, but that server was no candidate in this term (§5.2).",
-                candidate.id
-            )
-        })
-    })
+/// Finds a vote for a server that can't have been a candidate in the voter's term.
+fn find_vote_for_non_candidate(state: &State) -> Option<String> {
+    for voter in &state.servers {
+        let Some(candidate) = state.servers.iter().find(|server| Some(server.id) == voter.vote) else {
+            continue;
+        };
+
+        // A candidate enters the term and votes for itself before it asks for votes.
+        let never_reached_term = candidate.term < voter.term;
+        let voted_for_another = candidate.term == voter.term && candidate.has_voted_against(candidate.id);
+        if never_reached_term || voted_for_another {
+            return Some(format!(
+                "{} has voted for {} in term {}, but that server was no candidate in this term (§5.2).",
+                voter.id, candidate.id, voter.term
+            ));
+        }
+    }
+    None
 }
 
-/// A follower learns only from its leader what that leader has committed.
-fn ahead_of_its_leader(state: &State, leaders: &LeaderLogs) -> Option<String> {
-    state.servers.iter().filter(|server| server.leads).find_map(|leader| {
-        let mut ahead = state.servers.iter().filter(|server| server.term == leader.term && server.commit > leader.commit);
-        ahead.find_map(|server| {
-            let entry = server.log.at(server.commit)?;
-            committed_by(state, leaders, entry, leader.term.saturating_sub(1)).is_none().then(|| {
-                format!(
+/// Finds a follower whose commit index is higher than its leader's, although only that leader can
+/// have committed the entry.
+fn find_commit_index_ahead_of_leader(state: &State, leader_logs: &LeaderLogs) -> Option<String> {
+    for leader in state.servers.iter().filter(|server| server.leads) {
+        let previous_term = leader.term.saturating_sub(1);
+        let followers_ahead = state
+            .servers
+            .iter()
+            .filter(|server| server.term == leader.term && server.commit > leader.commit);
+
+        for follower in followers_ahead {
+            // The follower may have learned its commit index from an earlier leader.
+            if let Some(entry) = follower.log.at(follower.commit)
+                && find_committing_entry(state, leader_logs, entry, previous_term).is_none()
+            {
+                return Some(format!(
                     "{} calls {entry} committed. Only its leader {} can have told it so, but that has the commit index {} (§5.3).",
-                    server.id, leader.id, leader.commit
-                )
-            })
-        })
-    })
+                    follower.id, leader.id, leader.commit
+                ));
+            }
+        }
+    }
+    None
 }
 
-fn too_few_in_term(state: &State, leaders: &LeaderLogs) -> Option<String> {
-    let term = leaders
-        .keys()
-        .next_back()
-        .filter(|term| **term > state.term_of_majority())?;
-    let (majority, all) = (state.majority(), state.servers.len());
+/// Finds out if the last term with a leader is one that no majority has reached.
+fn find_leader_term_without_majority(state: &State, leader_logs: &LeaderLogs) -> Option<String> {
+    let (&term, _) = leader_logs.last_key_value()?;
+    if term <= state.highest_term_of_majority() {
+        return None;
+    }
+
+    let majority = state.majority();
+    let server_count = state.servers.len();
     Some(format!(
-        "Term {term} had a leader, so {majority} of {all} servers must be in term {term} or later (§5.2)."
+        "Term {term} had a leader, so {majority} of {server_count} servers must be in term {term} or later (§5.2)."
     ))
 }
 
-/// Returns the latest entry whose copies can have committed `entry`, up to a term. Such an entry stays on
-/// a majority for ever, and all later leaders have it (§5.4.2).
-pub(super) fn committed_by(state: &State, leaders: &LeaderLogs, entry: Entry, latest: u64) -> Option<Entry> {
-    let later = leaders.range(..=latest).rev().filter(|(_, log)| log.has(entry));
-    let mut own =
-        later.filter_map(|(term, log)| log.at((log.before(*term).last().index + 1).max(entry.index)));
-    own.find(|own| {
-        state.copies(*own) >= state.majority() && leaders.range(own.term..).all(|(_, log)| log.has(*own))
-    })
+/// Returns an entry whose replication can have committed `entry` in `max_term` or earlier. Of
+/// several such entries, it returns the one from the latest term.
+///
+/// A leader commits by counting the copies of an entry of its own term. That entry stays on a
+/// majority forever, and all later leaders have it (§5.4.2).
+pub(super) fn find_committing_entry(
+    state: &State,
+    leader_logs: &LeaderLogs,
+    entry: Entry,
+    max_term: u64,
+) -> Option<Entry> {
+    for (&term, leader_log) in leader_logs.range(..=max_term).rev() {
+        if !leader_log.has(entry) {
+            continue;
+        }
+
+        // Take the leader's first entry of its own term that is not before `entry`.
+        let first_index_of_term = leader_log.prefix_before_term(term).last().index + 1;
+        let Some(counted_entry) = leader_log.at(first_index_of_term.max(entry.index)) else {
+            continue;
+        };
+
+        let is_on_majority = state.copies(counted_entry) >= state.majority();
+        let mut later_leaders = leader_logs.range(counted_entry.term..);
+        if is_on_majority && later_leaders.all(|(_, log)| log.has(counted_entry)) {
+            return Some(counted_entry);
+        }
+    }
+    None
 }
 
-fn not_committed(state: &State, leaders: &LeaderLogs, server: &Server) -> Option<String> {
+/// Says why the entry at the commit index of `server` can't have been committed, e.g.
+/// `S1 calls entry 2 of term 1 committed, but only 1 of 3 servers have it (§5.3).`
+fn find_unjustified_commit_index(state: &State, leader_logs: &LeaderLogs, server: &Server) -> Option<String> {
     let entry = server.log.at(server.commit)?;
-    if committed_by(state, leaders, entry, server.term).is_some() {
+    if find_committing_entry(state, leader_logs, entry, server.term).is_some() {
         return None;
     }
-    let (copies, all) = (state.copies(entry), state.servers.len());
-    let without = leaders.range(entry.term..).find(|(_, log)| !log.has(entry));
-    let why = match without {
-        _ if copies < state.majority() => format!("only {copies} of {all} servers have it (§5.3)"),
-        _ if committed_by(state, leaders, entry, u64::MAX).is_some() => {
-            format!("it was not committed up to its term {}", server.term)
-        }
-        Some((term, _)) => format!(
+
+    let copies = state.copies(entry);
+    let server_count = state.servers.len();
+    let leader_without_entry = leader_logs.range(entry.term..).find(|(_, log)| !log.has(entry));
+    let reason = if copies < state.majority() {
+        format!("only {copies} of {server_count} servers have it (§5.3)")
+    } else if find_committing_entry(state, leader_logs, entry, u64::MAX).is_some() {
+        format!("it was not committed up to its term {}", server.term)
+    } else if let Some((term, _)) = leader_without_entry {
+        format!(
             "the leader of term {term} lacked it. After that, only an entry of a later term on a majority could commit it (§5.4.2)"
-        ),
-        None => "no leader had an entry of its own term on a majority (§5.4.2)".to_owned(),
+        )
+    } else {
+        "no leader had an entry of its own term on a majority (§5.4.2)".to_owned()
     };
-    Some(format!("{} calls {entry} committed, but {why}.", server.id))
+    Some(format!("{} calls {entry} committed, but {reason}.", server.id))
 }
 
 /// Counts the votes that past candidates can have had.
 struct PastVoteCounter<'a> {
     state: &'a State,
-    leaders: &'a LeaderLogs,
-    /// For each server, the terms without entries whose leader can have sent it its log. Of several such
-    /// terms in a row, only the first one is listed.
-    traceless: Vec<Vec<u64>>,
+    leader_logs: &'a LeaderLogs,
+    /// For each server, the *traceless* terms whose leader can have sent it its current log. A term
+    /// is traceless if no log has an entry of it. Of consecutive ones, only the first is listed.
+    traceless_sender_terms: Vec<Vec<u64>>,
 }
 
 impl<'a> PastVoteCounter<'a> {
-    fn of(state: &'a State, leaders: &'a LeaderLogs) -> Self {
-        let is_free = |term: &u64| !leaders.contains_key(term) && *term <= state.term_of_majority();
-        let free: Vec<u64> = leaders.keys().map(|term| term + 1).filter(is_free).collect();
-        let all = Self {
+    fn new(state: &'a State, leader_logs: &'a LeaderLogs) -> Self {
+        let traceless_terms: Vec<u64> = leader_logs
+            .keys()
+            .map(|term| term + 1)
+            .filter(|term| !leader_logs.contains_key(term) && *term <= state.highest_term_of_majority())
+            .collect();
+
+        // First assume that the leader of each traceless term can have sent any log. That can only
+        // overestimate the votes, so it never rejects a possible state.
+        let lenient_counter = Self {
             state,
-            leaders,
-            traceless: vec![free.clone(); state.servers.len()],
+            leader_logs,
+            traceless_sender_terms: vec![traceless_terms.clone(); state.servers.len()],
         };
-        if leaders.len() > EXAMINED_TERMS {
-            return all;
+        if leader_logs.len() > EXAMINED_TERMS {
+            return lenient_counter;
         }
-        // Such a leader had the log, perhaps with later entries, and it won an election.
-        let can_send = |server: &Server| {
-            let mut terms: Vec<u64> = Vec::new();
-            for &term in free.iter().filter(|term| **term > server.log.last().term) {
-                let known = leaders
-                    .range(..term)
-                    .rfind(|(_, log)| log.begins_with(&server.log));
-                let newest = known
-                    .map(|(term, _)| *term)
-                    .max(terms.last().copied())
-                    .unwrap_or(0);
-                if all
-                    .refusals(
-                        term,
-                        Entry {
-                            term: newest,
-                            index: u64::MAX,
-                        },
-                    )
-                    .is_none()
-                {
-                    terms.push(term);
-                }
-            }
-            terms
-        };
+
+        // Then use that counter to rule out the leaders that can't have won.
+        let traceless_sender_terms = state
+            .servers
+            .iter()
+            .map(|server| lenient_counter.select_terms_that_can_send(&server.log, &traceless_terms))
+            .collect();
         Self {
             state,
-            leaders,
-            traceless: state.servers.iter().map(can_send).collect(),
+            leader_logs,
+            traceless_sender_terms,
         }
     }
 
-    fn too_few_votes(&self) -> Option<String> {
-        self.leaders.iter().find_map(|(&term, log)| {
-            let (before, majority) = (log.before(term), self.state.majority());
-            let refusals = self.refusals(term, before.last())?;
-            Some(format!("The leader of term {term} won with the log {before}, but can't have had {majority} votes: {refusals} (§5.4.1)."))
-        })
+    /// Returns the `traceless_terms` whose leader can have sent `log`. Such a leader had that log,
+    /// perhaps with later entries, and won an election with it.
+    fn select_terms_that_can_send(&self, log: &Log, traceless_terms: &[u64]) -> Vec<u64> {
+        let mut sender_terms: Vec<u64> = Vec::new();
+        for &term in traceless_terms.iter().filter(|term| **term > log.last().term) {
+            // At best, the candidate had entries from the latest earlier leader that had `log`.
+            let known_leader_term = self
+                .leader_logs
+                .range(..term)
+                .rfind(|(_, leader_log)| leader_log.begins_with(log))
+                .map_or(0, |(leader_term, _)| *leader_term);
+            let traceless_leader_term = sender_terms.last().copied().unwrap_or(0);
+            let best_last_entry = Entry {
+                term: known_leader_term.max(traceless_leader_term),
+                index: u64::MAX,
+            };
+
+            let can_win = self.explain_lost_election(term, best_last_entry).is_none();
+            if can_win {
+                sender_terms.push(term);
+            }
+        }
+        sender_terms
     }
 
-    /// True if a server had its present log already at the election of this term.
-    fn had_its_log(&self, place: usize, term: u64) -> bool {
-        let server = &self.state.servers[place];
-        let mut senders = self
-            .leaders
+    /// Finds a past leader that can't have had the votes of a majority.
+    fn find_unwinnable_election(&self) -> Option<String> {
+        let majority = self.state.majority();
+        for (&term, leader_log) in self.leader_logs {
+            let log_at_election = leader_log.prefix_before_term(term);
+            if let Some(refusals) = self.explain_lost_election(term, log_at_election.last()) {
+                return Some(format!(
+                    "The leader of term {term} won with the log {log_at_election}, but can't have had {majority} votes: {refusals} (§5.4.1)."
+                ));
+            }
+        }
+        None
+    }
+
+    /// True if the server at `position` must already have had its current log at the election of
+    /// `term`, because no leader since then can have sent it.
+    fn had_current_log_at_election(&self, position: usize, term: u64) -> bool {
+        let server = &self.state.servers[position];
+        let known_leader_can_have_sent_it = self
+            .leader_logs
             .range(term..)
-            .take_while(|(later, _)| **later <= server.term);
-        let is_sent = senders.any(|(_, log)| log.begins_with(&server.log));
-        !is_sent
-            && !self.traceless[place]
-                .iter()
-                .any(|free| (term..=server.term).contains(free))
+            .take_while(|(leader_term, _)| **leader_term <= server.term)
+            .any(|(_, leader_log)| leader_log.begins_with(&server.log));
+        let traceless_leader_can_have_sent_it = self.traceless_sender_terms[position]
+            .iter()
+            .any(|sender_term| (term..=server.term).contains(sender_term));
+
+        !known_leader_can_have_sent_it && !traceless_leader_can_have_sent_it
     }
 
-    /// Says who refused a candidate with this last entry, if they are too many.
-    fn refusals(&self, term: u64, last: Entry) -> Option<String> {
-        let Self { state, leaders, .. } = self;
-        let leader = state
+    /// Says which servers can't have voted in `term` for a candidate whose last entry was
+    /// `candidate_last`, e.g. `S3 never reached that term, and S2 had a more up-to-date log`.
+    /// Returns `None` if the other servers are still a majority.
+    fn explain_lost_election(&self, term: u64, candidate_last: Entry) -> Option<String> {
+        let state = self.state;
+        let in_earlier_term = state.positions_where(|server| server.term < term);
+
+        // The winner's identity is only known if it still leads.
+        let winner = state
             .servers
             .iter()
             .find(|server| server.leads && server.term == term);
-        let behind = state.those(|server| server.term < term);
-        let taken = state.those(|server| {
-            server.term == term
-                && leader.is_some_and(|leader| server.vote.is_some_and(|vote| vote != leader.id))
+        let voted_for_another = state.positions_where(|server| {
+            server.term == term && winner.is_some_and(|winner| server.has_voted_against(winner.id))
         });
-        let settled: Vec<usize> = (0..state.servers.len())
-            .filter(|place| self.had_its_log(*place, term))
+
+        // A server's log only counts against the candidate if it has not changed since then.
+        let with_unchanged_log: Vec<usize> = (0..state.servers.len())
+            .filter(|position| self.had_current_log_at_election(*position, term))
             .collect();
-        let is_ahead = |place: &usize| {
-            state.servers[*place].log.last() > last && !behind.contains(place) && !taken.contains(place)
-        };
-        let ahead: Vec<usize> = settled.iter().copied().filter(is_ahead).collect();
+        let with_newer_log: Vec<usize> = with_unchanged_log
+            .iter()
+            .copied()
+            .filter(|position| state.servers[*position].log.last() > candidate_last)
+            .filter(|position| !in_earlier_term.contains(position) && !voted_for_another.contains(position))
+            .collect();
+
         // Each newer branch of the logs that still exists was on some server, which then refused.
-        let is_end = |log: &&Log| {
-            !leaders
-                .range(..term)
-                .any(|(_, other)| other != *log && other.begins_with(log))
-        };
-        let is_counted = |log: &&Log| {
-            settled
-                .iter()
-                .any(|place| state.servers[*place].log.begins_with(log))
-        };
-        let ends = leaders
-            .range(..term)
-            .map(|(_, log)| log)
-            .filter(|log| log.last() > last);
-        let ends: Vec<String> = ends
-            .filter(|log| !is_counted(log))
-            .filter(is_end)
-            .map(Log::to_string)
-            .collect();
-        let more = ends
-            .len()
-            .saturating_sub(taken.iter().filter(|place| !settled.contains(place)).count());
-        if behind.len() + taken.len() + ahead.len() + more <= state.servers.len() - state.majority() {
+        // That may be a server that is already counted for its vote.
+        let newer_branches = self.find_newer_branches(term, candidate_last, &with_unchanged_log);
+        let counted_holders = voted_for_another
+            .iter()
+            .filter(|position| !with_unchanged_log.contains(position))
+            .count();
+        let unidentified_refusals = newer_branches.len().saturating_sub(counted_holders);
+
+        let refusal_count =
+            in_earlier_term.len() + voted_for_another.len() + with_newer_log.len() + unidentified_refusals;
+        if refusal_count <= state.servers.len() - state.majority() {
             return None;
         }
-        let groups = [
-            (behind, "never reached that term"),
-            (taken, "voted for another server"),
-            (ahead, "had a more up-to-date log"),
-        ];
-        let groups = groups.into_iter().filter(|(servers, _)| !servers.is_empty());
-        let mut reasons: Vec<String> = groups
-            .map(|(servers, why)| format!("{} {why}", state.names(servers)))
-            .collect();
-        reasons.extend((more > 0).then(|| match &ends[..] {
-            [end] => format!("some other server had the more up-to-date {end}"),
-            ends => format!("different servers had the more up-to-date {}", ends.join(" and ")),
-        }));
+
+        let mut reasons = Vec::new();
+        for (positions, reason) in [
+            (in_earlier_term, "never reached that term"),
+            (voted_for_another, "voted for another server"),
+            (with_newer_log, "had a more up-to-date log"),
+        ] {
+            if !positions.is_empty() {
+                reasons.push(format!("{} {reason}", state.format_names(positions)));
+            }
+        }
+        if unidentified_refusals > 0 {
+            reasons.push(describe_branch_holders(&newer_branches));
+        }
         Some(reasons.join(", and "))
     }
+
+    /// Returns the logs of the leaders before `term` that are more up-to-date than
+    /// `candidate_last`. Skips a log that another of these leaders continues, or that a server in
+    /// `known_holders` has.
+    fn find_newer_branches(&self, term: u64, candidate_last: Entry, known_holders: &[usize]) -> Vec<&'a Log> {
+        let earlier_logs = self.leader_logs.range(..term).map(|(_, log)| log);
+        let is_continued = |log: &Log| {
+            let mut others = earlier_logs.clone();
+            others.any(|other| other != log && other.begins_with(log))
+        };
+        let has_known_holder = |log: &Log| {
+            let mut holders = known_holders.iter();
+            holders.any(|position| self.state.servers[*position].log.begins_with(log))
+        };
+
+        earlier_logs
+            .clone()
+            .filter(|log| log.last() > candidate_last && !has_known_holder(log) && !is_continued(log))
+            .collect()
+    }
+}
+
+/// Returns e.g. `some other server had the more up-to-date [2]`.
+fn describe_branch_holders(branches: &[&Log]) -> String {
+    if let [branch] = branches {
+        return format!("some other server had the more up-to-date {branch}");
+    }
+
+    let branches: Vec<String> = branches.iter().map(ToString::to_string).collect();
+    format!(
+        "different servers had the more up-to-date {}",
+        branches.join(" and ")
+    )
 }

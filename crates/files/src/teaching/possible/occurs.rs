@@ -1,156 +1,208 @@
-//! "Can this state occur?"
+//! Answers "Can this state occur?": looks for an obstacle, then searches and replays a history.
+
+use std::collections::BTreeMap;
 
 use raft_consensus::types::LogIndex;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::log::{Entry, Log};
-use super::play::WitnessRunRecorder;
+use super::play::{Run, WitnessRunRecorder};
 use super::repair::StateSyntax;
 use super::state::{Server, State, TermTransition};
 use super::{
-    Answer, SearchBudget, Verdict, leaders, obstacle, past, plain_state, present, refutation, shown, world_of,
+    Answer, SearchBudget, Verdict, describe_leaders, describe_obstacle_and_repair, obstacle, past,
+    plain_state, present, restore_world,
 };
+use crate::save::Save;
 
-/// Answers for typed logs. If their terms were not given, the answer that exams expect comes first.
-pub(super) fn typed(state: &State, budget: &mut SearchBudget<'_>) -> Answer {
-    let differing = state
-        .save()
-        .ok()
-        .and_then(|save| present::differing(&world_of(&save).ok()?.snapshot()));
-    if let Some(reason) = differing {
+/// A run in which the simulator has reached the state in question.
+struct ReplayedHistory {
+    /// The cluster with empty logs from which the run starts.
+    start: Save,
+    run: Run,
+    /// The commit index of each server at the end.
+    commit_indices: Vec<u64>,
+}
+
+/// Answers whether typed logs can occur. If the user gave no terms, the verdict is the one that
+/// exams expect: it assumes that no server is past the last term in the logs.
+pub(super) fn answer_for_typed_logs(state: &State, budget: &mut SearchBudget<'_>) -> Answer {
+    if let Ok(save) = state.save()
+        && let Ok(mut world) = restore_world(&save)
+        && let Some(reason) = present::find_log_contradiction(&world.snapshot())
+    {
         return Answer::without_run(Verdict::Never, reason);
     }
 
-    let answer = search(state, StateSyntax::Typed, budget);
-    match state
-        .usual()
-        .and_then(|usual| Some((usual.term(), obstacle::obstacle(&usual)?)))
+    let answer = refute_or_find_history(state, StateSyntax::Typed, budget);
+    if answer.answer == Verdict::Yes
+        && let Some(exam_state) = state.usual()
+        && let Some(objection) = obstacle::obstacle(&exam_state)
     {
-        Some((last, objection)) if answer.answer == Verdict::Yes => Answer::without_run(
+        let last_term = exam_state.highest_term();
+        return Answer::without_run(
             Verdict::Never,
             format!(
-                "This assumes that no server is past term {last}. {objection} The exception: it can occur if a leader of a later term has left no entry, as in `{state:#}`."
+                "This assumes that no server is past term {last_term}. {objection} The exception: it can occur if a leader of a later term has left no entry, as in `{state:#}`."
             ),
-        ),
-        Some(_) | None => answer,
+        );
     }
+    answer
 }
 
-/// Says why the state is impossible as exams mean it, if only later terms make it possible.
-pub(super) fn usual_objection(state: &State) -> Option<String> {
-    let usual = state.usual()?;
-    let objection = obstacle::obstacle(&usual)?;
+/// Says why the state is impossible as exams mean it, if only later terms make it possible. The
+/// text starts with e.g. `If no server is past term 3, Raft can't reach this state.`
+pub(super) fn describe_obstacle_without_later_terms(state: &State) -> Option<String> {
+    let exam_state = state.usual()?;
+    let objection = obstacle::obstacle(&exam_state)?;
     Some(format!(
         "If no server is past term {}, Raft can't reach this state. {objection}",
-        usual.term()
+        exam_state.highest_term()
     ))
 }
 
-/// Answers for a moment of a cluster.
-pub(super) fn saved(seen: &ClusterView, budget: &mut SearchBudget<'_>) -> Answer {
-    let state = match (plain_state(seen), present::differing(seen)) {
-        (Ok(state), None) => state,
-        (Ok(state), Some(reason)) => {
-            return Answer::without_run(
-                Verdict::Never,
-                refutation(&state, StateSyntax::Save).unwrap_or(reason),
-            );
-        }
-        (Err(reason), _) => return Answer::without_run(Verdict::Unknown, reason),
+/// Answers whether the current state of `cluster` can occur.
+pub(super) fn answer_for_cluster(cluster: &ClusterView, budget: &mut SearchBudget<'_>) -> Answer {
+    let state = match plain_state(cluster) {
+        Ok(state) => state,
+        Err(reason) => return Answer::without_run(Verdict::Unknown, reason),
     };
-    let mut answer = search(&state, StateSyntax::Save, budget);
-    if answer.answer == Verdict::Yes && !seen.messages.is_empty() {
+    if let Some(contradiction) = present::find_log_contradiction(cluster) {
+        let reason = describe_obstacle_and_repair(&state, StateSyntax::Save).unwrap_or(contradiction);
+        return Answer::without_run(Verdict::Never, reason);
+    }
+
+    let mut answer = refute_or_find_history(&state, StateSyntax::Save, budget);
+    if answer.answer == Verdict::Yes && !cluster.messages.is_empty() {
         answer.reason += " The messages in flight are not part of the question.";
     }
     answer
 }
 
-fn search(state: &State, syntax: StateSyntax, budget: &mut SearchBudget<'_>) -> Answer {
-    if let Some(reason) = refutation(state, syntax) {
+/// Answers with an obstacle to `state`, or with a run that reaches it. `syntax` is the notation in
+/// which a repair is suggested.
+fn refute_or_find_history(state: &State, syntax: StateSyntax, budget: &mut SearchBudget<'_>) -> Answer {
+    if let Some(reason) = describe_obstacle_and_repair(state, syntax) {
         return Answer::without_run(Verdict::Never, reason);
     }
-    let Some(rounds) = past::history(state, budget) else {
-        let how_far = if budget.steps == 0 {
+
+    let Some(rounds) = past::find_history(state, budget) else {
+        let search_extent = if budget.steps_left == 0 {
             "The search stopped before its end."
         } else {
             "No run with only the entries that still exist leads here. Other runs were not searched."
         };
         return Answer::without_run(
             Verdict::Unknown,
-            format!("The state breaks no known condition. {how_far}"),
+            format!("The state breaks no known condition. {search_extent}"),
         );
     };
-    let commands = state.commands();
 
-    // A no-op is the first entry of its term. If the logs have no room for it, the run does without.
-    let has_no_op = |round: &TermTransition| {
-        let first = Entry {
-            term: round.term,
-            index: round.log.before(round.term).last().index + 1,
-        };
-        round.log.has(first) && !commands.contains_key(&first)
-    };
-    let start = State {
-        is_figure_2: state.is_figure_2 || !rounds.iter().all(has_no_op),
+    let replay = replay_history(state, &rounds);
+    let reason = describe_history(state, &rounds, replay.as_ref());
+    let run = replay.map(|replay| (Box::new(replay.start), replay.run));
+    Answer::from_replay(&rounds, reason, run)
+}
+
+/// Plays `rounds` in the simulator, from empty logs. Returns `None` if they don't lead to `state`.
+fn replay_history(state: &State, rounds: &[TermTransition]) -> Option<ReplayedHistory> {
+    // If some leader has no room for its no-op, use plain Figure 2, which has no no-ops.
+    let commands = state.collect_commands();
+    let allows_no_ops = rounds.iter().all(|round| has_room_for_no_op(round, &commands));
+    let empty_state = State {
+        is_figure_2: state.is_figure_2 || !allows_no_ops,
         ..State::of_logs(vec![Log::default(); state.servers.len()])
     };
-    let start = start.save().ok();
+    let start = empty_state.save().ok()?;
 
-    let mut commits = Vec::new();
-    let run = start.and_then(|start| {
-        let mut recorder = WitnessRunRecorder::new(world_of(&start).ok()?, state, &[], &[])?;
-        recorder.commands = commands;
-        recorder.history(&rounds)?;
-        let run = recorder.finish(|seen| {
-            commits = seen.nodes.iter().map(|node| node.commit.number()).collect();
-            state
-                .servers
-                .iter()
-                .zip(&seen.nodes)
-                .all(|(server, node)| is_reached(server, node, seen))
-        })?;
-        Some((Box::new(start), run))
-    });
-    let mut sentences = vec![if rounds.is_empty() {
-        "No election is needed.".to_owned()
+    let world = restore_world(&start).ok()?;
+    let mut recorder = WitnessRunRecorder::new(world, state, &[], &[])?;
+    recorder.client_commands = commands;
+    recorder.play_history(rounds)?;
+
+    let mut commit_indices = Vec::new();
+    let run = recorder.finish_if(|cluster| {
+        commit_indices = cluster.nodes.iter().map(|node| node.commit.number()).collect();
+        let mut pairs = state.servers.iter().zip(&cluster.nodes);
+        pairs.all(|(server, node)| node_matches_server(node, server, cluster))
+    })?;
+    Some(ReplayedHistory {
+        start,
+        run,
+        commit_indices,
+    })
+}
+
+/// True if the first entry of the round's term exists and has no command, so it can be the no-op.
+fn has_room_for_no_op(round: &TermTransition, commands: &BTreeMap<Entry, String>) -> bool {
+    let first_of_term = Entry {
+        term: round.term,
+        index: round.leader_log.prefix_before_term(round.term).last().index + 1,
+    };
+    round.leader_log.has(first_of_term) && !commands.contains_key(&first_of_term)
+}
+
+/// Describes how `rounds` lead to `state`, e.g. `S1 wins term 1 with the votes of S1 S2.`, and
+/// points out anything unusual that the run relies on.
+fn describe_history(state: &State, rounds: &[TermTransition], replay: Option<&ReplayedHistory>) -> String {
+    let mut sentences = Vec::new();
+    if rounds.is_empty() {
+        sentences.push("No election is needed.".to_owned());
     } else {
-        leaders(state, &rounds)
-    }];
-    let last = state.leaders_logs().into_keys().next_back().unwrap_or(0);
-    let mut earlier = state.clone();
-    for server in earlier.servers.iter_mut().filter(|server| server.term > last) {
-        (server.term, server.vote) = (last, None);
+        sentences.push(describe_leaders(state, rounds));
     }
-    if obstacle::obstacle(&earlier).is_some() {
+
+    let last_leader_term = state.last_leader_term();
+    if needs_terms_after(state, last_leader_term) {
         sentences.push(format!(
-            "If no server is in a term after {last}, the state can't occur."
+            "If no server is in a term after {last_leader_term}, the state can't occur."
         ));
     }
-    let loses = |round: &TermTransition| {
-        round.log.last().term == round.term && round.after[round.leader] != round.log
+
+    let leader_loses_entries = |round: &TermTransition| {
+        let has_appended = round.leader_log.last().term == round.term;
+        has_appended && round.logs_after[round.leader] != round.leader_log
     };
-    if rounds.iter().any(loses) {
+    if rounds.iter().any(leader_loses_entries) {
         sentences.push(
             "A leader loses entries that it has sent before its own disk had them (thesis §10.2.1)."
                 .to_owned(),
         );
     }
-    let given = state.servers.iter().map(|server| server.commit);
-    if run.is_some() && given.clone().any(|commit| commit > 0) && !given.eq(commits.iter().copied()) {
+
+    let wanted_commit_indices: Vec<u64> = state.servers.iter().map(|server| server.commit).collect();
+    let has_committed_entries = wanted_commit_indices.iter().any(|commit| *commit > 0);
+    if let Some(ReplayedHistory { commit_indices, .. }) = replay
+        && has_committed_entries
+        && *commit_indices != wanted_commit_indices
+    {
         sentences.push(format!(
-            "The run commits the same, but other servers hear of it: its commit indices are {commits:?}."
+            "The run commits the same, but other servers hear of it: its commit indices are {commit_indices:?}."
         ));
     }
-    shown(&rounds, sentences.join(" "), run)
+    sentences.join(" ")
 }
 
-/// True if a server of the run is as the question has it.
-fn is_reached(server: &Server, node: &NodeView, seen: &ClusterView) -> bool {
-    let terms = node.log.iter().map(|(_, entry)| entry.term.number());
-    server.log.terms().eq(terms)
-        && (server.term, server.is_down) == (node.term.number(), !node.is_up())
+/// True if `state` becomes impossible when the current terms above `max_term` are lowered to it.
+fn needs_terms_after(state: &State, max_term: u64) -> bool {
+    let mut lowered = state.clone();
+    for server in lowered.servers.iter_mut().filter(|server| server.term > max_term) {
+        server.term = max_term;
+        server.vote = None;
+    }
+    obstacle::obstacle(&lowered).is_some()
+}
+
+/// True if the simulated `node` has the log, term, vote and role of `server`. The entries up to the
+/// server's commit index must be committed, but the node need not know that.
+fn node_matches_server(node: &NodeView, server: &Server, cluster: &ClusterView) -> bool {
+    let node_log_terms = node.log.iter().map(|(_, entry)| entry.term.number());
+    let is_node_down = !node.is_up();
+    server.log.terms().eq(node_log_terms)
+        && server.term == node.term.number()
+        && server.is_down == is_node_down
         && server.vote.is_none_or(|vote| node.vote == Some(vote))
         && server.campaigns == matches!(node.role, RoleView::Candidate { .. })
         && server.leads == matches!(node.role, RoleView::Leader { .. })
-        && (server.commit == 0 || seen.is_committed(node, LogIndex::new(server.commit)))
+        && (server.commit == 0 || cluster.is_committed(node, LogIndex::new(server.commit)))
 }

@@ -1,187 +1,292 @@
-//! A moment of a run: the state of the voters, and everything else that can still change their logs.
+//! Converts a simulated cluster into the start of a search: the state of the voters, and everything
+//! else that can still change their logs.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
-use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, RoleView};
+use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
 
 use super::log::{Entry, Log};
 use super::state::{Server, State};
 
-/// A moment of a run.
+/// The term that stands for the entries in a snapshot, whose real terms are unknown.
+const COMPACTED_TERM: u64 = 0;
+
+/// The voters at one moment of a run, with the writes, votes and messages that are under way.
 #[derive(Clone, Debug)]
 pub(super) struct SearchStartState {
     pub(super) state: State,
-    /// The term and the log that each voter has after a power failure.
-    pub(super) disks: Vec<(u64, Log)>,
-    /// Leaders in office, and entries in flight.
+    /// What each voter has after a power failure.
+    pub(super) disks: Vec<DurableState>,
+    /// Current leaders, late candidates, and messages in flight that carry entries.
     pub(super) senders: Vec<PendingEntrySource>,
-    /// Candidates that can still win with votes that were cast before the logs changed.
-    pub(super) late: Vec<usize>,
-    /// A voter whose disk can end up in a state that `disks` does not know.
-    pub(super) unsettled: Option<NodeId>,
-    /// True if a learner can become a voter by itself, or a request that is under way can change the voters.
+    /// The positions of candidates that can still win with votes from before the logs changed.
+    pub(super) late_candidates: Vec<usize>,
+    /// A voter whose disk can end up in a state that `disks` does not cover.
+    pub(super) voter_with_uncertain_disk: Option<NodeId>,
+    /// True if a learner can be promoted automatically, or a request in flight can change the
+    /// voters.
     pub(super) can_change_voters: bool,
 }
 
-/// A source of entries in a term that exists already.
+/// The term and the log on a server's disk.
+#[derive(Clone, Debug)]
+pub(super) struct DurableState {
+    pub(super) term: u64,
+    pub(super) log: Log,
+}
+
+/// A leader or a message that can deliver entries.
 #[derive(Clone, Debug)]
 pub(super) struct PendingEntrySource {
     pub(super) term: u64,
     /// The sender's log, up to the last entry that it can send.
     pub(super) log: Log,
-    /// The receiver of a message. `None` for a leader, which can send to all.
-    pub(super) to: Option<usize>,
+    /// The position of a message's receiver. `None` for a leader, which can send to all servers.
+    pub(super) receiver: Option<usize>,
+}
+
+impl PendingEntrySource {
+    /// True if the server at `position` can get these entries, and accepts them in `server_term`.
+    pub(super) fn can_reach(&self, position: usize, server_term: u64) -> bool {
+        self.term >= server_term && self.receiver.is_none_or(|receiver| receiver == position)
+    }
+}
+
+/// An AppendEntries or InstallSnapshot request on its way to a voter.
+///
+/// Sorts by `previous` first, so a request comes after the requests whose entries it continues.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct EntriesInFlight {
+    /// The entry before the new ones, or the last entry of the snapshot.
+    previous: Entry,
+    entry_terms: Vec<u64>,
+    sender_term: u64,
+    receiver: usize,
+}
+
+impl EntriesInFlight {
+    /// Returns `None` for other kinds of messages, and if the receiver is not a voter in `state`.
+    fn from_message(message: &MessageView, state: &State) -> Option<Self> {
+        let envelope = &message.envelope;
+        let (previous, entry_terms) = match &envelope.message {
+            Message::AppendEntries(request) => {
+                let terms = request.entries.iter().map(|(_, entry)| entry.term.number());
+                (request.previous, terms.collect())
+            }
+            Message::InstallSnapshot(request) => (request.last, Vec::new()),
+            _ => return None,
+        };
+
+        Some(Self {
+            previous: log_position_to_entry(previous),
+            entry_terms,
+            sender_term: envelope.term.number(),
+            receiver: state.position_of(envelope.to)?,
+        })
+    }
 }
 
 impl SearchStartState {
-    /// Returns a moment in which nothing is under way.
-    pub(super) fn calm(state: State) -> Self {
+    /// Returns a start in which nothing is under way: all disks are synced, and nothing is sent.
+    fn idle(state: State) -> Self {
         let disks = state
             .servers
             .iter()
-            .map(|server| (server.term, server.log.clone()))
+            .map(|server| DurableState {
+                term: server.term,
+                log: server.log.clone(),
+            })
             .collect();
         Self {
             state,
             disks,
             senders: Vec::new(),
-            late: Vec::new(),
-            unsettled: None,
+            late_candidates: Vec::new(),
+            voter_with_uncertain_disk: None,
             can_change_voters: false,
         }
     }
 
-    /// Returns the voters that have entries which are not on disk yet, and the state after their power fails.
-    pub(super) fn after_power_failure(&self) -> (Vec<usize>, State) {
-        let (mut failing, mut state) = (Vec::new(), self.state.clone());
-        for (place, (server, (_, disk))) in state.servers.iter_mut().zip(&self.disks).enumerate() {
-            if server.log != *disk {
-                (server.log, server.leads) = (disk.clone(), false);
-                failing.push(place);
-            }
+    /// Converts `cluster`. `after_power_failure` is the same moment after all servers have lost
+    /// their unsynced writes. If `stays_down` is true, crashed servers never restart.
+    ///
+    /// # Errors
+    ///
+    /// Says what the search does not cover.
+    pub(super) fn from_cluster(
+        cluster: &ClusterView,
+        after_power_failure: &ClusterView,
+        stays_down: bool,
+    ) -> Result<Self, String> {
+        let mut start = Self::idle(State {
+            stays_down,
+            ..extract_voter_state(cluster)?
+        });
+        start.can_change_voters = can_voters_change(cluster);
+
+        for (node, node_on_disk) in cluster.nodes.iter().zip(&after_power_failure.nodes) {
+            start.add_possible_leader(node, cluster);
+            start.record_disk(node, node_on_disk, cluster);
         }
-        (failing, state)
+        start.add_entries_in_flight(cluster);
+        Ok(start)
     }
 
-    /// Reads a moment. `disks` is the same moment after a power failure of all servers.
-    pub(super) fn of(cluster: &ClusterView, disks: &ClusterView, stays_down: bool) -> Result<Self, String> {
-        let mut present = Self::calm(State {
-            stays_down,
-            ..state_of(cluster)?
-        });
-        let has_learners = |node: &NodeView| !node.log.configuration().learners.is_empty();
-        let is_forwarded = |message: &MessageView| matches!(&message.envelope.message, Message::Forward(forward) if matches!(forward.request, ClientRequest::Reconfigure(_)));
-        present.can_change_voters = cluster.settings.auto_promote && cluster.nodes.iter().any(has_learners)
-            || cluster.messages.iter().any(is_forwarded);
-        // A crashed server can have voted before.
-        let misses_voters = stays_down && cluster.nodes.iter().any(|node| !node.is_up());
-        let ids: Vec<NodeId> = present.state.servers.iter().map(|server| server.id).collect();
-        let place = |id| ids.iter().position(|known| *known == id);
-        for (node, disk) in cluster.nodes.iter().zip(&disks.nodes) {
-            let (term, log) = (node.term.number(), log_of(&node.log, cluster));
-            let is_late = has_old_vote(node, cluster)
-                || misses_voters && matches!(node.role, RoleView::Candidate { .. });
-            if is_late || matches!(node.role, RoleView::Leader { .. }) {
-                present.senders.push(PendingEntrySource {
-                    term,
-                    log: log.with(term, 1),
-                    to: None,
-                });
-            }
-            if let Some(place) = place(node.id) {
-                present.disks[place] = (disk.term.number(), log_of(&disk.log, cluster));
-                present.late.extend(is_late.then_some(place));
-                present.unsettled = present.unsettled.or(((node.writes.len() > 1 || !node.is_up())
-                    && disk.term != node.term)
-                    .then_some(node.id));
-            }
+    /// Adds `node` to the senders if it leads, or if it can still win with earlier votes.
+    fn add_possible_leader(&mut self, node: &NodeView, cluster: &ClusterView) {
+        // A server that stays down may have voted before it crashed.
+        let has_lost_voters = self.state.stays_down && cluster.nodes.iter().any(|node| !node.is_up());
+        let is_candidate = matches!(node.role, RoleView::Candidate { .. });
+        let is_late_candidate = is_candidate && (has_lost_voters || may_have_outdated_vote(node, cluster));
+        if is_late_candidate && let Some(position) = self.state.position_of(node.id) {
+            self.late_candidates.push(position);
         }
-        let mut carried: Vec<_> = cluster
+
+        let is_leader = matches!(node.role, RoleView::Leader { .. });
+        if is_leader || is_late_candidate {
+            let term = node.term.number();
+            self.senders.push(PendingEntrySource {
+                term,
+                log: to_search_log(&node.log, cluster).with(term, 1),
+                receiver: None,
+            });
+        }
+    }
+
+    /// Records what `node` keeps after a power failure. Ignores nodes that are not voters.
+    fn record_disk(&mut self, node: &NodeView, node_on_disk: &NodeView, cluster: &ClusterView) {
+        let Some(position) = self.state.position_of(node.id) else {
+            return;
+        };
+        self.disks[position] = DurableState {
+            term: node_on_disk.term.number(),
+            log: to_search_log(&node_on_disk.log, cluster),
+        };
+
+        let has_unsynced_term = node_on_disk.term != node.term;
+        let is_disk_uncertain = has_unsynced_term && (node.writes.len() > 1 || !node.is_up());
+        if is_disk_uncertain && self.voter_with_uncertain_disk.is_none() {
+            self.voter_with_uncertain_disk = Some(node.id);
+        }
+    }
+
+    /// Adds a sender for each message in flight whose entries some server can accept.
+    fn add_entries_in_flight(&mut self, cluster: &ClusterView) {
+        let mut requests: Vec<EntriesInFlight> = cluster
             .messages
             .iter()
-            .filter_map(|message| {
-                let (previous, terms) = match &message.envelope.message {
-                    Message::AppendEntries(request) => (
-                        request.previous,
-                        request
-                            .entries
-                            .iter()
-                            .map(|(_, entry)| entry.term.number())
-                            .collect(),
-                    ),
-                    Message::InstallSnapshot(request) => (request.last, Vec::new()),
-                    _ => return None,
-                };
-                Some((
-                    entry_of(previous),
-                    terms,
-                    message.envelope.term.number(),
-                    place(message.envelope.to)?,
-                ))
-            })
+            .filter_map(|message| EntriesInFlight::from_message(message, &self.state))
             .collect();
-        carried.sort();
-        for (previous, terms, term, to) in carried {
-            // If no log has the previous entry, and no message brings it, all servers refuse this one.
-            let logs = present
-                .state
-                .servers
-                .iter()
-                .map(|server| &server.log)
-                .chain(present.disks.iter().map(|(_, log)| log));
-            let known = logs
-                .chain(present.senders.iter().map(|sender| &sender.log))
-                .find(|log| log.has(previous));
-            let covered =
-                (previous.index < floor(cluster).index).then(|| Log::default().with(0, previous.index));
-            if let Some(log) = known.map(|log| log.up_to(previous.index)).or(covered) {
-                let log = terms.into_iter().fold(log, |log, term| log.with(term, 1));
-                present.senders.push(PendingEntrySource {
-                    term,
-                    log,
-                    to: Some(to),
-                });
+        requests.sort();
+
+        for request in requests {
+            // All servers refuse a request if no log has its previous entry and no message brings
+            // it.
+            let Some(mut log) = self.find_log_ending_with(request.previous, cluster) else {
+                continue;
+            };
+
+            for term in request.entry_terms {
+                log = log.with(term, 1);
+            }
+            self.senders.push(PendingEntrySource {
+                term: request.sender_term,
+                log,
+                receiver: Some(request.receiver),
+            });
+        }
+    }
+
+    /// Returns the log up to `entry`, if some known log has the entry or a snapshot covers it.
+    fn find_log_ending_with(&self, entry: Entry, cluster: &ClusterView) -> Option<Log> {
+        if let Some(log) = self.all_logs().find(|log| log.has(entry)) {
+            return Some(log.up_to(entry.index));
+        }
+        if entry.index < last_compacted_entry(cluster).index {
+            return Some(Log::default().with(COMPACTED_TERM, entry.index));
+        }
+        None
+    }
+
+    /// Returns the logs in memory, on the disks, and of the senders.
+    pub(super) fn all_logs(&self) -> impl Iterator<Item = &Log> {
+        let memory_logs = self.state.servers.iter().map(|server| &server.log);
+        let disk_logs = self.disks.iter().map(|disk| &disk.log);
+        let sender_logs = self.senders.iter().map(|sender| &sender.log);
+        memory_logs.chain(disk_logs).chain(sender_logs)
+    }
+
+    /// Returns the positions of the voters whose log is not synced, and the state after their power
+    /// fails.
+    pub(super) fn after_power_failure(&self) -> (Vec<usize>, State) {
+        let mut unsynced_servers = Vec::new();
+        let mut state = self.state.clone();
+        for (position, (server, disk)) in state.servers.iter_mut().zip(&self.disks).enumerate() {
+            if server.log != disk.log {
+                server.log = disk.log.clone();
+                server.leads = false;
+                unsynced_servers.push(position);
             }
         }
-        Ok(present)
+        (unsynced_servers, state)
     }
 }
 
-/// True for a candidate that has, or can still get, the vote of a server that is in a later term by now.
-fn has_old_vote(node: &NodeView, cluster: &ClusterView) -> bool {
-    let RoleView::Candidate { granted, .. } = &node.role else {
-        return false;
+/// True if a learner can be promoted automatically, or a membership change is being forwarded.
+fn can_voters_change(cluster: &ClusterView) -> bool {
+    let has_learners = |node: &NodeView| !node.log.configuration().learners.is_empty();
+    let can_promote_learner = cluster.settings.auto_promote && cluster.nodes.iter().any(has_learners);
+
+    let is_membership_change = |message: &MessageView| match &message.envelope.message {
+        Message::Forward(forward) => matches!(forward.request, ClientRequest::Reconfigure(_)),
+        _ => false,
     };
-    let has_answered = |voter: &NodeView| {
-        let mut envelopes = cluster.messages.iter().map(|message| &message.envelope);
-        envelopes.any(|sent| (sent.from, sent.to, sent.term) == (voter.id, node.id, node.term))
-    };
-    let mut later = cluster.nodes.iter().filter(|voter| voter.term > node.term);
-    later.any(|voter| granted.contains(&voter.id) || has_answered(voter) || !voter.writes.is_empty())
+    can_promote_learner || cluster.messages.iter().any(is_membership_change)
 }
 
-pub(super) fn entry_of(position: LogPosition) -> Entry {
+/// True if `candidate` has, or can still get, the vote of a server that has since moved to a later
+/// term. Returns false for a node that is not a candidate.
+fn may_have_outdated_vote(candidate: &NodeView, cluster: &ClusterView) -> bool {
+    let RoleView::Candidate { granted, .. } = &candidate.role else {
+        return false;
+    };
+
+    let has_response_in_flight = |voter: &NodeView| {
+        let mut envelopes = cluster.messages.iter().map(|message| &message.envelope);
+        envelopes.any(|envelope| {
+            envelope.from == voter.id && envelope.to == candidate.id && envelope.term == candidate.term
+        })
+    };
+
+    // A response can also be waiting for a pending write.
+    let mut later_voters = cluster.nodes.iter().filter(|voter| voter.term > candidate.term);
+    later_voters
+        .any(|voter| granted.contains(&voter.id) || has_response_in_flight(voter) || !voter.writes.is_empty())
+}
+
+pub(super) fn log_position_to_entry(position: LogPosition) -> Entry {
     Entry {
         term: position.term.number(),
         index: position.index.number(),
     }
 }
 
-/// Returns the last entry of the latest snapshot. It is committed, with all entries before it.
-pub(super) fn floor(cluster: &ClusterView) -> Entry {
+/// Returns the last entry of the latest snapshot on any server. It is committed, with all entries
+/// before it. Its index is 0 if there is no snapshot.
+pub(super) fn last_compacted_entry(cluster: &ClusterView) -> Entry {
     cluster
         .nodes
         .iter()
-        .map(|node| entry_of(node.log.base()))
+        .map(|node| log_position_to_entry(node.log.base()))
         .max()
         .unwrap_or_default()
 }
 
-/// True if a server has this entry in its log, or as the last one of its snapshot.
-pub(super) fn has(log: &raft_consensus::Log, entry: Entry) -> bool {
+/// True if `entry` is in `log`, or is the last entry of its snapshot.
+pub(super) fn log_contains(log: &raft_consensus::Log, entry: Entry) -> bool {
     log.term_at(LogIndex::new(entry.index))
         .is_some_and(|term| term.number() == entry.term)
 }
@@ -195,166 +300,230 @@ pub(super) enum CommitStatus {
     Committed,
     /// A snapshot covers another entry at its index.
     Replaced,
-    /// A snapshot covers its index, and has forgotten the term.
+    /// A snapshot covers its index, and the term at that index is no longer known.
     Forgotten,
 }
 
-/// Finds out if an entry is committed. Terms never decrease, so two committed entries bound those between.
-pub(super) fn commit_status(seen: &ClusterView, entry: Entry) -> CommitStatus {
-    let bases: Vec<Entry> = seen.nodes.iter().map(|node| entry_of(node.log.base())).collect();
-    let mut committed = bases.clone();
-    for node in &seen.nodes {
-        let shared = bases
-            .iter()
-            .filter(|base| has(&node.log, **base))
-            .map(|base| base.index);
-        let is_known = seen.is_committed(node, LogIndex::new(entry.index));
-        let through = shared
-            .chain([node.commit.number()])
-            .chain(is_known.then_some(entry.index))
-            .max();
-        let index = LogIndex::new(through.unwrap_or(0).min(entry.index));
-        committed.extend(node.log.position_at(index).map(entry_of));
-    }
-    let before = committed.iter().filter(|known| known.index <= entry.index);
-    let after = committed.iter().filter(|known| known.index >= entry.index);
-    let least = before.map(|known| known.term).max().unwrap_or(0).max(1);
-    match after.map(|known| known.term).min() {
-        Some(most) if [least, most] == [entry.term; 2] => CommitStatus::Committed,
-        Some(most) if entry.index <= floor(seen).index => {
-            if (least..=most).contains(&entry.term) {
-                CommitStatus::Forgotten
-            } else {
-                CommitStatus::Replaced
-            }
-        }
-        Some(_) | None => CommitStatus::Open,
+/// Finds out whether `entry` is committed, even if a snapshot covers its index.
+pub(super) fn commit_status(cluster: &ClusterView, entry: Entry) -> CommitStatus {
+    // Terms never decrease in a log, so the committed entries on both sides bound the term of the
+    // committed entry at this index.
+    let committed_entries = find_committed_entries_around(cluster, entry.index);
+    let terms_before = committed_entries
+        .iter()
+        .filter(|committed| committed.index <= entry.index)
+        .map(|committed| committed.term);
+    let terms_after = committed_entries
+        .iter()
+        .filter(|committed| committed.index >= entry.index)
+        .map(|committed| committed.term);
+
+    // No entry has a term below 1.
+    let lowest_term = terms_before.max().unwrap_or(0).max(1);
+    let Some(highest_term) = terms_after.min() else {
+        return CommitStatus::Open;
+    };
+
+    if lowest_term == entry.term && highest_term == entry.term {
+        CommitStatus::Committed
+    } else if entry.index > last_compacted_entry(cluster).index {
+        CommitStatus::Open
+    } else if (lowest_term..=highest_term).contains(&entry.term) {
+        CommitStatus::Forgotten
+    } else {
+        CommitStatus::Replaced
     }
 }
 
-/// Says so if two servers have different contents in an entry with the same index and term.
-pub(super) fn differing(seen: &ClusterView) -> Option<String> {
-    let mut first = BTreeMap::new();
-    for node in &seen.nodes {
+/// Returns the last entry of each snapshot, and each server's last committed entry up to `index`.
+fn find_committed_entries_around(cluster: &ClusterView, index: u64) -> Vec<Entry> {
+    let snapshot_ends: Vec<Entry> = cluster
+        .nodes
+        .iter()
+        .map(|node| log_position_to_entry(node.log.base()))
+        .collect();
+
+    let mut committed_entries = snapshot_ends.clone();
+    for node in &cluster.nodes {
+        // A log can be committed beyond its server's commit index.
+        let mut committed_up_to = node.commit.number();
+        for &snapshot_end in &snapshot_ends {
+            if log_contains(&node.log, snapshot_end) {
+                committed_up_to = committed_up_to.max(snapshot_end.index);
+            }
+        }
+        if cluster.is_committed(node, LogIndex::new(index)) {
+            committed_up_to = committed_up_to.max(index);
+        }
+
+        if let Some(position) = node.log.position_at(LogIndex::new(committed_up_to.min(index))) {
+            committed_entries.push(log_position_to_entry(position));
+        }
+    }
+    committed_entries
+}
+
+/// Returns a reason why the cluster is impossible that the terms in its logs don't reveal:
+/// conflicting commands, or a wrong match index.
+pub(super) fn find_log_contradiction(cluster: &ClusterView) -> Option<String> {
+    find_conflicting_commands(cluster).or_else(|| find_wrong_match_index(cluster))
+}
+
+/// Says which two servers have different payloads in an entry with the same index and term.
+fn find_conflicting_commands(cluster: &ClusterView) -> Option<String> {
+    let mut first_copies = BTreeMap::new();
+    for node in &cluster.nodes {
         for (index, entry) in node.log.iter() {
-            let (other, payload) = *first
+            let (first_holder, first_payload) = *first_copies
                 .entry((index, entry.term))
                 .or_insert((node.id, &entry.payload));
-            if *payload != entry.payload {
+            if *first_payload != entry.payload {
                 return Some(format!(
-                    "{other} and {} have different commands in entry {index} of term {}. That violates Log Matching (§5.3).",
+                    "{first_holder} and {} have different commands in entry {index} of term {}. That violates Log Matching (§5.3).",
                     node.id, entry.term
                 ));
             }
         }
     }
-    unproved_match(seen)
+    None
 }
 
-/// Says which leader counts a copy that does not exist. Only a later leader can have removed one.
-fn unproved_match(seen: &ClusterView) -> Option<String> {
-    seen.nodes
-        .iter()
-        .filter(|_| !seen.is_observed)
-        .find_map(|leader| {
-            let RoleView::Leader { peers, .. } = &leader.role else {
-                return None;
-            };
-            peers.iter().find_map(|(id, peer)| {
-                let log = &seen
-                    .node(*id)
-                    .filter(|follower| follower.term <= leader.term)?
-                    .log;
-                let terms = log.term_at(peer.matched).zip(leader.log.term_at(peer.matched));
-                let lacks =
-                    peer.matched > log.last_index() || terms.is_some_and(|(own, leaders)| own != leaders);
-                lacks.then(|| {
-                    format!(
-                        "{} has the match index {} for {id}, which lacks that entry (§5.3).",
-                        leader.id, peer.matched
-                    )
-                })
-            })
-        })
+/// Says which leader has a match index for an entry that its follower lacks.
+fn find_wrong_match_index(cluster: &ClusterView) -> Option<String> {
+    if cluster.is_observed {
+        return None;
+    }
+
+    for leader in &cluster.nodes {
+        let RoleView::Leader { peers, .. } = &leader.role else {
+            continue;
+        };
+        for (follower_id, progress) in peers {
+            // A follower in a later term may have lost the entry to a later leader.
+            if let Some(follower) = cluster.node(*follower_id)
+                && follower.term <= leader.term
+                && lacks_leader_entry(follower, leader, progress.matched)
+            {
+                return Some(format!(
+                    "{} has the match index {} for {follower_id}, which lacks that entry (§5.3).",
+                    leader.id, progress.matched
+                ));
+            }
+        }
+    }
+    None
 }
 
-/// Returns the commands in a log, except those that are not text.
-fn commands(log: &raft_consensus::Log) -> BTreeMap<Entry, String> {
+/// True if the follower's log ends before `index`, or has another term there than the leader's.
+fn lacks_leader_entry(follower: &NodeView, leader: &NodeView, index: LogIndex) -> bool {
+    if index > follower.log.last_index() {
+        return true;
+    }
+
+    match (follower.log.term_at(index), leader.log.term_at(index)) {
+        (Some(follower_term), Some(leader_term)) => follower_term != leader_term,
+        _ => false,
+    }
+}
+
+/// Returns the commands in a log, except those that are not valid UTF-8.
+fn collect_text_commands(log: &raft_consensus::Log) -> BTreeMap<Entry, String> {
     log.iter()
         .filter_map(|(index, entry)| {
-            let text = String::from_utf8(entry.payload.command()?.to_vec()).ok()?;
-            Some((entry_of(LogPosition::new(index, entry.term)), text))
+            let bytes = entry.payload.command()?;
+            let text = String::from_utf8(bytes.to_vec()).ok()?;
+            Some((log_position_to_entry(LogPosition::new(index, entry.term)), text))
         })
         .collect()
 }
 
-/// Returns the terms of a log. Snapshots forget terms, so the entries before the floor get the term 0.
-/// That makes a prefix look older than it is, which never helps a proof.
-fn log_of(log: &raft_consensus::Log, cluster: &ClusterView) -> Log {
-    let floor = floor(cluster);
-    let base = if has(log, floor) {
-        floor
+/// Reduces a server's log to the terms of its entries.
+///
+/// Snapshots don't keep terms, so compacted entries get [`COMPACTED_TERM`], except for the last
+/// one. That makes a prefix look older than it is, which never helps a proof.
+fn to_search_log(log: &raft_consensus::Log, cluster: &ClusterView) -> Log {
+    // Start after the latest snapshot if possible, so that equal logs get equal placeholders.
+    let last_compacted = last_compacted_entry(cluster);
+    let base = if log_contains(log, last_compacted) {
+        last_compacted
     } else {
-        entry_of(log.base())
+        log_position_to_entry(log.base())
     };
-    let covered = Log::default()
-        .with(0, base.index.saturating_sub(1))
-        .with(base.term, base.index.min(1));
-    let entries = log.iter().filter(|(index, _)| index.number() > base.index);
-    entries.fold(covered, |log, (_, entry)| log.with(entry.term.number(), 1))
+
+    let mut search_log = Log::default();
+    if base.index > 0 {
+        search_log = search_log.with(COMPACTED_TERM, base.index - 1).with(base.term, 1);
+    }
+    for (_, entry) in log.iter().filter(|(index, _)| index.number() > base.index) {
+        search_log = search_log.with(entry.term.number(), 1);
+    }
+    search_log
 }
 
-/// Returns the state of the voters, or what the search does not cover.
-pub(super) fn state_of(cluster: &ClusterView) -> Result<State, String> {
+/// Returns the state of the cluster's voters.
+///
+/// # Errors
+///
+/// If a rule of Raft is switched off, or the voters are changing. The search covers neither.
+pub(super) fn extract_voter_state(cluster: &ClusterView) -> Result<State, String> {
     if let Some(rule) = AnyRule::broken_in(cluster.settings.rules).next() {
         return Err(format!(
             "The search covers only correct Raft, but the rule {rule} is broken."
         ));
     }
+
     let voters: Vec<&NodeView> = cluster
         .nodes
         .iter()
-        .filter(|node| cluster.place(node.id) == raft_simulator::playground::Place::Voter)
+        .filter(|node| cluster.place(node.id) == Place::Voter)
         .collect();
-    let ids = voters.iter().map(|node| node.id).collect();
-    let is_fixed = |node: &&NodeView| {
-        let all = node.log.configurations();
-        let settled = all
+    let voter_ids = voters.iter().map(|node| node.id).collect();
+
+    // From the last committed configuration on, all must have exactly these voters.
+    let has_stable_voters = |node: &&NodeView| {
+        let configurations = node.log.configurations();
+        let last_committed = configurations
             .iter()
             .rposition(|(index, _)| cluster.is_committed(node, *index))
             .unwrap_or(0);
-        all[settled..]
+        configurations[last_committed..]
             .iter()
-            .all(|(_, known)| known.voters == ids && known.outgoing.is_none())
+            .all(|(_, configuration)| configuration.voters == voter_ids && configuration.outgoing.is_none())
     };
-    if voters.is_empty() || !voters.iter().all(is_fixed) {
+    if voters.is_empty() || !voters.iter().all(has_stable_voters) {
         return Err(
             "The search does not cover changes of the voters. Ask again when the change is complete."
                 .to_owned(),
         );
     }
-    let server = |node: &&NodeView| Server {
+
+    Ok(State {
+        servers: voters.iter().map(|node| node_to_server(node, cluster)).collect(),
+        is_figure_2: is_plain_figure_2(cluster.settings.rules),
+        ..State::default()
+    })
+}
+
+fn node_to_server(node: &NodeView, cluster: &ClusterView) -> Server {
+    Server {
         term: node.term.number(),
         commit: node.commit.number(),
         vote: node.vote,
         leads: matches!(node.role, RoleView::Leader { .. }),
         campaigns: matches!(node.role, RoleView::Candidate { .. }),
         is_down: node.condition == Condition::Down,
-        commands: Arc::new(commands(&node.log)),
-        ..Server::new(node.id, log_of(&node.log, cluster))
-    };
-    Ok(State {
-        servers: voters.iter().map(server).collect(),
-        is_figure_2: is_plain_figure_2(cluster.settings.rules),
-        ..State::default()
-    })
+        commands: Arc::new(collect_text_commands(&node.log)),
+        ..Server::new(node.id, to_search_log(&node.log, cluster))
+    }
 }
 
-/// True if the past of this moment is covered: no snapshots, and the founders are the only members.
-pub(super) fn has_plain_past(cluster: &ClusterView) -> bool {
-    let is_plain = |node: &NodeView| {
-        let all = node.log.configurations();
-        node.log.base().index.number() == 0 && all.len() == 1 && all[0].1.voters.len() == cluster.nodes.len()
-    };
-    cluster.nodes.iter().all(is_plain)
+/// True if no server has a snapshot, and all servers have been voters from the start.
+pub(super) fn has_no_snapshot_or_membership_change(cluster: &ClusterView) -> bool {
+    cluster.nodes.iter().all(|node| {
+        let has_snapshot = node.log.base().index.number() > 0;
+        match node.log.configurations() {
+            [(_, initial)] => !has_snapshot && initial.voters.len() == cluster.nodes.len(),
+            _ => false,
+        }
+    })
 }

@@ -1,5 +1,5 @@
-//! Questions as people type them. A text that is not understood is never changed into another question
-//! silently.
+//! Parses and formats questions as people type them. A text that is not understood is never
+//! silently turned into another question.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,6 +12,8 @@ use super::state::State;
 use crate::language::typed_logs::number_in;
 use crate::save::scalar::brief;
 
+/// The term of an entry that a question names only by its index.
+const OMITTED_TERM: u64 = 0;
 const ASSUMPTION: &str = "if crashed servers stay down";
 const EXAMPLES: &str = "Examples: S2 leads next, entry 2 of term 4 lost, entry 2 of term 4 committed, \
                         is entry 2 of term 4 committed, all";
@@ -36,19 +38,22 @@ pub enum Question {
     WhileDown(Outlook),
 }
 
-/// The meaning of a typed question.
+/// The result of parsing a question leniently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ParsedPossibilityQuestion {
-    /// The question. It is for all answers if the text is not understood.
+    /// The question. If the text is not understood, it asks for all answers.
     pub question: Question,
-    /// True if the text means this question.
+    /// False if `question` is only the fallback.
     pub is_understood: bool,
 }
 
 impl ParsedPossibilityQuestion {
-    /// Tells the user why the answer is to another question.
+    /// If the text was not understood, returns a notice that says why the user gets all answers.
     pub fn remark(self) -> Option<&'static str> {
-        (!self.is_understood).then_some(
+        if self.is_understood {
+            return None;
+        }
+        Some(
             "This question is not understood, so here are all answers. For a run, ask like this: S2 leads next, entry 2 of term 4 lost.",
         )
     }
@@ -64,24 +69,28 @@ pub enum Outlook {
     Lost(Entry),
     /// Can this entry be committed?
     Committed(Entry),
-    /// All of them.
+    /// Who can lead next, and what becomes of each entry?
     All,
 }
 
 impl Question {
-    /// Returns the question as a sentence.
+    /// Returns the question as a sentence, e.g. `Can S2 be the next leader?`
     pub fn sentence(self) -> String {
+        format!("{}?", self.format_without_question_mark())
+    }
+
+    fn format_without_question_mark(self) -> String {
         match self {
-            Self::Occurs => "Can this state occur?".to_owned(),
-            Self::LeadsNext(id) => format!("Can {id} be the next leader?"),
-            Self::Lost(entry) => format!("Can {entry} disappear from all logs?"),
-            Self::Committed(entry) => format!("Can {entry} be committed?"),
-            Self::IsCommitted(entry) => format!("Is {entry} committed for sure?"),
-            Self::All => "What can happen?".to_owned(),
+            Self::Occurs => "Can this state occur".to_owned(),
+            Self::LeadsNext(id) => format!("Can {id} be the next leader"),
+            Self::Lost(entry) => format!("Can {entry} disappear from all logs"),
+            Self::Committed(entry) => format!("Can {entry} be committed"),
+            Self::IsCommitted(entry) => format!("Is {entry} committed for sure"),
+            Self::All => "What can happen".to_owned(),
             Self::WhileDown(Outlook::Lost(entry)) => {
-                format!("Can {entry} disappear from all running servers {ASSUMPTION}?")
+                format!("Can {entry} disappear from all running servers {ASSUMPTION}")
             }
-            Self::WhileDown(_) => format!("{} {ASSUMPTION}?", self.plain().sentence().trim_end_matches('?')),
+            Self::WhileDown(_) => format!("{} {ASSUMPTION}", self.plain().format_without_question_mark()),
         }
     }
 
@@ -91,7 +100,7 @@ impl Question {
     ///
     /// If the question is not about the future.
     pub fn while_down(self) -> Result<Self, String> {
-        Ok(Self::WhileDown(match self {
+        let outlook = match self {
             Self::LeadsNext(id) => Outlook::LeadsNext(id),
             Self::Lost(entry) => Outlook::Lost(entry),
             Self::Committed(entry) => Outlook::Committed(entry),
@@ -103,42 +112,51 @@ impl Question {
                     self.sentence()
                 ));
             }
-        }))
+        };
+        Ok(Self::WhileDown(outlook))
     }
 
-    /// If the question names an entry without its term, adds the only one that the logs have there.
-    pub(super) fn completed(mut self, state: &State) -> Result<Self, String> {
-        if let Self::Lost(entry)
+    /// If the question names an entry only by its index, fills in the term from the logs. Fails
+    /// unless the logs have exactly one term at that index.
+    pub(super) fn resolve_entry_term(mut self, state: &State) -> Result<Self, String> {
+        let (Self::Lost(entry)
         | Self::Committed(entry)
         | Self::IsCommitted(entry)
-        | Self::WhileDown(Outlook::Lost(entry) | Outlook::Committed(entry)) = &mut self
-            && entry.term == 0
-        {
-            let found: BTreeSet<Entry> = state
-                .servers
-                .iter()
-                .filter_map(|server| server.log.at(entry.index))
-                .collect();
-            if found.len() > 1 {
-                let names: Vec<String> = found.iter().map(Entry::to_string).collect();
-                return Err(format!(
-                    "The logs differ at {entry}. Ask about {}",
-                    names.join(", or ")
-                ));
-            }
-            *entry = *found.first().ok_or_else(|| format!("No log has {entry}"))?;
+        | Self::WhileDown(Outlook::Lost(entry) | Outlook::Committed(entry))) = &mut self
+        else {
+            return Ok(self);
+        };
+        if entry.term != OMITTED_TERM {
+            return Ok(self);
         }
+
+        let entries_at_index: BTreeSet<Entry> = state
+            .servers
+            .iter()
+            .filter_map(|server| server.log.at(entry.index))
+            .collect();
+        if entries_at_index.len() > 1 {
+            let alternatives: Vec<String> = entries_at_index.iter().map(Entry::to_string).collect();
+            return Err(format!(
+                "The logs differ at {entry}. Ask about {}",
+                alternatives.join(", or ")
+            ));
+        }
+
+        *entry = *entries_at_index
+            .first()
+            .ok_or_else(|| format!("No log has {entry}"))?;
         Ok(self)
     }
 
-    /// Returns the question without its assumption.
+    /// Returns the question without the assumption that crashed servers stay down.
     pub(crate) fn plain(self) -> Self {
         match self {
             Self::WhileDown(Outlook::LeadsNext(id)) => Self::LeadsNext(id),
             Self::WhileDown(Outlook::Lost(entry)) => Self::Lost(entry),
             Self::WhileDown(Outlook::Committed(entry)) => Self::Committed(entry),
             Self::WhileDown(Outlook::All) => Self::All,
-            plain => plain,
+            question => question,
         }
     }
 }
@@ -146,19 +164,20 @@ impl Question {
 impl FromStr for Question {
     type Err = String;
 
+    /// Parses a question such as `S2 leads next` or `Can entry 2 of term 4 be lost?`.
     fn from_str(text: &str) -> Result<Self, String> {
         State::default().question(text)
     }
 }
 
 impl State {
-    /// Reads a question that names the servers as the typed logs do.
+    /// Parses a question such as `S2 leads next`. It may use the server names of the typed logs.
     ///
     /// # Errors
     ///
-    /// If it is no question.
+    /// If the text is not understood, or its parts contradict each other.
     pub fn question(&self, text: &str) -> Result<Question, String> {
-        let parsed = self.asked(text)?;
+        let parsed = self.parse_question_leniently(text)?;
         if parsed.is_understood {
             Ok(parsed.question)
         } else {
@@ -167,121 +186,158 @@ impl State {
     }
 
     /// Like [`question`](Self::question), but a text that is not understood asks for all answers.
-    pub(super) fn asked(&self, text: &str) -> Result<ParsedPossibilityQuestion, String> {
-        let lower = text
+    pub(super) fn parse_question_leniently(&self, text: &str) -> Result<ParsedPossibilityQuestion, String> {
+        let normalized = text
             .to_lowercase()
             .replace(['?', '.', ',', '"', '\'', '“', '”', '(', ')'], " ");
-        let words: Vec<&str> = lower.split_whitespace().collect();
+        let words: Vec<&str> = normalized.split_whitespace().collect();
+
+        // Split off the assumption that crashed servers stay down.
         let (words, stays_down) = match &words[..] {
             [rest @ .., "if" | "when", "crashed", "servers", "stay", "down"]
             | ["if" | "when", "crashed", "servers", "stay", "down", rest @ ..]
             | [rest @ .., "while", "down"] => (rest, true),
-            all => (all, false),
+            words => (words, false),
         };
-        let question = match words {
+
+        let recognized = match words {
             [] | ["can", "this", "state", "occur"] | ["can", "this", "happen" | "occur"] => {
                 Some(Question::Occurs)
             }
             ["all"] | ["what", "can", "happen"] => Some(Question::All),
-            ["who", rest @ ..] | ["which", "server" | "servers" | "node" | "nodes", rest @ ..] => {
-                is_about_winning(words, rest).then_some(Question::All)
+            ["who", predicate @ ..] | ["which", "server" | "servers" | "node" | "nodes", predicate @ ..] => {
+                is_about_next_election(words, predicate).then_some(Question::All)
             }
-            _ => of_entry(words, stays_down).or_else(|| self.of_server(words)),
+            _ => parse_entry_question(words, stays_down).or_else(|| self.parse_server_question(words)),
         };
-        let is_understood = question.is_some();
-        let question = question.unwrap_or(Question::All);
+
+        let mut question = recognized.unwrap_or(Question::All);
+        if stays_down {
+            question = question.while_down()?;
+        }
         Ok(ParsedPossibilityQuestion {
-            question: if stays_down {
-                question.while_down()?
-            } else {
-                question
-            },
-            is_understood,
+            question,
+            is_understood: recognized.is_some(),
         })
     }
 
-    fn of_server(&self, words: &[&str]) -> Option<Question> {
-        let (name, rest) = match words
-            .strip_prefix(&["can"])
-            .or(words.strip_prefix(&["could"]))
-            .or(words.strip_prefix(&["is"]))
-            .unwrap_or(words)
-        {
-            ["server" | "node", number, rest @ ..] => (*number, rest),
-            [name, rest @ ..] => (*name, rest),
+    /// Parses the lowercase words of a question such as `s2 leads next` or `can server 2 win`.
+    fn parse_server_question(&self, words: &[&str]) -> Option<Question> {
+        let clause = match words {
+            ["can" | "could" | "is", clause @ ..] => clause,
+            _ => words,
+        };
+        let (name, predicate) = match clause {
+            ["server" | "node", number, predicate @ ..] => (*number, predicate),
+            [name, predicate @ ..] => (*name, predicate),
             [] => return None,
         };
-        is_about_winning(words, rest).then(|| self.id_of(name).map(Question::LeadsNext))?
+
+        if !is_about_next_election(words, predicate) {
+            return None;
+        }
+        self.resolve_server_name(name).map(Question::LeadsNext)
     }
 
-    /// Returns the server with a name in lower case.
-    fn id_of(&self, name: &str) -> Option<NodeId> {
-        let plain = name.trim_start_matches('s').parse::<u64>().ok();
+    /// Returns the ID for a lowercase server name: a custom name, its short form, `s2` or `2`.
+    fn resolve_server_name(&self, name: &str) -> Option<NodeId> {
         let names = &self.labels.names;
-        let numbered = names
-            .custom_names()
-            .find(|(_, own)| plain.is_some() && number_in(own) == plain);
-        let short = || self.labels.shown_names().shortened().find(name);
-        let own = names.find(name).or(numbered.map(|(id, _)| id)).or_else(short);
+        if let Some(id) = names.find(name) {
+            return Some(id);
+        }
 
-        // If the user counts from S0, then S1 is never the first server.
-        let has_numbers = names.custom_names().any(|(_, own)| number_in(own).is_some());
-        own.or(plain
-            .filter(|number| *number > 0 && !has_numbers)
-            .map(NodeId::new))
+        // `2` and `s2` also refer to a server with a custom name such as `node2`.
+        let number = name.trim_start_matches('s').parse::<u64>().ok();
+        if number.is_some()
+            && let Some((id, _)) = names
+                .custom_names()
+                .find(|(_, custom_name)| number_in(custom_name) == number)
+        {
+            return Some(id);
+        }
+
+        if let Some(id) = self.labels.shown_names().shortened().find(name) {
+            return Some(id);
+        }
+
+        // Otherwise the number is an ID, unless the user has numbered the servers. If the user
+        // counts from S0, then S1 is never the first server.
+        let has_numbered_names = names
+            .custom_names()
+            .any(|(_, custom_name)| number_in(custom_name).is_some());
+        if has_numbered_names {
+            return None;
+        }
+        number.filter(|number| *number > 0).map(NodeId::new)
     }
 }
 
-/// True if the `rest` of a question after its subject asks about the next election.
-fn is_about_winning(all: &[&str], rest: &[&str]) -> bool {
-    let is_filler = |word: &&str| {
-        matches!(
-            *word,
-            "can" | "could" | "be" | "become" | "get" | "a" | "an" | "as" | "is" | "the"
-        )
-    };
-    let mut rest = rest.iter().copied().filter(|word| !is_filler(word));
-    let is_verb = matches!(
-        rest.next(),
+/// True if a question asks who wins the next election. `words` is the whole question, and
+/// `predicate` is the part after its subject, e.g. `be the next leader`.
+fn is_about_next_election(words: &[&str], predicate: &[&str]) -> bool {
+    const FILLER_WORDS: [&str; 10] = [
+        "can", "could", "be", "become", "get", "a", "an", "as", "is", "the",
+    ];
+
+    let mut keywords = predicate
+        .iter()
+        .copied()
+        .filter(|word| !FILLER_WORDS.contains(word));
+    let first_keyword = keywords.next();
+    let starts_with_winning = matches!(
+        first_keyword,
         Some("leads" | "lead" | "wins" | "win" | "leader" | "next" | "elected")
     );
+    let has_no_other_topic = keywords.all(|word| matches!(word, "next" | "leader" | "election"));
 
-    // "Is S2 the leader?" and "Who leads?" are about the present.
-    let has = |word| all.contains(&word);
-    let is_future = has("next") || !has("is") && (has("can") || has("could") || !has("who") && !has("which"));
-    is_verb && is_future && rest.all(|word| matches!(word, "next" | "leader" | "election"))
+    // "Is S2 the leader?" and "Who leads?" are about the present, unless they contain "next".
+    let contains = |word| words.contains(&word);
+    let has_question_word = contains("who") || contains("which");
+    let has_modal_verb = contains("can") || contains("could");
+    let has_present_tense = contains("is") || (has_question_word && !has_modal_verb);
+    let is_about_future = contains("next") || !has_present_tense;
+
+    starts_with_winning && has_no_other_topic && is_about_future
 }
 
-fn of_entry(words: &[&str], stays_down: bool) -> Option<Question> {
-    let is_filler = |word: &&str| {
-        matches!(
-            *word,
-            "can" | "be" | "become" | "a" | "is" | "the" | "of" | "in" | "from"
-        )
-    };
-    let rest: Vec<&str> = words.iter().copied().filter(|word| !is_filler(word)).collect();
-    let number = |word: &str| word.parse().ok().filter(|number| *number > 0);
-    let (index, term, fate) = match &rest[..] {
-        ["entry", index, "term", term, fate @ ..] => (index, number(term)?, fate),
-        ["entry", index, fate @ ..] => (index, 0, fate),
+/// Parses the lowercase words of a question such as `entry 2 of term 4 lost` or
+/// `is entry 2 committed`. `stays_down` is true if the question assumes that crashed servers stay
+/// down.
+fn parse_entry_question(words: &[&str], stays_down: bool) -> Option<Question> {
+    const FILLER_WORDS: [&str; 9] = ["can", "be", "become", "a", "is", "the", "of", "in", "from"];
+
+    let keywords: Vec<&str> = words
+        .iter()
+        .copied()
+        .filter(|word| !FILLER_WORDS.contains(word))
+        .collect();
+    let parse_positive = |word: &str| word.parse().ok().filter(|number| *number > 0);
+    let (index, term, fate) = match &keywords[..] {
+        ["entry", index, "term", term, fate @ ..] => (index, parse_positive(term)?, fate),
+        ["entry", index, fate @ ..] => (index, OMITTED_TERM, fate),
         _ => return None,
     };
     let entry = Entry {
-        index: number(index)?,
+        index: parse_positive(index)?,
         term,
     };
-    match (words.contains(&"is"), words.contains(&"can"), fate) {
-        (_, false, ["committed", "for", "sure"]) | (true, false, ["committed"]) => {
-            Some(Question::IsCommitted(entry))
-        }
-        (false, _, ["committed"]) => Some(Question::Committed(entry)),
-        (false, _, ["lost" | "disappear"] | ["disappear", "all", "logs"]) => Some(Question::Lost(entry)),
-        (false, _, ["disappear", "all", "running", "servers"]) if stays_down => Some(Question::Lost(entry)),
+
+    // "Is" asks about the present, and "can" about the future.
+    let says_is = words.contains(&"is");
+    let says_can = words.contains(&"can");
+    match fate {
+        ["committed", "for", "sure"] if !says_can => Some(Question::IsCommitted(entry)),
+        ["committed"] if says_is && !says_can => Some(Question::IsCommitted(entry)),
+        _ if says_is => None,
+        ["committed"] => Some(Question::Committed(entry)),
+        ["lost" | "disappear"] | ["disappear", "all", "logs"] => Some(Question::Lost(entry)),
+        ["disappear", "all", "running", "servers"] if stays_down => Some(Question::Lost(entry)),
         _ => None,
     }
 }
 
 impl fmt::Display for Question {
+    /// Writes the short form that `from_str` parses, e.g. `S2 leads next`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Occurs => Ok(()),

@@ -1,17 +1,22 @@
-//! Small changes that make a state possible.
+//! Finds small changes that make an impossible state possible.
+//!
+//! A server's current term is *open* if this module may choose it, e.g. because the user gave none.
 
 use super::SearchBudget;
-use super::log::Log;
 use super::obstacle::obstacle;
-use super::past::history;
-use super::state::State;
+use super::past::find_history;
+use super::state::{Server, State};
 
-/// Work for each changed state. There are many, and the user waits.
-const STEPS: usize = 20_000;
+/// Search budget for each changed state. It is small, because there are many and the user waits.
+const STEPS_PER_STATE: usize = 20_000;
 /// Work for all of them.
 const STEPS_MAX: usize = 400_000;
 /// Number of terms after the last one that are tried. Their leaders spread entries of earlier terms.
-const LATER_TERMS: u64 = 4;
+const EXTRA_TERMS: u64 = 4;
+/// Number of commit indices below the highest one that are tried, apart from 0.
+const LOWER_COMMIT_INDICES: usize = 8;
+/// A repair deletes up to this number of entries from one log.
+const LONGEST_TRUNCATION: u64 = 16;
 
 /// How the user has written the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,165 +27,217 @@ pub(super) enum StateSyntax {
     Typed,
 }
 
-/// Searches with limited work.
+/// Checks whether states are reachable, with one budget for all checks.
 struct BoundedReachabilityChecker {
-    steps: usize,
+    steps_left: usize,
 }
 
 impl BoundedReachabilityChecker {
-    fn is_possible(&mut self, state: &State) -> bool {
-        self.steps = self
-            .steps
-            .saturating_sub(state.servers.len() * state.leaders_logs().len());
-        if self.steps == 0 || obstacle(state).is_some() {
+    fn new() -> Self {
+        Self {
+            steps_left: STEPS_MAX,
+        }
+    }
+
+    /// Returns true if a history of `state` is found within the budget.
+    fn check_reachable(&mut self, state: &State) -> bool {
+        let obstacle_check_cost = state.servers.len() * state.leader_logs_by_term().len();
+        self.steps_left = self.steps_left.saturating_sub(obstacle_check_cost);
+        if self.steps_left == 0 || obstacle(state).is_some() {
             return false;
         }
-        let mut goes_on = || true;
-        let mut budget = SearchBudget::new(STEPS, &mut goes_on);
-        let is_possible = history(state, &mut budget).is_some();
-        self.steps = self.steps.saturating_sub(STEPS - budget.steps);
-        is_possible
+
+        let mut always_continue = || true;
+        let mut budget = SearchBudget::new(STEPS_PER_STATE, &mut always_continue);
+        let history = find_history(state, &mut budget);
+
+        let steps_spent = STEPS_PER_STATE - budget.steps_left;
+        self.steps_left = self.steps_left.saturating_sub(steps_spent);
+        history.is_some()
     }
 
-    /// Raises the open terms until the state is possible.
-    fn raised(&mut self, state: &State, is_open: &[bool]) -> Option<State> {
-        let mut raised = (0..=LATER_TERMS).map(|later| raised_by(state, is_open, later));
-        raised.find(|raised| self.is_possible(raised))
+    /// Raises the open terms step by step, and returns the first state that is reachable.
+    fn raise_terms_until_reachable(&mut self, state: &State, is_term_open: &[bool]) -> Option<State> {
+        (0..=EXTRA_TERMS)
+            .map(|extra_terms| raise_open_terms(state, is_term_open, extra_terms))
+            .find(|raised| self.check_reachable(raised))
     }
 
-    /// Raises as few terms as it can.
-    fn with_least_terms(&mut self, state: &State) -> Option<State> {
-        let mut best = self.raised(state, &vec![true; state.servers.len()])?;
-        for (place, server) in state.servers.iter().enumerate().rev() {
-            let mut lowered = best.clone();
-            lowered.servers[place] = server.clone();
-            if self.is_possible(&lowered) {
-                best = lowered;
+    /// Makes `state` reachable by raising the terms of as few servers as it can.
+    fn raise_fewest_terms(&mut self, state: &State) -> Option<State> {
+        let all_open = vec![true; state.servers.len()];
+        let mut best = self.raise_terms_until_reachable(state, &all_open)?;
+
+        // Undo the change for each server that doesn't need it.
+        for (position, original) in state.servers.iter().enumerate().rev() {
+            let mut reverted = best.clone();
+            reverted.servers[position] = original.clone();
+            if self.check_reachable(&reverted) {
+                best = reverted;
             }
         }
         Some(best)
     }
+
+    /// Returns the first reachable state of `variants`. If there is none, returns the first one
+    /// that higher terms make reachable, with those terms.
+    fn pick_reachable_variant(&mut self, mut variants: Vec<State>) -> Option<State> {
+        // Skip the searches for variants that have an obstacle even with the highest terms.
+        variants.retain(|variant| {
+            let all_open = vec![true; variant.servers.len()];
+            obstacle(&raise_open_terms(variant, &all_open, EXTRA_TERMS)).is_none()
+        });
+
+        for variant in &variants {
+            if self.check_reachable(variant) {
+                return Some(variant.clone());
+            }
+        }
+        variants
+            .iter()
+            .find_map(|variant| self.raise_fewest_terms(variant))
+    }
 }
 
-/// Sets the open terms to the last one that had a leader, plus `later`.
-pub(super) fn raised_by(state: &State, is_open: &[bool], later: u64) -> State {
-    let term = state.leaders_logs().into_keys().next_back().unwrap_or(0) + later;
+/// Returns `state` with each open term raised to the last term that had a leader, plus
+/// `extra_terms`. A server whose term changes becomes a follower that has not voted.
+pub(super) fn raise_open_terms(state: &State, is_term_open: &[bool], extra_terms: u64) -> State {
+    let new_term = state.last_leader_term() + extra_terms;
     let mut raised = state.clone();
-    for (server, _) in raised
-        .servers
-        .iter_mut()
-        .zip(is_open)
-        .filter(|(server, is_open)| **is_open && server.term < term)
-    {
-        (server.term, server.vote, server.leads) = (term, None, false);
-        server.campaigns = false;
+    for (server, &is_open) in raised.servers.iter_mut().zip(is_term_open) {
+        if is_open && server.term < new_term {
+            server.term = new_term;
+            server.vote = None;
+            server.leads = false;
+            server.campaigns = false;
+        }
     }
     raised
 }
 
 /// Chooses the open terms so that the state is possible. If no terms do, it chooses the lowest.
-pub(super) fn with_fitting_terms(state: &State, is_open: &[bool]) -> State {
-    let with_usual = |mut fitting: State| {
-        let usual = raised_by(state, is_open, 0);
-        for (server, usual) in fitting.servers.iter_mut().zip(usual.servers) {
-            server.usual_term = Some(usual.term).filter(|term| *term != server.term);
+pub(super) fn choose_open_terms(state: &State, is_term_open: &[bool]) -> State {
+    let with_lowest_terms = raise_open_terms(state, is_term_open, 0);
+    let reachable = BoundedReachabilityChecker::new().raise_terms_until_reachable(state, is_term_open);
+
+    if let Some(mut reachable) = reachable {
+        // Remember the terms that an exam would assume, for `State::usual`.
+        for (server, lowest) in reachable.servers.iter_mut().zip(with_lowest_terms.servers) {
+            let needs_higher_term = server.term != lowest.term;
+            server.usual_term = needs_higher_term.then_some(lowest.term);
         }
-        fitting
-    };
-    let fitting = BoundedReachabilityChecker { steps: STEPS_MAX }
-        .raised(state, is_open)
-        .map(with_usual);
-    fitting.unwrap_or_else(|| {
-        let [lowest, high] = [0, LATER_TERMS].map(|later| raised_by(state, is_open, later));
-        if obstacle(&high).is_some() { lowest } else { high }
-    })
-}
-
-/// Describes a small change that makes the state possible, or returns `None` if it finds none.
-pub(super) fn repair(state: &State, syntax: StateSyntax) -> Option<String> {
-    let mut searches = BoundedReachabilityChecker { steps: STEPS_MAX };
-    let highest = state
-        .servers
-        .iter()
-        .map(|server| server.commit)
-        .max()
-        .unwrap_or(0);
-    let longest = state
-        .servers
-        .iter()
-        .map(|server| server.log.last().index)
-        .max()
-        .unwrap_or(0);
-    let with_commit = (0..highest)
-        .rev()
-        .take(8)
-        .chain((highest > 8).then_some(0))
-        .map(|commit| shortened(state, None, commit));
-    let cuts = (1..=longest.min(16))
-        .flat_map(|count| (0..state.servers.len()).rev().map(move |place| (place, count)));
-    let with_cut = cuts.map(|cut| shortened(state, Some(cut), u64::MAX));
-    // Terms and commit indices are what people guess. The logs are what they mean.
-    let groups: [Vec<State>; 3] = [vec![state.clone()], with_commit.collect(), with_cut.collect()];
-    let repaired = groups.into_iter().find_map(|mut changed| {
-        changed.retain(|changed| {
-            obstacle(&raised_by(
-                changed,
-                &vec![true; changed.servers.len()],
-                LATER_TERMS,
-            ))
-            .is_none()
-        });
-        let unraised = changed
-            .iter()
-            .find(|changed| searches.is_possible(changed))
-            .cloned();
-        unraised.or_else(|| {
-            changed
-                .iter()
-                .find_map(|changed| searches.with_least_terms(changed))
-        })
-    })?;
-    Some(changes(state, &repaired, syntax))
-}
-
-/// Deletes the last entries of one server, and lowers the commit indices to `commit`.
-fn shortened(state: &State, cut: Option<(usize, u64)>, commit: u64) -> State {
-    let mut shortened = state.clone();
-    if let Some((place, count)) = cut {
-        let log: &mut Log = &mut shortened.servers[place].log;
-        *log = log.up_to(log.last().index.saturating_sub(count));
+        return reachable;
     }
-    for server in &mut shortened.servers {
-        server.commit = server.commit.min(commit).min(server.log.last().index);
+
+    // A failed search proves nothing, so use the highest terms unless they have an obstacle.
+    let with_highest_terms = raise_open_terms(state, is_term_open, EXTRA_TERMS);
+    if obstacle(&with_highest_terms).is_some() {
+        with_lowest_terms
+    } else {
+        with_highest_terms
     }
-    shortened
 }
 
-fn changes(state: &State, repaired: &State, syntax: StateSyntax) -> String {
-    let [term, commit] = match syntax {
-        StateSyntax::Save => ["term: ", "commit: "],
-        StateSyntax::Typed => ["t", "c"],
-    };
-    let mut changes: Vec<(String, Vec<usize>)> = Vec::new();
-    for (place, (old, new)) in state.servers.iter().zip(&repaired.servers).enumerate() {
-        let fields = [
-            (old.log != new.log).then(|| match new.log.last().index {
-                0 => "Use an empty log".to_owned(),
-                _ => format!("Use the log {}", new.log),
-            }),
-            (old.term != new.term).then(|| format!("Set `{term}{}`", new.term)),
-            (old.commit != new.commit).then(|| format!("Set `{commit}{}`", new.commit)),
-            (old.leads != new.leads).then(|| "Remove the role".to_owned()),
-        ];
-        for change in fields.into_iter().flatten() {
-            match changes.iter_mut().find(|(known, _)| *known == change) {
-                Some((_, servers)) => servers.push(place),
-                None => changes.push((change, vec![place])),
+/// Describes a small change that makes the state possible, e.g. ``Set `t3` for S1.`` Returns `None`
+/// if it finds none.
+pub(super) fn suggest_repair(state: &State, syntax: StateSyntax) -> Option<String> {
+    // Users guess terms and commit indices, but they mean the logs. So the logs are changed last.
+    let variant_groups = [
+        vec![state.clone()],
+        variants_with_lower_commit(state),
+        variants_with_shorter_log(state),
+    ];
+
+    let mut checker = BoundedReachabilityChecker::new();
+    let repaired = variant_groups
+        .into_iter()
+        .find_map(|variants| checker.pick_reachable_variant(variants))?;
+    Some(describe_changes(state, &repaired, syntax))
+}
+
+/// Returns copies of `state` with lower and lower commit indices, ending with 0.
+fn variants_with_lower_commit(state: &State) -> Vec<State> {
+    let commit_indices = state.servers.iter().map(|server| server.commit);
+    let highest_commit = commit_indices.max().unwrap_or(0);
+
+    let mut limits: Vec<u64> = (0..highest_commit).rev().take(LOWER_COMMIT_INDICES).collect();
+    if limits.last().is_some_and(|lowest| *lowest > 0) {
+        limits.push(0);
+    }
+
+    limits
+        .into_iter()
+        .map(|limit| cap_commit_indices(state.clone(), limit))
+        .collect()
+}
+
+/// Returns copies of `state` in which one log lacks its last entries, the smallest changes first.
+fn variants_with_shorter_log(state: &State) -> Vec<State> {
+    let log_lengths = state.servers.iter().map(|server| server.log.last().index);
+    let longest_log = log_lengths.max().unwrap_or(0);
+
+    let mut variants = Vec::new();
+    for deleted_count in 1..=longest_log.min(LONGEST_TRUNCATION) {
+        for position in (0..state.servers.len()).rev() {
+            let mut variant = state.clone();
+            let log = &mut variant.servers[position].log;
+            *log = log.up_to(log.last().index.saturating_sub(deleted_count));
+            variants.push(cap_commit_indices(variant, u64::MAX));
+        }
+    }
+    variants
+}
+
+/// Lowers each commit index so that it exceeds neither `limit` nor the end of the server's log.
+fn cap_commit_indices(mut state: State, limit: u64) -> State {
+    for server in &mut state.servers {
+        server.commit = server.commit.min(limit).min(server.log.last().index);
+    }
+    state
+}
+
+/// Says how to turn `state` into `repaired`, e.g. ``Set `c1` for S1. Set `t4` for S2 S3.``
+fn describe_changes(state: &State, repaired: &State, syntax: StateSyntax) -> String {
+    // Group the servers that need the same change, in the order in which the changes first occur.
+    let mut servers_by_change: Vec<(String, Vec<usize>)> = Vec::new();
+    for (position, (old, new)) in state.servers.iter().zip(&repaired.servers).enumerate() {
+        for change in list_server_changes(old, new, syntax) {
+            match servers_by_change.iter_mut().find(|(listed, _)| *listed == change) {
+                Some((_, positions)) => positions.push(position),
+                None => servers_by_change.push((change, vec![position])),
             }
         }
     }
-    let sentences = changes
+
+    let sentences: Vec<String> = servers_by_change
         .into_iter()
-        .map(|(change, servers)| format!("{change} for {}.", state.names(servers)));
-    sentences.collect::<Vec<_>>().join(" ")
+        .map(|(change, positions)| format!("{change} for {}.", state.format_names(positions)))
+        .collect();
+    sentences.join(" ")
+}
+
+/// Returns an instruction for each field that differs, e.g. `Use the log [1 2]` or ``Set `t3` ``.
+fn list_server_changes(old: &Server, new: &Server, syntax: StateSyntax) -> Vec<String> {
+    let (term_prefix, commit_prefix) = match syntax {
+        StateSyntax::Save => ("term: ", "commit: "),
+        StateSyntax::Typed => ("t", "c"),
+    };
+
+    let mut changes = Vec::new();
+    if old.log != new.log {
+        changes.push(match new.log.last().index {
+            0 => "Use an empty log".to_owned(),
+            _ => format!("Use the log {}", new.log),
+        });
+    }
+    if old.term != new.term {
+        changes.push(format!("Set `{term_prefix}{}`", new.term));
+    }
+    if old.commit != new.commit {
+        changes.push(format!("Set `{commit_prefix}{}`", new.commit));
+    }
+    if old.leads != new.leads {
+        changes.push("Remove the role".to_owned());
+    }
+    changes
 }

@@ -1,7 +1,8 @@
-//! All answers about a moment: who can lead next, and what becomes of each entry.
+//! Answers all questions about a moment: who can lead next, and what becomes of each entry.
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
 use serde::Serialize;
 
 use super::happens::QueriedClusterMoment;
@@ -9,16 +10,17 @@ use super::log::Entry;
 use super::state::State;
 use super::{Answer, Question, STEPS_MAX, SearchBudget, Verdict};
 
-/// Work for each of the many questions.
-const STEPS: usize = STEPS_MAX / 20;
+/// Search budget for each of the many questions.
+const STEPS_PER_QUESTION: usize = STEPS_MAX / 20;
 
-/// The answers as data.
+/// The answers as data, for JSON output.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct LogOutcomeReport {
     servers: Vec<ServerElectability>,
     entries: Vec<EntryRangeFate>,
 }
 
+/// Whether a server can win the next election.
 #[derive(Clone, Debug, Serialize)]
 struct ServerElectability {
     server: String,
@@ -46,15 +48,15 @@ pub(crate) enum EntryCommitFate {
     Open,
     /// It can't be committed.
     Doomed,
-    /// It can be neither, because too many servers stay down.
+    /// It can be neither committed nor lost, because too many servers stay down.
     Stuck,
     Unknown,
 }
 
 impl EntryCommitFate {
-    /// Returns the fate of an entry from the answers if it can be lost, and if it can be committed.
-    pub(crate) fn of(lost: Verdict, committed: Verdict) -> Self {
-        match (lost, committed) {
+    /// Combines the verdicts on whether an entry can be lost, and whether it can be committed.
+    pub(crate) fn of(can_be_lost: Verdict, can_be_committed: Verdict) -> Self {
+        match (can_be_lost, can_be_committed) {
             (Verdict::Never, Verdict::Never) => Self::Stuck,
             (Verdict::Never, _) => Self::Committed,
             (_, Verdict::Never) => Self::Doomed,
@@ -63,7 +65,7 @@ impl EntryCommitFate {
         }
     }
 
-    pub(crate) fn words(self) -> &'static str {
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::Committed => "committed for sure",
             Self::Open => "open: can be committed, or lost",
@@ -75,136 +77,187 @@ impl EntryCommitFate {
 }
 
 impl LogOutcomeReport {
-    /// Uses the names of typed logs.
-    pub(super) fn rename(&mut self, state: &State) {
-        for ServerElectability { server, votes, .. } in &mut self.servers {
-            for name in votes.iter_mut().chain([server]) {
-                *name = state.named(name);
+    /// Replaces `S1` and so on with the custom server names of `state`.
+    pub(super) fn apply_custom_names(&mut self, state: &State) {
+        for row in &mut self.servers {
+            row.server = state.named(&row.server);
+            for voter in &mut row.votes {
+                *voter = state.named(voter);
             }
         }
     }
+
+    fn has_unknown_verdict(&self) -> bool {
+        self.servers.iter().any(|row| row.leads_next == Verdict::Unknown)
+            || self
+                .entries
+                .iter()
+                .any(|range| range.fate == EntryCommitFate::Unknown)
+    }
 }
 
-pub(super) fn of(moment: &QueriedClusterMoment<'_>, budget: &mut SearchBudget<'_>) -> Answer {
-    let state = &moment.present.state;
-    let mut verdict = |question| {
-        let mut goes_on = || budget.steps > 0 && (budget.goes_on)();
-        let mut own = SearchBudget::new(STEPS, &mut goes_on);
-        let answer = moment.answer(question, &mut own);
-        let spent = STEPS - own.steps;
-        budget.spend(spent);
-        answer.map_or(Verdict::Unknown, |answer| answer.answer)
-    };
-    let (mut lines, mut servers) = (Vec::new(), Vec::new());
-    for (place, server) in state.servers.iter().enumerate() {
-        let mut voters = state.voters_for(&server.log, &state.logs());
-        voters.retain(|_| !state.is_absent(place));
-        voters.sort_unstable();
-        let leads_next = verdict(Question::LeadsNext(server.id));
-        let can = match leads_next {
-            Verdict::Yes if voters.len() < state.majority() => {
-                "can't win now, only after the logs have changed"
-            }
-            Verdict::Yes => "can lead next",
-            Verdict::Never => "can't lead next",
-            Verdict::Unknown | Verdict::No => "may or may not lead next",
-        };
-        lines.push(match &voters[..] {
-            [] => format!("{} is down.", server.id),
-            _ => format!(
-                "{} {can}. Votes: {}.",
-                server.id,
-                state.names(voters.iter().copied())
-            ),
-        });
-        let names = voters
-            .iter()
-            .map(|voter| state.servers[*voter].id.to_string())
-            .collect();
+/// Answers [`Question::All`], with a line for each server and for each range of entries. The
+/// overall verdict is yes if every single question could be decided.
+pub(super) fn answer_all_questions(
+    moment: &QueriedClusterMoment<'_>,
+    budget: &mut SearchBudget<'_>,
+) -> Answer {
+    let state = &moment.start.state;
+    let mut lines = Vec::new();
+
+    let mut servers = Vec::new();
+    for (position, server) in state.servers.iter().enumerate() {
+        let voters = list_current_voters(state, position);
+        let leads_next = decide_question(moment, Question::LeadsNext(server.id), budget);
+        lines.push(describe_electability(state, server.id, &voters, leads_next));
+
+        let voter_names = voters.iter().map(|voter| state.servers[*voter].id.to_string());
         servers.push(ServerElectability {
             server: server.id.to_string(),
-            votes: names,
+            votes: voter_names.collect(),
             leads_next,
         });
     }
-    let mut fate = |entry| {
-        EntryCommitFate::of(
-            verdict(Question::Lost(entry)),
-            verdict(Question::Committed(entry)),
-        )
+
+    let entries = group_entries_by_fate(state, &mut |entry| {
+        let can_be_lost = decide_question(moment, Question::Lost(entry), budget);
+        let can_be_committed = decide_question(moment, Question::Committed(entry), budget);
+        EntryCommitFate::of(can_be_lost, can_be_committed)
+    });
+    lines.extend(entries.iter().map(|range| describe_entry_range(state, range)));
+
+    let report = LogOutcomeReport { servers, entries };
+    let verdict = if report.has_unknown_verdict() {
+        Verdict::Unknown
+    } else {
+        Verdict::Yes
     };
-    let entries = stretches(state, &mut fate);
-    for &EntryRangeFate {
-        first,
-        last,
-        term,
-        fate,
-    } in &entries
-    {
-        // Crashed servers can hide a rival, so an entry that only survives is not called committed.
-        let words = if state.stays_down && fate == EntryCommitFate::Committed {
-            "can't be lost"
-        } else {
-            fate.words()
-        };
-        let which = if first == last {
-            format!("Entry {first}")
-        } else {
-            format!("Entries {first} to {last}")
-        };
-        lines.push(format!("{which} of term {term}: {words}."));
-    }
-    let is_complete = servers.iter().all(|server| server.leads_next != Verdict::Unknown)
-        && entries
-            .iter()
-            .all(|entry_range_fate| entry_range_fate.fate != EntryCommitFate::Unknown);
     Answer {
-        survey: Some(LogOutcomeReport { servers, entries }),
-        ..Answer::without_run(
-            if is_complete {
-                Verdict::Yes
-            } else {
-                Verdict::Unknown
-            },
-            lines.join("\n"),
-        )
+        survey: Some(report),
+        ..Answer::without_run(verdict, lines.join("\n"))
     }
 }
 
-/// Divides the entries of each term. A later entry is never safer than an earlier one, so bisection is enough.
-fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> EntryCommitFate) -> Vec<EntryRangeFate> {
-    let mut terms: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
-    for (first, last) in state
-        .servers
-        .iter()
-        .flat_map(|server| server.log.runs())
-        .filter(|(_, last)| last.term > 0)
-    {
-        let known = terms.entry(last.term).or_insert((first, last.index));
-        *known = (known.0.min(first), known.1.max(last.index));
+/// Returns the verdict for one question of the survey. The question gets a small budget, so that it
+/// can't starve the others. What it uses is then charged to `total_budget`.
+fn decide_question(
+    moment: &QueriedClusterMoment<'_>,
+    question: Question,
+    total_budget: &mut SearchBudget<'_>,
+) -> Verdict {
+    let mut should_continue = || total_budget.steps_left > 0 && (total_budget.should_continue)();
+    let mut budget = SearchBudget::new(STEPS_PER_QUESTION, &mut should_continue);
+    let answer = moment.answer_question(question, &mut budget);
+
+    let steps_spent = STEPS_PER_QUESTION - budget.steps_left;
+    total_budget.try_spend(steps_spent);
+    answer.map_or(Verdict::Unknown, |answer| answer.answer)
+}
+
+/// Returns the sorted positions of the servers that would vote for `candidate` with the current
+/// logs. The list is empty if the candidate stays down.
+fn list_current_voters(state: &State, candidate: usize) -> Vec<usize> {
+    if state.is_permanently_down(candidate) {
+        return Vec::new();
     }
-    let mut stretches = Vec::new();
-    for (term, (mut first, end)) in terms {
-        while first <= end {
-            let own = fate(Entry { term, index: first });
-            let (mut last, mut beyond) = (first, end + 1);
-            while last + 1 < beyond {
-                let index = if beyond > end { end } else { last.midpoint(beyond) };
-                if fate(Entry { term, index }) == own {
-                    last = index;
-                } else {
-                    beyond = index;
-                }
-            }
-            stretches.push(EntryRangeFate {
+
+    let mut voters = state.find_willing_voters(&state.servers[candidate].log, &state.logs());
+    voters.sort_unstable();
+    voters
+}
+
+/// Returns e.g. `S1 can lead next. Votes: S1 S2.`
+fn describe_electability(state: &State, candidate: NodeId, voters: &[usize], leads_next: Verdict) -> String {
+    // A server that is available always has its own vote.
+    if voters.is_empty() {
+        return format!("{candidate} is down.");
+    }
+
+    let prospect = match leads_next {
+        Verdict::Yes if voters.len() < state.majority() => "can't win now, only after the logs have changed",
+        Verdict::Yes => "can lead next",
+        Verdict::Never => "can't lead next",
+        Verdict::Unknown | Verdict::No => "may or may not lead next",
+    };
+    let voter_names = state.format_names(voters.iter().copied());
+    format!("{candidate} {prospect}. Votes: {voter_names}.")
+}
+
+/// Returns e.g. `Entries 1 to 2 of term 1: committed for sure.`
+fn describe_entry_range(state: &State, range: &EntryRangeFate) -> String {
+    let subject = if range.first == range.last {
+        format!("Entry {}", range.first)
+    } else {
+        format!("Entries {} to {}", range.first, range.last)
+    };
+
+    // Crashed servers can hide a rival, so an entry that merely survives is not called committed.
+    let fate = if state.stays_down && range.fate == EntryCommitFate::Committed {
+        "can't be lost"
+    } else {
+        range.fate.description()
+    };
+    format!("{subject} of term {}: {fate}.", range.term)
+}
+
+/// Splits the entries of each term into ranges with the same fate, sorted by their first index.
+fn group_entries_by_fate(
+    state: &State,
+    fate_of: &mut impl FnMut(Entry) -> EntryCommitFate,
+) -> Vec<EntryRangeFate> {
+    let mut ranges = Vec::new();
+    for (term, (term_start, term_end)) in index_bounds_by_term(state) {
+        let mut first = term_start;
+        while first <= term_end {
+            let fate = fate_of(Entry { term, index: first });
+            let last =
+                find_last_matching_index(first, term_end, |index| fate_of(Entry { term, index }) == fate);
+            ranges.push(EntryRangeFate {
                 first,
                 last,
                 term,
-                fate: own,
+                fate,
             });
             first = last + 1;
         }
     }
-    stretches.sort_by_key(|entries| (entries.first, entries.term));
-    stretches
+
+    ranges.sort_by_key(|range| (range.first, range.term));
+    ranges
+}
+
+/// Returns the lowest and the highest index of each term in any log.
+fn index_bounds_by_term(state: &State) -> BTreeMap<u64, (u64, u64)> {
+    let mut bounds = BTreeMap::new();
+    for server in &state.servers {
+        // Term 0 is a placeholder for the entries in a snapshot.
+        for (first_index, last) in server.log.term_ranges().filter(|(_, last)| last.term > 0) {
+            let (lowest, highest) = bounds.entry(last.term).or_insert((first_index, last.index));
+            *lowest = first_index.min(*lowest);
+            *highest = last.index.max(*highest);
+        }
+    }
+    bounds
+}
+
+/// Returns the last index in `first..=end` whose entry has the same fate as the one at `first`.
+///
+/// A later entry is never safer than an earlier one, so a binary search is enough.
+fn find_last_matching_index(first: u64, end: u64, mut has_same_fate: impl FnMut(u64) -> bool) -> u64 {
+    // Try the end first, which takes a single check if the whole range has one fate.
+    if first == end || has_same_fate(end) {
+        return end;
+    }
+
+    let mut last_match = first;
+    let mut first_mismatch = end;
+    while last_match + 1 < first_mismatch {
+        let middle = last_match.midpoint(first_mismatch);
+        if has_same_fate(middle) {
+            last_match = middle;
+        } else {
+            first_mismatch = middle;
+        }
+    }
+    last_match
 }

@@ -1,4 +1,5 @@
-//! Functions on typed logs for the program and the screen. As methods of [`State`], they would be public.
+//! Functions on typed logs that the CLI and the screen need. They are not methods of [`State`],
+//! because that would make them part of the public API.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
@@ -10,115 +11,145 @@ use super::{Answer, Question, obstacle, unknown};
 use crate::language::typed_logs::LogTableLabels;
 use crate::save::Save;
 
-/// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
+/// True if `text` is the typed logs of at least two servers, e.g. `1 1 2 / 1 / 1 3`.
 pub fn is_logs(text: &str) -> bool {
-    let has_log = |row: &str| row.contains(|sign: char| sign.is_ascii_digit() || "-?".contains(sign));
-    let mut rows = text
+    // The parser takes any word for a server's name, even in a broken save. So first check that
+    // each line has a log or is a label, and that the text is not a save.
+    let is_log_or_label = |line: &str| {
+        let has_log = line.contains(|character: char| character.is_ascii_digit() || "-?".contains(character));
+        has_log || line.trim_end().ends_with([':', ')'])
+    };
+    let is_blank_or_code_fence = |line: &str| line.trim().trim_matches('`').is_empty();
+    let has_only_log_lines = text
         .lines()
-        .filter(|row| !row.trim().trim_matches('`').is_empty());
-    rows.all(|row| has_log(row) || row.trim_end().ends_with([':', ')']))
-        && !text.contains("nodes:")
-        && text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)
+        .all(|line| is_blank_or_code_fence(line) || is_log_or_label(line));
+    if !has_only_log_lines || text.contains("nodes:") {
+        return false;
+    }
+
+    text.parse::<State>().is_ok_and(|state| state.servers.len() > 1)
 }
 
-/// Returns the labels of typed logs.
+/// Returns the server names of typed logs, and the number of entries before their first column.
 pub fn labels_of(state: &State) -> LogTableLabels {
     LogTableLabels {
-        unwritten: state.unwritten(),
+        unwritten: state.omitted_entry_count(),
         ..state.labels.clone()
     }
 }
 
-/// Returns a state with these labels.
+/// Returns `state` with these labels.
 pub fn with_labels(state: State, labels: LogTableLabels) -> State {
     State { labels, ..state }
 }
 
-/// Returns a state whose answers use the usual names.
+/// Removes the custom server names from `state`, so that answers use `S1`, `S2` and so on.
 pub fn without_names(mut state: State) -> State {
     state.labels.names = ServerNames::default();
     state
 }
 
-/// Returns a state whose servers follow plain Figure 2, or the whole algorithm.
+/// Returns `state` with servers that follow plain Figure 2, or the full algorithm.
 pub fn with_figure_2(state: State, is_figure_2: bool) -> State {
     State { is_figure_2, ..state }
 }
 
-/// Says what the reader has added to typed logs, and which readings are in doubt.
+/// Says which parts of the typed logs were ambiguous, and what the parser has added to them, e.g.
+/// `Entries 1 to 3 are taken to be of term 1 in all logs.`
 pub fn remarks_on(state: &State) -> Vec<String> {
-    let unwritten = match state.unwritten() {
-        0 => None,
-        1 => Some("Entry 1 is taken to be of term 1 in all logs.".to_owned()),
-        last => Some(format!(
-            "Entries 1 to {last} are taken to be of term 1 in all logs."
+    let mut remarks: Vec<String> = state.ambiguities.iter().map(ToString::to_string).collect();
+    match state.omitted_entry_count() {
+        0 => {}
+        1 => remarks.push("Entry 1 is taken to be of term 1 in all logs.".to_owned()),
+        last_index => remarks.push(format!(
+            "Entries 1 to {last_index} are taken to be of term 1 in all logs."
         )),
-    };
-    state
-        .ambiguities
-        .iter()
-        .map(ToString::to_string)
-        .chain(unwritten)
-        .collect()
+    }
+    remarks
 }
 
-/// Returns the state that a screen opens. An unknown log is empty, unless only another one is possible.
+/// Returns the state that the screen opens for typed logs. Logs typed as `?` stay empty. If that is
+/// impossible, they are replaced by the first guess that is possible.
 pub fn for_screen(state: &State) -> State {
-    let needs_filling = state.has_unknown_log() && obstacle::obstacle(state).is_some();
-    let filled = needs_filling.then(|| unknown::ways(state).next());
-    filled.flatten().unwrap_or_else(|| state.clone())
+    let needs_guess = state.has_unknown_log() && obstacle::obstacle(state).is_some();
+    if needs_guess && let Some(guessed_state) = unknown::guess_unknown_logs(state).next() {
+        return guessed_state;
+    }
+    state.clone()
 }
 
-/// True for one or two logs that can occur beside unknown ones. Slides often leave the rest of a cluster out.
+/// True if `state` has only one or two logs, and they can occur in a cluster of three. Slides often
+/// leave out the rest of a cluster.
 pub fn is_part_of_a_cluster(state: &State) -> bool {
     const SMALLEST_CLUSTER: u64 = 3;
 
-    let missing = (state.servers.len() as u64 + 1..=SMALLEST_CLUSTER).map(|id| Server {
-        given: KnownServerDetail::Nothing,
-        ..Server::new(NodeId::new(id), Log::default())
-    });
-    let mut whole = state.clone();
-    whole.servers.extend(missing);
-    whole.servers.len() > state.servers.len() && unknown::ways(&whole).next().is_some()
+    let server_count = state.servers.len() as u64;
+    if server_count >= SMALLEST_CLUSTER {
+        return false;
+    }
+
+    let mut full_cluster = state.clone();
+    for number in server_count + 1..=SMALLEST_CLUSTER {
+        full_cluster.servers.push(Server {
+            given: KnownServerDetail::Nothing,
+            ..Server::new(NodeId::new(number), Log::default())
+        });
+    }
+    unknown::guess_unknown_logs(&full_cluster).next().is_some()
 }
 
-/// Says which logs a screen has given to the servers with `?`.
+/// Says which logs the screen gives to the servers typed as `?`, e.g. ``S3 starts empty for `?`.``
+/// Returns `None` if all logs are known.
 pub fn screen_legend(state: &State) -> Option<String> {
-    let (opened, names) = (for_screen(state).servers, state.labels.shown_names());
-    let sentence = |place: usize| {
-        let Server { id, ref log, .. } = opened[place];
-        match log.last().index {
-            0 => format!("{} starts empty for `?`", names.of(id)),
-            _ => format!("{} gets a possible log for `?`", names.of(id)),
-        }
-    };
+    let unknown_positions = state.positions_where(|server| server.given == KnownServerDetail::Nothing);
+    if unknown_positions.is_empty() {
+        return None;
+    }
 
-    let unknown = state.those(|server| server.given == KnownServerDetail::Nothing);
-    let parts: Vec<String> = unknown.into_iter().map(sentence).collect();
-    (!parts.is_empty()).then(|| format!("{}.", parts.join(", ")))
+    let opened_state = for_screen(state);
+    let names = state.labels.shown_names();
+    let mut clauses = Vec::new();
+    for position in unknown_positions {
+        let server = &opened_state.servers[position];
+        let name = names.of(server.id);
+        clauses.push(match server.log.last().index {
+            0 => format!("{name} starts empty for `?`"),
+            _ => format!("{name} gets a possible log for `?`"),
+        });
+    }
+    Some(format!("{}.", clauses.join(", ")))
 }
 
-/// Reads a question about a state. A text that is not understood asks for all answers.
+/// Parses a question about `state`, e.g. `S2 leads next`. A text that is not understood asks for
+/// all answers.
 ///
 /// # Errors
 ///
-/// If the parts of the question contradict each other, or if the state has no table of all answers.
+/// If the parts of the question contradict each other, or if the text is not understood and a log
+/// is unknown.
 pub fn asked_of(state: &State, text: &str) -> Result<ParsedPossibilityQuestion, String> {
-    let parsed = state.asked(text)?;
+    let parsed = state.parse_question_leniently(text)?;
+
+    // With an unknown log, there is no table of all answers to fall back on. The strict parser
+    // reports a text that is not understood.
     if state.has_unknown_log() && parsed.question.plain() == Question::All {
         state.question(text)?;
     }
     Ok(parsed)
 }
 
-/// Returns an answer with the names of a state.
+/// Replaces `S1` and so on in `answer` with the custom server names of `state`.
 pub fn with_names(mut answer: Answer, state: &State) -> Answer {
-    (answer.reason, answer.preface) = (state.named(&answer.reason), state.named(&answer.preface));
-    answer.survey.iter_mut().for_each(|survey| survey.rename(state));
+    answer.reason = state.named(&answer.reason);
+    answer.preface = state.named(&answer.preface);
+    if let Some(survey) = &mut answer.survey {
+        survey.apply_custom_names(state);
+    }
     answer
 }
 
-/// Returns the scene of an answer, with these names in its notes.
+/// Returns the run of `answer` as a scene whose title and notes use `names`. Returns `None` if the
+/// answer has no run.
 pub fn scene_of(answer: &Answer, question: Question, names: &ServerNames) -> Option<Save> {
     let mut save = answer.save(question)?;
     save.title = save.title.map(|title| names.replace_usual_names(&title));

@@ -1,4 +1,4 @@
-//! Logs that are typed as `?`. An answer tries beginnings of the known logs in their place.
+//! Answers questions about logs that are typed as `?`, by trying prefixes of the known logs.
 
 use std::collections::BTreeSet;
 
@@ -11,66 +11,86 @@ const WAYS_MAX: usize = 500;
 /// Maximum number of them for which the question is asked.
 const ASKED_MAX: usize = 40;
 
-pub(super) fn answer(
+/// Asks `question` for several guesses of the unknown logs, and returns the first answer that has a
+/// run. The guesses are not exhaustive, so without a run the verdict is unknown.
+pub(super) fn answer_with_guessed_logs(
     state: &State,
     question: Question,
-    goes_on: &mut dyn FnMut() -> bool,
+    should_continue: &mut dyn FnMut() -> bool,
 ) -> Result<Answer, String> {
     if question.plain() == Question::All {
         return Err("With an unknown log, ask about one server or one entry".to_owned());
     }
 
     // One run is enough for "yes", and for the "no" of an entry that is not committed for sure.
-    for filled in ways(state).take(ASKED_MAX) {
-        let mut answer = ask_of_logs(&filled, question, goes_on)?;
+    for guessed_state in guess_unknown_logs(state).take(ASKED_MAX) {
+        let mut answer = ask_of_logs(&guessed_state, question, should_continue)?;
         if answer.run.is_some() {
-            answer.reason = format!("{} The logs in this run are {filled:#}.", answer.reason);
+            answer.reason = format!("{} The logs in this run are {guessed_state:#}.", answer.reason);
             return Ok(answer);
         }
-        if !goes_on() {
+        if !should_continue() {
             break;
         }
     }
+
     Ok(Answer::without_run(
         Verdict::Unknown,
         "No run was found with beginnings of the known logs in place of `?`. Other logs were not tried, and one with a later term can change the answer.",
     ))
 }
 
-/// Returns possible states without unknown logs.
-pub(super) fn ways(state: &State) -> impl Iterator<Item = State> {
-    let mut beginnings = BTreeSet::from([Log::default()]);
-    for log in state.logs() {
-        beginnings.extend((1..=log.last().index).map(|index| log.up_to(index)));
-    }
-    let beginnings = beginnings.into_iter().collect::<Vec<_>>();
-    let unknown = state.those(|server| server.given == KnownServerDetail::Nothing);
+/// Returns copies of `state` in which each unknown log is replaced by a prefix of a known log.
+/// Skips copies that have an obstacle.
+pub(super) fn guess_unknown_logs(state: &State) -> impl Iterator<Item = State> {
+    let prefixes = list_log_prefixes(state);
+    let unknown_positions = state.positions_where(|server| server.given == KnownServerDetail::Nothing);
+    let is_term_open: Vec<bool> = state
+        .servers
+        .iter()
+        .map(|server| server.given != KnownServerDetail::All)
+        .collect();
 
-    // Unknown servers are alike, so their choices need only one order. Equal logs often do.
-    let (kinds, count) = (beginnings.len(), unknown.len());
-    let mixed = std::iter::successors(Some(vec![0; count]), move |choices| {
-        let place = choices.iter().rposition(|choice| choice + 1 < kinds)?;
-        let mut next = choices.clone();
-        next[place..].fill(choices[place] + 1);
-        Some(next)
-    });
-    let equal = (0..kinds).map(move |choice| vec![choice; count]);
-    let all = equal.chain(mixed.filter(|choices| choices.first() != choices.last()));
-
-    all.take(WAYS_MAX).filter_map(move |choices| {
-        let mut filled = state.clone();
-        for (place, choice) in unknown.iter().zip(choices) {
-            filled.servers[*place].log.clone_from(&beginnings[choice]);
+    let assignments = enumerate_assignments(unknown_positions.len(), prefixes.len());
+    assignments.take(WAYS_MAX).filter_map(move |prefix_indices| {
+        let mut guess = state.clone();
+        for (position, prefix_index) in unknown_positions.iter().zip(prefix_indices) {
+            guess.servers[*position].log.clone_from(&prefixes[prefix_index]);
         }
-        let is_open: Vec<bool> = state
-            .servers
-            .iter()
-            .map(|server| server.given != KnownServerDetail::All)
-            .collect();
-        for server in &mut filled.servers {
+        for server in &mut guess.servers {
             server.given = KnownServerDetail::All;
         }
-        let filled = repair::raised_by(&filled, &is_open, 0);
-        obstacle::obstacle(&filled).is_none().then_some(filled)
+
+        let guess = repair::raise_open_terms(&guess, &is_term_open, 0);
+        let is_possible = obstacle::obstacle(&guess).is_none();
+        is_possible.then_some(guess)
     })
+}
+
+/// Returns the distinct prefixes of all logs in sorted order, starting with the empty log.
+fn list_log_prefixes(state: &State) -> Vec<Log> {
+    let mut prefixes = BTreeSet::from([Log::default()]);
+    for log in state.logs() {
+        prefixes.extend((1..=log.last().index).map(|index| log.up_to(index)));
+    }
+    prefixes.into_iter().collect()
+}
+
+/// Enumerates the ways to give each of `server_count` servers one of `option_count` options. For
+/// two servers and two options, these are `[0, 0]`, `[1, 1]` and `[0, 1]`.
+///
+/// Unknown servers are interchangeable, so only sorted assignments are returned. Those that give
+/// all servers the same option come first, because they are often enough.
+fn enumerate_assignments(server_count: usize, option_count: usize) -> impl Iterator<Item = Vec<usize>> {
+    let all_sorted = std::iter::successors(Some(vec![0; server_count]), move |assignment| {
+        // Increment the last option that can grow, and reset those after it to the same value.
+        let slot = assignment.iter().rposition(|option| option + 1 < option_count)?;
+        let mut next = assignment.clone();
+        next[slot..].fill(assignment[slot] + 1);
+        Some(next)
+    });
+
+    let uniform = (0..option_count).map(move |option| vec![option; server_count]);
+    let mixed = all_sorted.filter(|assignment| assignment.first() != assignment.last());
+    uniform.chain(mixed)
 }

@@ -1,25 +1,26 @@
-//! The stories of all rules, also of those that the released `Rule` lacks.
+//! Looks up the stories of all rules, including those that the released `Rule` enum lacks.
 
 use raft_consensus::__private::AnyRule;
 
 use super::Story;
 use crate::save::Save;
 
-/// Returns the rule that a story breaks.
+/// Returns the rule, or the part of a rule, that `story` switches off.
 pub fn rule_of(story: &Story) -> AnyRule {
-    story.part.map_or(AnyRule::Whole(story.rule), AnyRule::Part)
+    match story.part {
+        Some(part) => AnyRule::Part(part),
+        None => AnyRule::Whole(story.rule),
+    }
 }
 
-/// Returns the story of a rule.
+/// Returns the story that shows what goes wrong without `rule`.
 pub fn story_of(rule: AnyRule) -> Story {
-    let story = Story::for_quiz()
-        .iter()
-        .find(|story| rule_of(story) == rule)
-        .cloned();
-    story.expect("a test finds a story for each rule")
+    let story = Story::for_quiz().iter().find(|story| rule_of(story) == rule);
+    story.expect("a test finds a story for each rule").clone()
 }
 
-/// Like [`Story::all`].
+/// Returns all stories, including those about parts of rules. The basic rules (Figure 2 and §5)
+/// come first, and the stories with leases last.
 pub fn all_stories() -> Vec<Story> {
     let mut stories = Story::for_quiz().to_vec();
     stories.sort_by_key(|story| {
@@ -30,13 +31,18 @@ pub fn all_stories() -> Vec<Story> {
     stories
 }
 
-/// Returns the rule whose story a save is. After any edit, a save is its author's own scene.
+/// If `save` is exactly the scene of a story, returns that story's rule. After any edit, a save
+/// counts as its author's own scene.
 pub fn story_in(save: &Save) -> Option<AnyRule> {
-    let is_scene_of = |story: &&Story| {
-        // The comparison of the notes spares playing the other stories.
-        let notes = story.notes();
-        let texts = save.notes.iter().map(|note| &note.text).take(notes.len());
-        texts.eq(&notes) && story.scene().is_ok_and(|scene| scene.save == *save)
-    };
-    Story::for_quiz().iter().find(is_scene_of).map(rule_of)
+    for story in Story::for_quiz() {
+        // Compare the notes first, because building a scene plays the whole story.
+        let story_notes = story.notes();
+        let saved_notes = save.notes.iter().map(|note| &note.text);
+        let has_same_notes = saved_notes.take(story_notes.len()).eq(&story_notes);
+
+        if has_same_notes && story.scene().is_ok_and(|scene| scene.save == *save) {
+            return Some(rule_of(story));
+        }
+    }
+    None
 }

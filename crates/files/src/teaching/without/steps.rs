@@ -1,4 +1,5 @@
-//! A story as steps with two predictions: how it ends without the rule, and how it ends with it.
+//! Turns a story into course steps. The student predicts its end without the rule, and then with
+//! it.
 
 use raft_simulator::playground::Command;
 
@@ -7,16 +8,19 @@ use super::{Harm, Story};
 use crate::lesson::Condition;
 use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, glossary};
 
-/// The end of a story, as a place in [`Harm::choices`].
+/// How a story ends. The discriminant is an index into [`Harm::answer_options`].
 #[derive(Clone, Copy)]
 enum CounterexampleOutcome {
+    /// The cluster behaves correctly.
     Works,
+    /// The harm occurs.
     Harm,
+    /// The rule prevents the harm by making the client wait.
     Waits,
 }
 
 impl Harm {
-    /// Returns the question whose answer depends on the rule.
+    /// Returns the question that the student answers twice: without the rule, and with it.
     pub(crate) fn question(self) -> &'static str {
         match self {
             Self::TwoLeaders => "How many servers lead?",
@@ -28,7 +32,9 @@ impl Harm {
         }
     }
 
-    fn choices(self) -> &'static [&'static str] {
+    /// Returns the answers to [`question`](Self::question), in the order of
+    /// [`CounterexampleOutcome`].
+    fn answer_options(self) -> &'static [&'static str] {
         match self {
             Self::TwoLeaders => &["One", "Two", "None"],
             Self::LostWrite => &[
@@ -44,7 +50,8 @@ impl Harm {
         }
     }
 
-    fn sentence(self) -> &'static str {
+    /// Returns the sentence that reports the harm once it has occurred.
+    fn violation_message(self) -> &'static str {
         match self {
             Self::TwoLeaders => "One term has two leaders.",
             Self::LostWrite => "A write that got “ok” is lost.",
@@ -57,7 +64,8 @@ impl Harm {
     }
 }
 
-/// Returns a story as a course with one chapter.
+/// Converts a story into a course with one chapter: an introduction, a step for each action, a
+/// replay with the rule, and a comparison of both runs.
 ///
 /// # Errors
 ///
@@ -68,27 +76,30 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
     let start = Start::Save(Box::new(save));
 
     // The first two notes have no action.
-    let (opening, actions) = notes.split_at(2);
-    let end_of = |number: usize| actions[number - 1].until.clone();
-    let last = story.actions.len();
+    let cluster_description = &notes[1].text;
+    let action_notes = &notes[2..];
+    let end_of_action = |number: usize| action_notes[number - 1].until.clone();
+    let action_count = story.actions.len();
+    let (rescue_step, _) = story.rescue();
 
     let mut steps = vec![CourseStep {
         text: format!(
-            "This rule is off: {}.\n{}",
-            rule_of(story).sentence(),
-            opening[1].text
+            "This rule is off: {}.\n{cluster_description}",
+            rule_of(story).sentence()
         ),
         ..CourseStep::default()
     }];
-    steps.extend(actions[..last - 1].iter().map(|note| CourseStep {
+
+    // All actions but the last are simply played. The last one is a prediction.
+    steps.extend(action_notes[..action_count - 1].iter().map(|note| CourseStep {
         text: note.text.clone(),
         until: note.until.clone(),
         then: Some(note.text.clone()),
         ..CourseStep::default()
     }));
-    steps.push(story.harm_step(end_of(last)));
-    steps.push(story.rule_step(end_of(last)));
-    steps.push(story.comparison(start.clone(), end_of(story.rescue().0)));
+    steps.push(story.build_prediction_without_rule(end_of_action(action_count)));
+    steps.push(story.build_prediction_with_rule(end_of_action(action_count)));
+    steps.push(story.build_comparison_step(start.clone(), end_of_action(rescue_step)));
 
     let chapter = Chapter {
         name: String::new(),
@@ -106,75 +117,86 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
 }
 
 impl Story {
-    fn choices(&self, right: CounterexampleOutcome) -> Vec<Choice> {
-        let choice = |(place, text): (usize, &&str)| {
-            if place == right as usize {
-                Choice::Right((*text).to_owned())
+    /// Returns the choices of a prediction in which `outcome` is the right answer.
+    fn build_choices(&self, outcome: CounterexampleOutcome) -> Vec<Choice> {
+        let mut choices = Vec::new();
+        for (index, &text) in self.harm.answer_options().iter().enumerate() {
+            if index == outcome as usize {
+                choices.push(Choice::Right(text.to_owned()));
             } else {
-                Choice::Wrong((*text).to_owned(), String::new())
+                choices.push(Choice::Wrong(text.to_owned(), String::new()));
             }
-        };
-        let mut choices: Vec<Choice> = self.harm.choices().iter().enumerate().map(choice).collect();
+        }
 
-        // Otherwise the harm would have the same key in every story.
-        let turns = self.rule as usize % choices.len();
-        choices.rotate_left(turns);
+        // Rotate the choices, or the same key would select the harm in every story.
+        let rotation = self.rule as usize % choices.len();
+        choices.rotate_left(rotation);
         choices
     }
 
-    fn harm_step(&self, until: Option<Condition>) -> CourseStep {
+    /// Builds the step in which the student predicts the effect of the last action, and then sees
+    /// the harm. `until` is the end of that action.
+    fn build_prediction_without_rule(&self, until: Option<Condition>) -> CourseStep {
         let number = self.actions.len();
+        let last_action = &self.actions[number - 1];
+        CourseStep {
+            text: format!("{number}. Next: {} {}", last_action.text, self.harm.question()),
+            choices: self.build_choices(CounterexampleOutcome::Harm),
+            until,
+            then: Some(self.result.clone()),
+            breaks: Some(self.harm.violation_message().to_owned()),
+            wrong: self.find_harmed_request().into_iter().collect(),
+            ..CourseStep::default()
+        }
+    }
+
+    /// Returns the client request that the harm affects, and a label for it: the last write with
+    /// `lost`, or the last read with `old`. Returns `None` for other kinds of harm.
+    fn find_harmed_request(&self) -> Option<(String, String)> {
         let commands = self.actions.iter().flat_map(|action| &action.commands);
-        let wrong = commands.rev().find_map(|command| match (self.harm, command) {
+        commands.rev().find_map(|command| match (self.harm, command) {
             (Harm::LostWrite, Command::Propose { command, .. }) => Some((command.clone(), "lost".to_owned())),
             (Harm::StaleRead, Command::Read { query, .. }) => {
                 Some((format!("read {query}"), "old".to_owned()))
             }
             _ => None,
-        });
-
-        CourseStep {
-            text: format!(
-                "{number}. Next: {} {}",
-                self.actions[number - 1].text,
-                self.harm.question()
-            ),
-            choices: self.choices(CounterexampleOutcome::Harm),
-            until,
-            then: Some(self.result.clone()),
-            breaks: Some(self.harm.sentence().to_owned()),
-            wrong: wrong.into_iter().collect(),
-            ..CourseStep::default()
-        }
+        })
     }
 
-    fn rule_step(&self, until: Option<Condition>) -> CourseStep {
+    /// Builds the step in which the student predicts how the same actions end with the rule.
+    /// `until` is the end of the last action.
+    fn build_prediction_with_rule(&self, until: Option<Condition>) -> CourseStep {
+        let outcome = if self.waits {
+            CounterexampleOutcome::Waits
+        } else {
+            CounterexampleOutcome::Works
+        };
+        let (rescue_step, _) = self.rescue();
+
         CourseStep {
             text: format!(
                 "Suppose the same happens with the rule: {}. {}",
                 rule_of(self).sentence(),
                 self.harm.question()
             ),
-            choices: self.choices(if self.waits {
-                CounterexampleOutcome::Waits
-            } else {
-                CounterexampleOutcome::Works
-            }),
+            choices: self.build_choices(outcome),
             switches: true,
             commands: vec![Command::Keep(self.rule)],
             until,
             then: Some(format!(
-                "This is the end with the rule. It first makes a difference at step {}.",
-                self.rescue().0
+                "This is the end with the rule. It first makes a difference at step {rescue_step}."
             )),
             ..CourseStep::default()
         }
     }
 
-    fn comparison(&self, start: Start, until: Option<Condition>) -> CourseStep {
-        let (number, saved) = self.rescue();
-        // The text of the last action leaves its effect to the prediction.
-        let without = if number == self.actions.len() {
+    /// Builds the step that replays the story with the rule, from `start` until the rule first
+    /// makes a difference, and then describes that action in both runs.
+    fn build_comparison_step(&self, start: Start, until: Option<Condition>) -> CourseStep {
+        let (number, with_rule) = self.rescue();
+
+        // The text of the last action omits its effect, because the student predicts that.
+        let without_rule = if number == self.actions.len() {
             &self.result
         } else {
             &self.actions[number - 1].text
@@ -186,7 +208,7 @@ impl Story {
             commands: vec![Command::Keep(self.rule)],
             until,
             then: Some(format!(
-                "Step {number} without the rule: {without}\nWith the rule: {saved}"
+                "Step {number} without the rule: {without_rule}\nWith the rule: {with_rule}"
             )),
             ..CourseStep::default()
         }
