@@ -1,13 +1,13 @@
 //! The course for people who know nothing of Raft. Its chapters are in `assets/course`.
 //!
-//! A chapter is a scene whose steps are [`LectureNote`]s, with a prediction or an action of the learner
-//! in place of the lecturer's `PgDn`.
+//! A chapter is a scene whose steps are [`LectureNote`]s. Instead of a lecturer pressing `PgDn`,
+//! the learner advances by making a prediction or performing an action.
 //!
-//! The first chapters form two lessons. Each of the others is a level: in a [`Puzzle`], the learner attacks a
-//! cluster that lacks one rule, and then sees the same attack fail.
+//! The first chapters form two lessons. Each remaining chapter is a level: in a [`Puzzle`], the
+//! learner attacks a cluster that lacks one rule, and then sees the same attack fail with the rule.
 //!
-//! A text introduces a word of the glossary by writing it as `*word*`. The screen hides what belongs to
-//! the words that are not introduced yet.
+//! A text introduces a glossary word by writing it as `*word*`. The screen hides the details that
+//! belong to a word until it has been introduced.
 
 pub(crate) mod lesson;
 pub(crate) mod level;
@@ -28,6 +28,7 @@ use crate::included;
 use crate::lesson::{Condition, LectureNote};
 use crate::save::{self, Save, SaveError};
 
+/// Includes the named files from `assets/course`, as a slice of texts.
 macro_rules! chapters {
     ($($name:literal),+) => {
         &[$(included!("assets/course/", $name, ".ron")),+]
@@ -101,13 +102,13 @@ pub struct Chapter {
     pub steps: Vec<CourseStep>,
 }
 
-/// A cluster.
+/// The initial cluster of a chapter or a step.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Start {
-    /// The text of a save. It is read when it is needed.
+    /// The RON text of a save, which is parsed on demand.
     Text(String),
-    /// A save.
+    /// A parsed save.
     Save(Box<Save>),
 }
 
@@ -166,7 +167,7 @@ pub struct CourseStep {
 #[non_exhaustive]
 pub struct Puzzle {
     /// A condition for the win. That of an included level always holds, because its harm decides.
-    #[serde(default = "always")]
+    #[serde(default = "always_true_condition")]
     pub goal: Condition,
     /// The keys of the actions, each with its server: `p3 n1 h`. No solution is shorter.
     pub solution: String,
@@ -188,30 +189,36 @@ pub struct Puzzle {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[non_exhaustive]
 pub enum Choice {
-    /// The right one.
+    /// The correct prediction.
     Right(String),
-    /// A wrong one, and why it is wrong.
+    /// A wrong prediction, and the explanation of the mistake.
     Wrong(String, String),
 }
 
 impl Course {
-    /// Returns the course that is part of the program.
+    /// Returns the built-in course.
     pub fn included() -> Self {
-        // The palette needs it for each key that the user types, and a copy is much faster than parsing.
+        // The palette needs the course on every keystroke, and cloning is much faster than parsing.
         static COURSE: LazyLock<Course> = LazyLock::new(Course::parse_included);
         COURSE.clone()
     }
 
+    /// Parses the built-in lessons, levels and glossary.
     fn parse_included() -> Self {
-        let options = save::ron_options();
-        let chapter = |text| options.from_str(text).expect("a test reads all chapters");
-
         let mut chapters = Vec::new();
-        let lessons = LESSONS
-            .iter()
-            .map(|text| CourseLesson::read(text, &mut chapters))
-            .collect();
-        chapters.extend(LEVELS.iter().copied().map(chapter));
+        let mut lessons = Vec::new();
+        for lesson_text in LESSONS {
+            lessons.push(CourseLesson::parse_and_append_chapters(
+                lesson_text,
+                &mut chapters,
+            ));
+        }
+
+        let options = save::ron_options();
+        for level_text in LEVELS {
+            chapters.push(options.from_str(level_text).expect("a test reads all chapters"));
+        }
+
         Self {
             chapters,
             words: glossary(),
@@ -220,70 +227,95 @@ impl Course {
         }
     }
 
-    /// Returns the names of the words that the learner has met at a step. Both numbers are indices.
-    /// `is_played` is true if the learner also sees the end of the step.
-    pub fn known_at(&self, (chapter, step): (usize, usize), is_played: bool) -> BTreeSet<String> {
+    /// Returns the names of the glossary words that have been introduced up to a step.
+    ///
+    /// Both indices count from 0. `is_played` is true if the learner also sees the step's `then`
+    /// text.
+    pub fn known_at(&self, (chapter_index, step_index): (usize, usize), is_played: bool) -> BTreeSet<String> {
+        // In a quiz, every word counts as known, except `client`: the screen draws the client only
+        // if that word is known.
         if self.quiz.is_some() {
-            let words = self.words.iter().map(|word| word.name.clone());
-            return words.filter(|word| word != "client").collect();
+            let names = self.words.iter().map(|word| word.name.clone());
+            return names.filter(|name| name != "client").collect();
         }
 
-        // Levels can be played in any order, so each builds only on the lessons.
-        let core = self.chapters[..chapter]
+        // Levels can be played in any order, so only lessons count among the earlier chapters.
+        let earlier_lesson_steps = self.chapters[..chapter_index]
             .iter()
-            .filter(|own| CourseLevel::of(own).is_none());
-        let earlier = core.flat_map(|chapter| &chapter.steps);
-        let steps = &self.chapters[chapter].steps;
-        let played = earlier.chain(&steps[..step + usize::from(is_played)]);
-        let texts = played
-            .flat_map(|step| [Some(&step.text), step.then.as_ref()])
-            .flatten();
-        let marked = texts.chain([&steps[step].text]).flat_map(|text| runs(text));
-        let words = marked
-            .filter(|(_, is_word)| *is_word)
-            .filter_map(|(form, _)| self.word(form));
-        words.map(|word| word.name.clone()).collect()
+            .filter(|chapter| CourseLevel::of(chapter).is_none())
+            .flat_map(|chapter| &chapter.steps);
+        let steps = &self.chapters[chapter_index].steps;
+        let played_count = if is_played { step_index + 1 } else { step_index };
+
+        let mut known_words = BTreeSet::new();
+        for step in earlier_lesson_steps.chain(&steps[..played_count]) {
+            known_words.extend(self.find_introduced_words(&step.text));
+            if let Some(closing_text) = &step.then {
+                known_words.extend(self.find_introduced_words(closing_text));
+            }
+        }
+
+        // The current step's text is visible before the step is played.
+        known_words.extend(self.find_introduced_words(&steps[step_index].text));
+        known_words
     }
 
-    /// Returns the word of the glossary that has this form.
+    /// Returns the names of the glossary words that `text` marks, e.g. `entry` for `two *entries*`.
+    fn find_introduced_words(&self, text: &str) -> impl Iterator<Item = String> {
+        runs(text)
+            .filter(|(_, is_marked)| *is_marked)
+            .filter_map(|(form, _)| self.word(form))
+            .map(|word| word.name.clone())
+    }
+
+    /// Looks up a glossary word by any of its forms, e.g. `leader` for `Leaders` or `leading`.
     pub fn word(&self, form: &str) -> Option<&Word> {
         let form = form.to_lowercase();
-        let is_form = |known: &String| *known == form || form.strip_suffix('s') == Some(known);
-        let has_form = |word: &&Word| is_form(&word.name) || word.forms.iter().any(is_form);
-        self.words.iter().find(has_form)
+        let singular = form.strip_suffix('s');
+        let matches_form = |spelling: &String| *spelling == form || singular == Some(spelling);
+
+        self.words
+            .iter()
+            .find(|word| matches_form(&word.name) || word.forms.iter().any(matches_form))
     }
 }
 
-fn always() -> Condition {
+/// Returns a condition that always holds. It is the default goal of a puzzle.
+fn always_true_condition() -> Condition {
     "time 0 ms".parse().expect("this is a condition")
 }
 
-/// Returns all words that the course explains.
+/// Parses the built-in glossary: all words that the course explains.
 pub(crate) fn glossary() -> Vec<Word> {
     let words = save::ron_options().from_str(included!("assets/course/words.ron"));
     words.expect("a test reads the glossary")
 }
 
-/// Splits a text into parts. The flag is true for a word that the text introduces.
+/// Splits a text at its `*` marks. The flag is true for a marked part, which introduces a word.
+///
+/// For example, `A *leader* writes` gives `("A ", false)`, `("leader", true)` and
+/// `(" writes", false)`.
 pub fn runs(text: &str) -> impl Iterator<Item = (&str, bool)> {
-    let runs = text.split('*').zip([false, true].into_iter().cycle());
-    runs.filter(|(run, _)| !run.is_empty())
+    // Every second part lies between two marks.
+    let is_marked = [false, true].into_iter().cycle();
+    text.split('*')
+        .zip(is_marked)
+        .filter(|(part, _)| !part.is_empty())
 }
 
 impl Chapter {
-    /// Returns the cluster from which the first `played` steps last started.
+    /// Returns the initial cluster that is in effect after the first `played_count` steps.
+    ///
+    /// It comes from the last of these steps that has a `start`, or else from the chapter.
     ///
     /// # Errors
     ///
     /// If the cluster is invalid.
-    pub fn start_after(&self, played: usize) -> Result<Save, SaveError> {
-        let start = self
-            .steps
-            .iter()
-            .take(played)
-            .rev()
-            .find_map(|step| step.start.as_ref());
-        match start.unwrap_or(&self.start) {
+    pub fn start_after(&self, played_count: usize) -> Result<Save, SaveError> {
+        let played_steps = self.steps.iter().take(played_count);
+        let latest_start = played_steps.rev().find_map(|step| step.start.as_ref());
+
+        match latest_start.unwrap_or(&self.start) {
             Start::Text(text) => save::parse(text, &self.name),
             Start::Save(save) => Ok(Save::clone(save)),
         }
@@ -292,24 +324,31 @@ impl Chapter {
 
 impl<'de> Deserialize<'de> for Start {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Box::<RawValue>::deserialize(deserializer).map(|raw| Self::Text(raw.get_ron().to_owned()))
+        // Keep the RON text unparsed. `Chapter::start_after` parses it on demand.
+        let raw_save = Box::<RawValue>::deserialize(deserializer)?;
+        Ok(Self::Text(raw_save.get_ron().to_owned()))
     }
 }
 
 impl CourseStep {
-    /// Returns the step as a note of a lecture.
+    /// Converts the step to a lecture note. Puzzles and their replays omit the `then` text.
     pub fn note(&self) -> LectureNote {
+        let is_puzzle_or_replay = self.puzzle.is_some() || self.defends;
+        let restarts_cluster = self.switches || self.start.is_some() || is_puzzle_or_replay;
+        let closing_text = if is_puzzle_or_replay {
+            None
+        } else {
+            self.then.clone()
+        };
+
         LectureNote {
             show: self.text.clone(),
             say: Vec::new(),
-            again: self.switches || self.start.is_some() || self.puzzle.is_some() || self.defends,
+            again: restarts_cluster,
             commands: self.commands.clone(),
             until: self.until.clone(),
             for_ms: self.for_ms,
-            then: self
-                .then
-                .clone()
-                .filter(|_| self.puzzle.is_none() && !self.defends),
+            then: closing_text,
         }
     }
 }
@@ -326,22 +365,23 @@ impl Choice {
     pub fn mistake(&self) -> Option<&str> {
         match self {
             Self::Right(_) => None,
-            Self::Wrong(_, why) => Some(why),
+            Self::Wrong(_, explanation) => Some(explanation),
         }
     }
 }
 
-/// Parses the number of a chapter, or of a step in it, such as `3.2`.
+/// Parses a chapter number and an optional step number: `3.2` gives `(3, 2)`, and `3` gives
+/// `(3, 1)`.
 ///
 /// # Errors
 ///
-/// Says what is expected.
+/// A message that describes the expected format.
 pub fn parse_place(text: &str) -> Result<(usize, usize), String> {
     let (chapter, step) = text.split_once('.').unwrap_or((text, "1"));
-    let place = chapter.parse().ok().zip(step.parse().ok());
-    place.ok_or_else(|| {
-        "Expected the number of a chapter, such as 3, or of a step in it, such as 3.2".to_owned()
-    })
+    match (chapter.parse(), step.parse()) {
+        (Ok(chapter), Ok(step)) => Ok((chapter, step)),
+        _ => Err("Expected the number of a chapter, such as 3, or of a step in it, such as 3.2".to_owned()),
+    }
 }
 
 #[cfg(test)]
@@ -349,17 +389,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_step_has_a_name_of_its_own() {
+    fn step_names_are_unique_and_kebab_case() {
         for chapter in Course::included().chapters {
             let names: BTreeSet<&str> = chapter.steps.iter().map(|step| step.name.as_str()).collect();
             assert_eq!(names.len(), chapter.steps.len(), "{}", chapter.name);
-            let is_plain = |name: &&str| {
-                !name.is_empty()
-                    && name
-                        .chars()
-                        .all(|letter| letter.is_ascii_lowercase() || letter == '-')
-            };
-            assert!(names.iter().all(is_plain), "{names:?}");
+
+            let is_allowed = |character: char| character.is_ascii_lowercase() || character == '-';
+            let is_kebab_case = |name: &&str| !name.is_empty() && name.chars().all(is_allowed);
+            assert!(names.iter().all(is_kebab_case), "{names:?}");
         }
     }
 }

@@ -26,7 +26,7 @@
 //! # Ok::<(), raft_play_files::save::DocumentError>(())
 //! ```
 //!
-//! - `start` is a save, the name of one that is part of the program, or a file beside the task.
+//! - `start` is an inline save, the name of a built-in scene, or a file next to the task.
 //! - A goal must be met at some moment (`reach`), at every moment (`keep`) or at the end (`end`). A
 //!   goal that is only a text has the aim `reach`.
 //! - `permit` lists the allowed [kinds of commands](crate::lesson::CommandKind). Without it, all are

@@ -50,7 +50,7 @@ const KIND: DocumentKind = DocumentKind {
     shipped: SHIPPED,
 };
 
-/// Lectures that are part of the program, the shortest first.
+/// The name and text of each built-in lecture, the shortest first.
 const SHIPPED: &[(&str, &str)] = &[
     ("15-minutes", included!("assets/lectures/15-minutes.ron")),
     ("45-minutes", included!("assets/lectures/45-minutes.ron")),
@@ -71,13 +71,13 @@ pub struct Lecture {
 /// A scene of a lecture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LectureScene {
-    /// Path of a save, or the name of a scene that is part of the program.
+    /// Path of a save, or the name of a built-in scene.
     pub name: String,
     /// Planned duration.
     pub minutes: Option<u32>,
 }
 
-/// Fields that tell a lecture from a save.
+/// The fields that distinguish a lecture from a save.
 #[derive(Deserialize)]
 #[serde(rename = "Head")]
 struct LectureHeader {
@@ -112,14 +112,15 @@ impl<'de> Deserialize<'de> for LectureScene {
         text_or_fields(
             deserializer,
             "the name of a scene, or (scene: \"…\", minutes: 10)",
-            |name| Ok(Self::named(name)),
+            |name| Ok(Self::from_name(name)),
             |SceneFields { scene: name, minutes }| Ok(Self { name, minutes }),
         )
     }
 }
 
 impl LectureScene {
-    fn named(name: &str) -> Self {
+    /// Creates a scene without a planned duration.
+    fn from_name(name: &str) -> Self {
         Self {
             name: name.to_owned(),
             minutes: None,
@@ -128,8 +129,8 @@ impl LectureScene {
 }
 
 impl Lecture {
-    /// Returns the lecture that a user has named: a file with a lecture, or see
-    /// [`listed`](Self::listed).
+    /// Loads a lecture from the file `name`. If that is not a lecture file, `name` is a built-in
+    /// lecture or a list of scenes, see [`listed`](Self::listed).
     ///
     /// # Errors
     ///
@@ -138,144 +139,168 @@ impl Lecture {
         Self::in_file(name).unwrap_or_else(|| Self::listed(name))
     }
 
-    /// Returns the lecture in this file, or `None` if the file contains something else or can't be read.
+    /// Loads a lecture from a file, whose name may omit `.ron`. Returns `None` if the file can't be
+    /// read, or is not a lecture.
     pub fn in_file(name: &str) -> Option<Result<Self, DocumentError>> {
         let path = path_named(name, Path::is_file)?;
         let text = read_text(&path, BYTES_MAX).ok()?;
+        let parse_result = Self::in_text(&text, name)?;
+
         let folder = path.parent().unwrap_or(Path::new(""));
-        let lecture = Self::in_text(&text, name)?;
-        Some(lecture.map(|lecture| lecture.beside(folder)))
+        Some(parse_result.map(|lecture| lecture.resolve_scene_paths(folder)))
     }
 
-    /// Returns the lecture in the text of a file, or `None` if it is something else.
+    /// Parses `text` as a lecture, or returns `None` if it is a different kind of file.
     pub fn in_text(text: &str, name: &str) -> Option<Result<Self, DocumentError>> {
         is_lecture(text).then(|| Self::parse(text, name))
     }
 
-    /// Returns a lecture that is part of the program, or one with these scenes, separated by commas.
-    /// Does not check if the scenes exist.
+    /// Returns a built-in lecture such as `45-minutes`, or builds one from a list of scenes such as
+    /// `election,figure-8`. Does not check whether the scenes exist.
     ///
     /// # Errors
     ///
-    /// If the name contains no scene.
+    /// If the list is empty.
     pub fn listed(name: &str) -> Result<Self, DocumentError> {
         if let Some(text) = KIND.shipped_text(name) {
             return Self::parse(text, name);
         }
-        let names = name.split(',').map(str::trim).filter(|name| !name.is_empty());
-        Self {
+
+        let scene_names = name.split(',').map(str::trim).filter(|scene| !scene.is_empty());
+        let lecture = Self {
             name: name.to_owned(),
             title: "Lecture".to_owned(),
-            scenes: names.map(LectureScene::named).collect(),
-        }
-        .checked(name)
+            scenes: scene_names.map(LectureScene::from_name).collect(),
+        };
+        lecture.validate()?;
+        Ok(lecture)
     }
 
-    /// Returns the name that opens one of its scenes. An included lecture shows the included scenes, also
-    /// if the user has saves with their names.
+    /// Returns the name under which to load one of the lecture's scenes.
+    ///
+    /// A built-in lecture uses a name with a revision, e.g. `election@5`, so that a user's save
+    /// called `election` can't replace the scene.
     #[doc(hidden)]
     pub fn source_of(&self, scene: &LectureScene) -> String {
-        if self.is_included() {
+        if self.is_built_in() {
             save::SCENES.pinned(&scene.name)
         } else {
             scene.name.clone()
         }
     }
 
-    fn is_included(&self) -> bool {
-        let text = KIND.shipped_text(&self.name);
-        text.is_some_and(|text| Self::parse(text, &self.name).is_ok_and(|included| included == *self))
+    /// True if this lecture has both the name and the content of a built-in lecture.
+    fn is_built_in(&self) -> bool {
+        let Some(built_in_text) = KIND.shipped_text(&self.name) else {
+            return false;
+        };
+        Self::parse(built_in_text, &self.name).is_ok_and(|built_in| built_in == *self)
     }
 
-    /// Reads a lecture from a text. Errors use `name` for the file.
+    /// Parses a lecture, e.g. `(scenes: ["figure-8"])`. Errors use `name` for the file.
     ///
     /// # Errors
     ///
     /// If the text is not a valid lecture.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
+        // Check the version first, so that a newer format is not reported as a syntax error.
         if let Ok(LectureHeader { version, .. }) = save::ron_options().from_str(text) {
             KIND.check_version(version, name)?;
         }
+
         let file: LectureFile = save::ron_options()
             .from_str(text)
             .map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
-        Self {
+        let lecture = Self {
             name: name.to_owned(),
             title: neutralised(file.title.as_deref().unwrap_or("Lecture")),
             scenes: file.scenes.iter().cloned().collect(),
-        }
-        .checked(name)
+        };
+        lecture.validate()?;
+        Ok(lecture)
     }
 
-    fn checked(self, name: &str) -> Result<Self, DocumentError> {
-        let is_long = |scene: &&LectureScene| scene.minutes.is_some_and(|minutes| minutes > MINUTES_MAX);
-        let problem = match self.scenes.iter().find(is_long) {
-            Some(LectureScene { name: scene, minutes }) => format!(
-                "`{}` has {} minutes, but the limit is {MINUTES_MAX}",
-                neutralised(scene),
-                minutes.unwrap_or_default()
-            ),
-            None if self.scenes.is_empty() => {
-                format!("a lecture needs at least one scene, for example {EXAMPLE}")
-            }
-            None => return Ok(self),
-        };
-        Err(DocumentError::Part {
-            name: neutralised(name),
+    /// Checks that the lecture has a scene, and that no scene is too long.
+    fn validate(&self) -> Result<(), DocumentError> {
+        let to_error = |problem| DocumentError::Part {
+            name: neutralised(&self.name),
             place: String::new(),
             problem,
-        })
+        };
+
+        if self.scenes.is_empty() {
+            return Err(to_error(format!(
+                "a lecture needs at least one scene, for example {EXAMPLE}"
+            )));
+        }
+
+        for scene in &self.scenes {
+            if let Some(minutes) = scene.minutes
+                && minutes > MINUTES_MAX
+            {
+                return Err(to_error(format!(
+                    "`{}` has {minutes} minutes, but the limit is {MINUTES_MAX}",
+                    neutralised(&scene.name)
+                )));
+            }
+        }
+        Ok(())
     }
 
-    /// Looks for the files of the scenes in this folder, so that a lecture and its scenes can be
-    /// moved together.
-    fn beside(mut self, folder: &Path) -> Self {
+    /// Replaces each scene's name with its path if the scene has a file in `folder`. This lets a
+    /// lecture and its scenes be moved together.
+    fn resolve_scene_paths(mut self, folder: &Path) -> Self {
         for scene in &mut self.scenes {
-            let path = folder.join(&scene.name);
-            let paths = [path.with_extension(EXTENSION), path];
-            if let Some(path) = paths
-                .iter()
-                .find(|path| path.is_file())
-                .and_then(|path| path.to_str())
+            let base_path = folder.join(&scene.name);
+            let candidates = [base_path.with_extension(EXTENSION), base_path];
+            if let Some(file) = candidates.iter().find(|path| path.is_file())
+                && let Some(file_path) = file.to_str()
             {
-                path.clone_into(&mut scene.name);
+                file_path.clone_into(&mut scene.name);
             }
         }
         self
     }
 
-    /// Returns the planned duration of the first scenes, in minutes. Returns `None` if one of them
-    /// has none.
-    pub fn minutes_of(&self, scenes: usize) -> Option<u32> {
-        self.scenes.iter().take(scenes).map(|scene| scene.minutes).sum()
+    /// Returns the total planned minutes of the first `scene_count` scenes, or `None` if one of
+    /// them has no duration.
+    pub fn minutes_of(&self, scene_count: usize) -> Option<u32> {
+        self.scenes
+            .iter()
+            .take(scene_count)
+            .map(|scene| scene.minutes)
+            .sum()
     }
 }
 
-/// Returns the names of the lectures that are part of the program.
+/// Returns the names of the built-in lectures.
 pub fn shipped_names() -> impl Iterator<Item = &'static str> {
     KIND.shipped_names()
 }
 
-/// Returns true if the text is a lecture, and not a save. Invalid texts count as lectures if they
-/// contain the word, so that the user sees what is wrong.
+/// Returns true if the text is a lecture, rather than a save.
 fn is_lecture(text: &str) -> bool {
     match save::ron_options().from_str::<LectureHeader>(text) {
         Ok(header) => header.scenes.is_some(),
+        // Accept invalid RON that looks like a lecture, so that the user sees the syntax error.
         Err(_) => text.contains("scenes:"),
     }
 }
 
-/// Returns what a lecture shows for the notes of a scene. If some notes have a [`LectureNote`], the
-/// others are left out.
+/// Returns the notes that a lecture shows for a scene's steps.
+///
+/// If any step has a [`LectureNote`], only those notes are shown. Otherwise, each step becomes a
+/// note.
 pub fn notes_of(steps: &[Step]) -> Vec<LectureNote> {
-    let own: Vec<LectureNote> = steps
+    let lecture_notes: Vec<LectureNote> = steps
         .iter()
         .filter_map(|step| step.lecture.as_deref().cloned())
         .collect();
-    if own.is_empty() {
+
+    if lecture_notes.is_empty() {
         steps.iter().map(LectureNote::of).collect()
     } else {
-        own
+        lecture_notes
     }
 }
 
@@ -311,7 +336,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_of_names_is_a_lecture() {
+    fn builds_a_lecture_from_comma_separated_scene_names() {
         let lecture = Lecture::named("election, split-vote,figure-8,").unwrap();
         let names: Vec<&str> = lecture.scenes.iter().map(|scene| scene.name.as_str()).collect();
         assert_eq!(names, ["election", "split-vote", "figure-8"]);
@@ -319,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_finds_the_scenes_next_to_it() {
+    fn lecture_file_resolves_scenes_in_its_folder() {
         let folder = tempfile::tempdir().unwrap();
         let path = |name: &str| folder.path().join(name);
         std::fs::write(path("mine.ron"), "(nodes: 3)").unwrap();
@@ -337,14 +362,15 @@ mod tests {
                 minutes: Some(9)
             }
         );
+
         // A single scene is a lecture, too.
-        let mine = path("mine.ron");
-        let single = Lecture::named(mine.to_str().unwrap()).unwrap();
-        assert_eq!(Path::new(&single.scenes[0].name), mine);
+        let scene_path = path("mine.ron");
+        let single_scene_lecture = Lecture::named(scene_path.to_str().unwrap()).unwrap();
+        assert_eq!(Path::new(&single_scene_lecture.scenes[0].name), scene_path);
     }
 
     #[test]
-    fn errors_say_what_is_wrong() {
+    fn errors_describe_invalid_lectures() {
         let error = |text: &str| Lecture::parse(text, "thursday.ron").unwrap_err().to_string();
         assert!(error("(scenes: [])").contains("at least one scene"));
         assert!(error("(scenes: [(scene: \"a\", minutes: 601)])").contains("the limit is 600"));

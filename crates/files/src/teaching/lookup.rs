@@ -1,7 +1,8 @@
-//! Decides what a name opens if several things have it, and words the warnings about that.
+//! Decides what an ambiguous name opens, and builds the warnings about such names.
 //!
-//! A file in the current folder comes first, then what is included, and then a recent file of another folder.
-//! A [`Shelf`] knows only saves and scenes, so this module adds the included lectures and tasks.
+//! The order of priority is: a file in the current folder, built-in content, and a recent file from
+//! another folder. A [`Shelf`] only knows saves and scenes, so this module adds the built-in
+//! lectures and tasks.
 
 use std::path::Path;
 
@@ -16,125 +17,159 @@ use crate::save::shelf::is_path;
 use crate::save::text::read_text;
 use crate::save::{Shelf, shipped_text};
 
-/// Returns the included task with this name. The list of saves writes `task ` before the name.
+/// Looks up a built-in task by its name, e.g. `two-down`. Also accepts `task two-down`, as the list
+/// of saves shows it.
 pub fn find_included_task(name: &str) -> Option<TaskText> {
     TaskText::included(name.strip_prefix("task ").unwrap_or(name))
 }
 
-/// Returns "lecture" or "task" if an included one has this name.
-fn included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
+/// Returns `"task"` or `"lecture"` if a built-in task or lecture has this name.
+fn find_included_kind(shelf: &Shelf, name: &str) -> Option<&'static str> {
+    // An application with a custom state machine can't open either kind.
     if played_by(shelf).is_custom_machine() {
-        // An application with its own state machine can open neither.
-        None
-    } else if find_included_task(name).is_some() {
+        return None;
+    }
+
+    if find_included_task(name).is_some() {
         Some("task")
+    } else if lecture_names().any(|lecture| lecture == name) {
+        Some("lecture")
     } else {
-        lecture_names()
-            .any(|lecture| lecture == name)
-            .then_some("lecture")
+        None
     }
 }
 
-/// True if a name opens an included lecture or task, even if a save in another folder has that name.
+/// True if a name opens a built-in lecture or task, even if a save in another folder has that name.
 pub fn means_included(shelf: &Shelf, name: &str) -> bool {
-    included_kind(shelf, name).is_some() && shelf.nearby_file(name).is_none()
+    find_included_kind(shelf, name).is_some() && shelf.nearby_file(name).is_none()
 }
 
-/// Returns a warning if a name, which can mean anything, may not open what the user expects.
+/// Returns a warning if the name of a save, scene, lecture or task may not open what the user
+/// expects, e.g.
+/// `` `grow` is the included task. For your save with that name, open /old/grow.ron ``.
 pub fn warning_about_name(shelf: &Shelf, name: &str) -> Option<String> {
-    if let Some(kind) = included_kind(shelf, name)
-        && let Some(save) = shelf.distant_file(name)
+    if let Some(kind) = find_included_kind(shelf, name)
+        && let Some(save_path) = shelf.distant_file(name)
     {
         return Some(neutralised(&format!(
             "`{name}` is the included {kind}. For your save with that name, open {}",
-            save.display()
+            save_path.display()
         )));
     }
     warning_about_save(shelf, name)
 }
 
-/// Returns a warning if the file that the shelf loads is in another folder, or hides something with its name.
+/// Returns a warning if the save that `name` loads is in another folder, or hides something else
+/// with that name, e.g. `` `mine` is not in this folder. Using /old/mine.ron ``.
 pub fn warning_about_save(shelf: &Shelf, name: &str) -> Option<String> {
     if let Some(path) = shelf.distant_file(name) {
         let warning = format!("`{name}` is not in this folder. Using {}", path.display());
         return Some(neutralised(&warning));
     }
+
+    // An explicit path is never ambiguous.
     if is_path(name) {
         return None;
     }
 
+    // If a file has this name but the shelf doesn't choose it, an automatic save hides the file.
     let mut files = shelf.files_named(name);
     let path = files.next()?;
-    let warning = if shelf.nearby_file(name).is_none() {
-        format!(
+    if shelf.nearby_file(name).is_none() {
+        let warning = format!(
             "`{name}` is an automatic save. For your file, open {}",
             path.display()
-        )
-    } else {
-        let hidden = describe_hidden_included(shelf, name, &path)
-            .or_else(|| Some(files.next()?.display().to_string()))?;
-        format!("{} hides {hidden}. To open that, rename the file", path.display())
+        );
+        return Some(neutralised(&warning));
+    }
+
+    // Otherwise, the file is loaded. It may hide built-in content, or a file of lower priority.
+    let hidden = match describe_hidden_included(shelf, name, &path) {
+        Some(description) => description,
+        None => files.next()?.display().to_string(),
     };
+    let warning = format!("{} hides {hidden}. To open that, rename the file", path.display());
     Some(neutralised(&warning))
 }
 
-/// Names the included scene, lecture or task that the file at `path` hides, because both are called `name`.
+/// Describes the built-in scene, lecture or task that the file at `path` hides, because both are
+/// called `name`. Returns e.g. `` the included scene `figure-8` ``.
 fn describe_hidden_included(shelf: &Shelf, name: &str, path: &Path) -> Option<String> {
     let kind = match shipped_text(name) {
         Some(_) if played_by(shelf).is_custom_machine() => return None,
-        // An exact copy hides nothing. The program's sources have one of each scene.
-        Some(scene) if read_text(path, 2 * scene.len() as u64).is_ok_and(|text| text == scene) => {
-            return None;
-        }
+        // An exact copy hides nothing. The program's source tree has a copy of each scene.
+        Some(scene_text) if has_file_content(path, scene_text) => return None,
         Some(_) => "scene",
-        None => included_kind(shelf, name)?,
+        None => find_included_kind(shelf, name)?,
     };
     Some(format!("the included {kind} `{name}`"))
 }
 
-/// Returns a warning if a lecture or a script finds a save only in the list of recent files. Other computers
-/// don't have that list.
-pub fn warning_about_distant_save(shelf: &Shelf, name: &str) -> Option<String> {
-    let path = shelf.distant_file(name)?;
-    Some(describe_missing_neighbour(name, &path))
+/// True if the file at `path` contains exactly `expected_text`.
+fn has_file_content(path: &Path, expected_text: &str) -> bool {
+    let byte_limit = 2 * expected_text.len() as u64;
+    read_text(path, byte_limit).is_ok_and(|text| text == expected_text)
 }
 
-fn describe_missing_neighbour(name: &str, path: &Path) -> String {
+/// Returns a warning if a save that a lecture or a script needs is only found in the list of recent
+/// files. Other computers don't have that list.
+pub fn warning_about_distant_save(shelf: &Shelf, name: &str) -> Option<String> {
+    let path = shelf.distant_file(name)?;
+    Some(format_missing_save_warning(name, &path))
+}
+
+/// Returns e.g. `` `mine` is not beside this file, so /old/mine.ron is used. Copy it here, … ``.
+fn format_missing_save_warning(name: &str, used_path: &Path) -> String {
     format!(
         "`{name}` is not beside this file, so {} is used. Copy it here, or it will be missing on another computer",
-        path.display()
+        used_path.display()
     )
 }
 
-/// Returns a remark for each scene of a lecture that comes from another folder, or hides something.
+/// Returns a finding for each scene of a lecture that comes from another folder, or hides something
+/// else with the same name.
 pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding> {
-    // A scene beside the lecture's file has a path by now, so only the text still has its name.
-    let file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
-    let text = file
-        .as_ref()
-        .and_then(|file| read_text(file, LESSON_BYTES_MAX).ok());
-    let text = text.unwrap_or_default();
-    let written = Lecture::in_text(&text, &lecture.name).and_then(Result::ok);
+    // Loading has replaced the names of scenes next to the lecture file with paths. Parse the file
+    // again to get the names that the author wrote.
+    let lecture_file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
+    let text = match &lecture_file {
+        Some(file) => read_text(file, LESSON_BYTES_MAX).unwrap_or_default(),
+        None => String::new(),
+    };
+    let original_scenes = match Lecture::in_text(&text, &lecture.name) {
+        Some(Ok(original_lecture)) => original_lecture.scenes,
+        Some(Err(_)) | None => Vec::new(),
+    };
 
     let mut findings = Vec::new();
     for (index, scene) in lecture.scenes.iter().enumerate() {
         let source = lecture.source_of(scene);
-        let name = written.as_ref().and_then(|written| written.scenes.get(index));
-        let warning = match (&file, name) {
-            (Some(file), Some(written)) => warning_about_scene(shelf, file, &written.name, &source),
+        let warning = match (&lecture_file, original_scenes.get(index)) {
+            (Some(file), Some(original_scene)) => {
+                check_scene_file(shelf, file, &original_scene.name, &source)
+            }
             _ => warning_about_save(shelf, &source),
         };
+        let Some(warning) = warning else {
+            continue;
+        };
 
-        let line = locate(&text, SaveProblemLocation::Element("scenes", index)).map_or(1, |(line, _)| line);
-        findings.extend(
-            warning.map(|warning| AuthorFinding::of_loss(SlideContentProblem::OtherFile, line, warning)),
-        );
+        let location = locate(&text, SaveProblemLocation::Element("scenes", index));
+        let line = location.map_or(1, |(line, _column)| line);
+        findings.push(AuthorFinding::of_loss(
+            SlideContentProblem::OtherFile,
+            line,
+            warning,
+        ));
     }
     findings
 }
 
-/// `name` is what the lecture's file calls the scene, and `source` is what the shelf loads for it.
-fn warning_about_scene(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
+/// Returns a warning if a scene's file hides built-in content, or would be missing when the
+/// lecture's folder is copied to another computer.
+///
+/// `name` is what the lecture file calls the scene, and `source` is what the shelf loads for it.
+fn check_scene_file(shelf: &Shelf, lecture_file: &Path, name: &str, source: &str) -> Option<String> {
     if shelf.distant_file(source).is_some() {
         return warning_about_distant_save(shelf, source);
     }
@@ -147,12 +182,13 @@ fn warning_about_scene(shelf: &Shelf, lecture_file: &Path, name: &str, source: &
         ));
     }
 
-    // A path such as `../week-8/a.ron` leaves the folder on purpose, and was found from the lecture's folder.
+    // A file outside the lecture's folder is fine if it was found relative to that folder: a path
+    // such as `../week-8/a.ron` leaves the folder on purpose.
     let folder = lecture_file.canonicalize().ok()?.parent()?.to_owned();
     let is_in_folder = path.canonicalize().ok()?.starts_with(&folder);
     let is_found_from_folder = source != name || folder.join(name).is_file();
     if is_in_folder || is_found_from_folder || shipped_text(name).is_some() {
         return None;
     }
-    Some(describe_missing_neighbour(name, &path))
+    Some(format_missing_save_warning(name, &path))
 }

@@ -1,4 +1,4 @@
-//! A lesson of the course: chapters that follow each other, and what their steps point at.
+//! Lessons, which group consecutive chapters, and the log entries that their steps highlight.
 
 use std::ops::Range;
 
@@ -8,14 +8,14 @@ use serde::Deserialize;
 use super::{Chapter, Course, CourseStep};
 use crate::save;
 
-/// A lesson. Each of its chapters has a cluster of its own.
+/// A sequence of chapters, each with a separate cluster.
 #[derive(Clone, Debug)]
 pub struct CourseLesson {
     /// The title.
     pub title: String,
-    /// Its description in the map.
+    /// The description that the course map shows.
     pub aim: String,
-    /// Its chapters in the course, by index. There is at least one.
+    /// The lesson's indices in `Course::chapters`. Never empty.
     pub chapters: Range<usize>,
 }
 
@@ -45,30 +45,31 @@ impl CourseLesson {
         &course.lessons
     }
 
-    /// Reads an included lesson, and appends its chapters.
-    pub(super) fn read(text: &str, chapters: &mut Vec<Chapter>) -> Self {
+    /// Parses a built-in lesson file, and appends its chapters to the course's `chapters`.
+    pub(super) fn parse_and_append_chapters(text: &str, chapters: &mut Vec<Chapter>) -> Self {
         let file: CourseLessonFile = save::ron_options()
             .from_str(text)
             .expect("a test reads all lessons");
-        let first = chapters.len();
+
+        let first_index = chapters.len();
         chapters.extend(file.chapters);
 
         Self {
             title: file.title,
             aim: file.aim,
-            chapters: first..chapters.len(),
+            chapters: first_index..chapters.len(),
         }
     }
 }
 
 impl LogFocus {
-    /// Returns the places at which the text of a step points.
+    /// Returns the log positions that a step's text refers to.
     pub fn of(step: &CourseStep) -> &Self {
         &step.focus
     }
 }
 
-/// True if the logs mark the entries of the last decision, at the end of the step.
+/// True if the logs should highlight the entries behind the last decision when the step ends.
 pub fn marks_decision(step: &CourseStep) -> bool {
     step.marks
 }

@@ -1,10 +1,10 @@
-//! A level of the course: the promise of Raft that the learner must break.
+//! Levels of the course. In each level, the learner must break one of Raft's guarantees.
 
 use serde::Deserialize;
 
 use super::Chapter;
 
-/// A level.
+/// The goal, hints and turn settings of a level.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[serde(rename = "Level")]
@@ -58,14 +58,16 @@ pub enum TurnEndTrigger {
 }
 
 impl CourseLevel {
-    /// Returns the level that a chapter is. `None` if it does not begin with a puzzle.
+    /// Returns a chapter's level settings, or `None` if its first step is not a puzzle.
     pub fn of(chapter: &Chapter) -> Option<&Self> {
-        Some(&chapter.steps.first()?.puzzle.as_ref()?.level)
+        let first_step = chapter.steps.first()?;
+        let puzzle = first_step.puzzle.as_ref()?;
+        Some(&puzzle.level)
     }
 }
 
 impl RaftGuarantee {
-    /// Returns the goal of a level that lacks it.
+    /// Returns the goal of a level in which the learner must break this guarantee.
     pub fn aim(self) -> &'static str {
         match self {
             Self::KeepsWrites => "Lose a write that got “ok”",

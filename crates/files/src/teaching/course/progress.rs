@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::Course;
+use super::places::find_numbered_steps;
 use crate::save;
 
 /// Version of the format.
@@ -46,51 +47,58 @@ impl Default for Progress {
 }
 
 impl Progress {
-    /// Reads the stored text.
+    /// Parses stored progress, e.g. `(version:2,chapter:"log",name:"puzzle")`, and upgrades it to
+    /// the current version.
     ///
     /// # Errors
     ///
-    /// Says what is wrong with it.
+    /// If the text is invalid, or if a newer program wrote it.
     pub fn parse(text: &str) -> Result<Self, String> {
         // A power failure can leave an empty file.
         if text.trim().is_empty() {
             return Ok(Self::default());
         }
+
         save::document::refuse_later(text, VERSION)?;
         let mut progress: Self = save::ron_options()
             .from_str(text)
             .map_err(|error| error.to_string())?;
-        let mut chapters = super::places::numbers()
-            .into_iter()
-            .filter(|_| progress.version < VERSION);
-        if let Some((_, mut steps)) = chapters.find(|(name, _)| *name == progress.chapter) {
-            progress.name = steps.swap_remove(progress.step.clamp(1, steps.len()) - 1);
+
+        // Version 1 stores the step's number instead of its name.
+        if progress.version < VERSION
+            && let Some(mut step_names) = find_numbered_steps(&progress.chapter)
+        {
+            let step_number = progress.step.clamp(1, step_names.len());
+            progress.name = step_names.swap_remove(step_number - 1);
         }
-        Ok(Self {
-            version: VERSION,
-            ..progress
-        })
+        progress.version = VERSION;
+        Ok(progress)
     }
 
-    /// Returns the text to store.
+    /// Serializes the progress as one line of RON.
     pub fn text(&self) -> String {
         ron::to_string(self).expect("names and numbers can be written") + "\n"
     }
 
-    /// Returns the chapter and the step at which the learner continues, from 1.
+    /// Returns the chapter and the step at which the learner continues, both counted from 1.
+    ///
+    /// An unknown step falls back to the start of its chapter, and an unknown chapter to `(1, 1)`.
     pub fn place(&self, course: &Course) -> (usize, usize) {
-        let step = course.find(&format!("{}.{}", self.chapter, self.name));
-        step.or_else(|_| course.find(&self.chapter)).unwrap_or((1, 1))
+        let step_link = format!("{}.{}", self.chapter, self.name);
+        course
+            .find(&step_link)
+            .or_else(|_| course.find(&self.chapter))
+            .unwrap_or((1, 1))
     }
 
-    /// Records the step that the learner sees, from 1.
-    pub fn reach(&mut self, chapter: &super::Chapter, step: usize) {
-        let name = chapter
-            .steps
-            .get(step.wrapping_sub(1))
-            .map(|step| step.name.clone());
-        (self.chapter, self.name) = (chapter.name.clone(), name.unwrap_or_default());
-        if step == chapter.steps.len() {
+    /// Records that the learner has reached a step, counted from 1. The last step finishes the
+    /// chapter.
+    pub fn reach(&mut self, chapter: &super::Chapter, step_number: usize) {
+        let step = chapter.steps.get(step_number.wrapping_sub(1));
+        self.chapter.clone_from(&chapter.name);
+        self.name = step.map(|step| step.name.clone()).unwrap_or_default();
+
+        if step_number == chapter.steps.len() {
             self.finished.insert(chapter.name.clone());
         }
     }
@@ -101,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_format_stays_readable() {
+    fn parses_version_1_progress_and_rejects_newer_versions() {
         let course = Course::included();
         let place = |text| Progress::parse(text).map(|progress| progress.place(&course));
         assert_eq!(

@@ -1,4 +1,4 @@
-//! Compares the answer of a student with the correct one.
+//! Compares a student's answer with the right answer.
 
 use raft_play_syntax::nearest::nearest;
 
@@ -8,9 +8,9 @@ const FILLERS: &[&str] = &[
     "of", "only", "s", "term", "the", "think", "to", "we", "you",
 ];
 /// Words that make a number a lower bound.
-const LEAST: &[&str] = &["least", "min", "minimum", "more"];
+const LOWER_BOUND_WORDS: &[&str] = &["least", "min", "minimum", "more"];
 /// Words that make a number an upper bound.
-const MOST: &[&str] = &["most", "max", "maximum", "up", "fewer", "less"];
+const UPPER_BOUND_WORDS: &[&str] = &["most", "max", "maximum", "up", "fewer", "less"];
 /// Words that make the first number only a part of the answer, or one case of it: `2 plus its own`.
 const QUALIFIERS: &[&str] = &[
     "additional",
@@ -36,10 +36,29 @@ const QUALIFIERS: &[&str] = &[
     "unless",
     "without",
 ];
+/// Words that negate or compare a number. `t` is the end of a contraction such as `isn't`.
+const NEGATIONS: &[&str] = &["not", "than", "t"];
+/// Words that introduce the explanation of a number.
+const EXPLANATION_STARTS: &[&str] = &["because", "since", "including"];
+/// Words that can connect alternative numbers, as in `3 or 4`.
+const CONNECTIVES: &[&str] = &["or", "to", "and", "maybe", "perhaps"];
+/// Symbols that change the meaning of a number, and the words that replace them. `>=` and `<=` must
+/// come before `>` and `<`.
+const SYMBOL_WORDS: &[(&str, &str)] = &[
+    (">=", " least "),
+    ("≥", " least "),
+    ("<=", " most "),
+    ("≤", " most "),
+    (">", " above "),
+    ("<", " below "),
+    ("+", " plus "),
+    ("*", " times "),
+    ("%", " times "),
+];
 /// Punctuation that ends a clause. What follows explains the answer.
 const CLAUSE_ENDS: &str = ",;:.!?()\n";
-/// Numbers in words, from 0.
-const NUMBERS: [&str; 21] = [
+/// The English words for numbers, indexed by their value.
+const NUMBER_WORDS: [&str; 21] = [
     "zero",
     "one",
     "two",
@@ -72,155 +91,241 @@ struct AnswerWord {
 }
 
 impl AnswerWord {
+    /// True if the word starts with a digit, e.g. `3`, `3.5` or `3rd`.
     fn is_number(&self) -> bool {
-        self.text.starts_with(|first: char| first.is_ascii_digit())
+        self.text
+            .starts_with(|character: char| character.is_ascii_digit())
+    }
+
+    fn is_one_of(&self, words: &[&str]) -> bool {
+        words.contains(&self.text.as_str())
     }
 }
 
 /// Returns true if the text is a number, in digits or as a word, and nothing else.
 pub(super) fn is_number(text: &str) -> bool {
-    number(text).is_some()
+    parse_number(text).is_some()
 }
 
-fn number(text: &str) -> Option<f64> {
+/// Parses a text that is only a number, e.g. `3`, `Three.`, `3,5` or `-1`.
+fn parse_number(text: &str) -> Option<f64> {
     let text = super::plain_name(text);
     let text = text.strip_suffix('.').unwrap_or(&text);
-    if let Some((number, _)) = (0_u8..).zip(NUMBERS).find(|(_, name)| *name == text) {
-        return Some(number.into());
+    for (value, word) in (0_u8..).zip(NUMBER_WORDS) {
+        if word == text {
+            return Some(value.into());
+        }
     }
 
     // `1,000` is a thousand in some countries, and one in others.
-    let is_ambiguous = text.split_once(',').is_some_and(|(_, rest)| rest.len() == 3);
+    let is_ambiguous = text
+        .split_once(',')
+        .is_some_and(|(_, decimals)| decimals.len() == 3);
+    if is_ambiguous {
+        return None;
+    }
+
     let number: f64 = text.replace(',', ".").replace('−', "-").parse().ok()?;
-    (number.is_finite() && !is_ambiguous).then_some(number)
+    number.is_finite().then_some(number)
 }
 
-/// True if an answer has the type of its question, so that its verdict needs no reading.
-pub fn is_exact(question: &super::Question, given: &str) -> bool {
-    let Some(right) = &question.right else {
+/// True if an answer can be graded without interpreting it: it selects a choice, has the same words
+/// as the right answer, or is a plain number where one is expected.
+pub fn is_exact(question: &super::Question, answer: &str) -> bool {
+    let Some(right_answer) = &question.right else {
         return false;
     };
-    question.chosen(given).is_some() || is_same(right, given) || is_number(right) && is_number(given)
+
+    question.find_choice_index(answer).is_some()
+        || has_same_words(right_answer, answer)
+        || (is_number(right_answer) && is_number(answer))
 }
 
-/// Returns true if two texts have the same words.
-pub(super) fn is_same(one: &str, other: &str) -> bool {
-    joined(&words(one)) == joined(&words(other))
+/// Returns true if two texts have the same words, ignoring case and punctuation.
+pub(super) fn has_same_words(first: &str, second: &str) -> bool {
+    join_words(&split_into_words(first)) == join_words(&split_into_words(second))
 }
 
 /// Returns whether an answer is right, or `None` if a person must decide.
-pub(super) fn judge(right: &str, answer: &str, is_maximum: bool) -> Option<bool> {
-    if let (Some(right), Some(given)) = (number(right), number(answer)) {
-        return Some((right - given).abs() < f64::EPSILON);
+///
+/// `is_maximum` is true if a number may be phrased as "at most 4", and false for "at least 4".
+pub(super) fn check_correctness(right_answer: &str, answer: &str, is_maximum: bool) -> Option<bool> {
+    if let (Some(right_number), Some(number)) = (parse_number(right_answer), parse_number(answer)) {
+        return Some((right_number - number).abs() < f64::EPSILON);
     }
 
-    // Released solutions have sentences, and keep the points that these got. But no list of words
-    // understands every sentence, so only a person can call one wrong.
-    let is_sentence = words(answer).len() > 1;
-    by_words(right, answer, is_maximum).filter(|is_right| *is_right || !is_sentence)
+    // Solutions from earlier releases contain sentences, and must keep the points that those got.
+    // But no word list understands every sentence, so only a person can mark a sentence as wrong.
+    let is_right = check_correctness_by_words(right_answer, answer, is_maximum)?;
+    let is_sentence = split_into_words(answer).len() > 1;
+    if is_sentence && !is_right {
+        return None;
+    }
+    Some(is_right)
 }
 
-/// Compares the beginning of an answer. Case and punctuation are ignored, and numbers can be words.
-fn by_words(right: &str, answer: &str, is_maximum: bool) -> Option<bool> {
-    let plain = |text: &str| text.trim().to_lowercase();
-    if plain(right) == plain(answer) || answer.trim().is_empty() {
-        return Some(!answer.trim().is_empty());
+/// Returns whether `answer` begins with the right answer, or `None` if that is unclear.
+///
+/// Case, punctuation and leading filler words are ignored, and numbers can be words.
+fn check_correctness_by_words(right_answer: &str, answer: &str, is_maximum: bool) -> Option<bool> {
+    if answer.trim().is_empty() {
+        return Some(false);
     }
-    let (wanted, given) = (words(right), words(answer));
-    if matches!(&wanted[..], [word] if word.is_number()) {
+    if answer.trim().to_lowercase() == right_answer.trim().to_lowercase() {
+        return Some(true);
+    }
+
+    // If the right answer is a number, compare numbers. Words have no sign, so check it separately.
+    let right_words = split_into_words(right_answer);
+    if let [right_word] = &right_words[..]
+        && right_word.is_number()
+    {
+        let number = find_leading_number(answer, is_maximum)?;
         let is_negative = |text: &str| text.trim_start().starts_with(['-', '−']);
-        let number = number_in(answer, is_maximum);
-        return number.map(|number| number == wanted[0].text && is_negative(right) == is_negative(answer));
+        return Some(number == right_word.text && is_negative(right_answer) == is_negative(answer));
     }
-    let (length, wanted) = (2 * wanted.len() + 2, joined(&wanted));
-    let fillers = given
-        .iter()
-        .take_while(|word| FILLERS.contains(&&*word.text))
-        .count();
-    let mut places = (0..=fillers)
-        .flat_map(|start| (start + 1..=given.len().min(start + length)).map(move |end| (start, end)));
-    if let Some((_, end)) = places.find(|&(start, end)| joined(&given[start..end]) == wanted) {
-        let rest = &given[end..];
-        let clause = if given[end - 1].ends_clause {
-            rest.get(..1).unwrap_or_default()
-        } else {
-            first_clause(rest)
-        };
-        let has = |words: &[&str]| clause.iter().any(|word| words.contains(&&*word.text));
-        // A single word after a comma can be a second answer.
-        let is_unclear = has(&["and", "not"]) || given[end - 1].ends_clause && rest.len() == 1;
-        return if has(&["or"]) {
-            Some(false)
-        } else {
-            (!is_unclear).then_some(true)
-        };
+
+    // Otherwise, look for the right phrase at the start, and check that the rest doesn't retract
+    // it.
+    let words = split_into_words(answer);
+    let filler_count = words.iter().take_while(|word| word.is_one_of(FILLERS)).count();
+    if let Some(phrase_end) = find_phrase_end(&words, &right_words, filler_count) {
+        return check_words_after_phrase(&words, phrase_end);
     }
-    // One other word is wrong, unless it can be a typing error. More words can mean the same.
-    let name = joined(&given[fillers..]);
-    let is_other = given.len() == fillers + 1 && nearest(&name, [wanted.as_str()]).is_none();
-    is_other.then_some(false)
-}
 
-/// Returns the one number with which an answer begins. `is_maximum` is true if "at most" fits it, and
-/// false if "at least" does.
-pub(super) fn number_in(answer: &str, is_maximum: bool) -> Option<String> {
-    let signs = [
-        (">=", " least "),
-        ("≥", " least "),
-        ("<=", " most "),
-        ("≤", " most "),
-        (">", " above "),
-        ("<", " below "),
-        ("+", " plus "),
-        ("*", " times "),
-        ("%", " times "),
-    ];
-    let words = words(
-        &signs
-            .iter()
-            .fold(answer.to_owned(), |text, (sign, word)| text.replace(sign, word)),
-    );
-    let (bounds, others) = if is_maximum { (MOST, LEAST) } else { (LEAST, MOST) };
-    let place = words.iter().position(AnswerWord::is_number)?;
-    let is_filler = |word: &AnswerWord| FILLERS.contains(&&*word.text) || bounds.contains(&&*word.text);
-    let changes =
-        |word: &AnswerWord| others.contains(&&*word.text) || ["not", "than", "t"].contains(&&*word.text);
-    let is_plain = words[..place].iter().all(is_filler) && !first_clause(&words[place..]).iter().any(changes);
-    // The words after `because` or `including` explain the number.
-    let mut claim = words
-        .iter()
-        .take_while(|word| !["because", "since", "including"].contains(&&*word.text));
-    let is_plain = is_plain && !claim.any(|word| QUALIFIERS.contains(&&*word.text));
-    let is_digits = words[place]
-        .text
-        .chars()
-        .all(|letter| letter.is_ascii_digit() || letter == '.');
-    (is_plain && is_digits && !lists_numbers(&words)).then(|| words[place].text.clone())
-}
-
-/// Returns true if another number follows the first one as an alternative: `3, 4, 5` or `3 to 5`.
-fn lists_numbers(words: &[AnswerWord]) -> bool {
-    let Some(place) = words.iter().position(AnswerWord::is_number) else {
-        return false;
+    // Several different words may still mean the same. A single one is wrong, unless it is a typo.
+    let [word] = &words[filler_count..] else {
+        return None;
     };
-    let (first, rest) = (&words[place], &words[place + 1..]);
-    let is_other = |word: &AnswerWord| word.is_number() && word.text != first.text;
-    let is_joint = |word: &AnswerWord| ["or", "to", "and", "maybe", "perhaps"].contains(&&*word.text);
-    let clause = first_clause(rest);
-    // After `3.`, a sentence can begin with a number.
-    let is_next =
-        clause.first().is_some_and(is_other) && (!first.ends_clause || clause.get(1).is_none_or(is_joint));
-    let joints = if first.ends_clause {
+    let may_be_typo = nearest(&word.text, [join_words(&right_words).as_str()]).is_some();
+    if may_be_typo { None } else { Some(false) }
+}
+
+/// Finds `phrase` in `words`, starting at an index up to `latest_start`. Returns the index after
+/// it.
+fn find_phrase_end(words: &[AnswerWord], phrase: &[AnswerWord], latest_start: usize) -> Option<usize> {
+    // A match can have more words than the phrase, e.g. `pre vote` for `PreVote`.
+    let max_word_count = 2 * phrase.len() + 2;
+    let joined_phrase = join_words(phrase);
+
+    for start in 0..=latest_start {
+        let latest_end = words.len().min(start + max_word_count);
+        for end in start + 1..=latest_end {
+            if join_words(&words[start..end]) == joined_phrase {
+                return Some(end);
+            }
+        }
+    }
+    None
+}
+
+/// Returns whether an answer is still right, given the words that follow the right phrase.
+///
+/// `PreVote or CheckQuorum` is wrong. `PreVote, CheckQuorum` is unclear, which gives `None`.
+fn check_words_after_phrase(words: &[AnswerWord], phrase_end: usize) -> Option<bool> {
+    let following_words = &words[phrase_end..];
+    let phrase_ends_clause = words[phrase_end - 1].ends_clause;
+
+    // A new clause explains the answer, so only its first word matters.
+    let relevant_words = if phrase_ends_clause {
+        following_words.get(..1).unwrap_or_default()
+    } else {
+        first_clause(following_words)
+    };
+    if relevant_words.iter().any(|word| word.text == "or") {
+        return Some(false);
+    }
+
+    // A single word after a comma can be a second answer.
+    let may_be_second_answer = phrase_ends_clause && following_words.len() == 1;
+    let is_qualified = relevant_words.iter().any(|word| word.is_one_of(&["and", "not"]));
+    if may_be_second_answer || is_qualified {
+        return None;
+    }
+    Some(true)
+}
+
+/// Returns the number that an answer begins with, e.g. `3` for `It needs three votes`.
+///
+/// Returns `None` if other words make it unclear, as in `not 3` or `3 or 4`. `is_maximum` is true
+/// if "at most" is acceptable with the number, and false if "at least" is.
+pub(super) fn find_leading_number(answer: &str, is_maximum: bool) -> Option<String> {
+    let words = split_into_words(&replace_symbols_with_words(answer));
+    let number_index = words.iter().position(AnswerWord::is_number)?;
+    let number = &words[number_index].text;
+    let (accepted_bounds, opposite_bounds) = if is_maximum {
+        (UPPER_BOUND_WORDS, LOWER_BOUND_WORDS)
+    } else {
+        (LOWER_BOUND_WORDS, UPPER_BOUND_WORDS)
+    };
+
+    // `at least 3` begins with its number, but `more than 3` doesn't.
+    let is_leading = words[..number_index]
+        .iter()
+        .all(|word| word.is_one_of(FILLERS) || word.is_one_of(accepted_bounds));
+
+    // `3rd` is not a count.
+    let is_numeric = number
+        .chars()
+        .all(|character| character.is_ascii_digit() || character == '.');
+    if !is_leading || !is_numeric {
+        return None;
+    }
+
+    // `3 is not enough` contradicts its number.
+    let is_contradicted = first_clause(&words[number_index..])
+        .iter()
+        .any(|word| word.is_one_of(opposite_bounds) || word.is_one_of(NEGATIONS));
+
+    // `2 plus its own` changes its number, but `3, including its own` only explains it.
+    let is_qualified = words
+        .iter()
+        .take_while(|word| !word.is_one_of(EXPLANATION_STARTS))
+        .any(|word| word.is_one_of(QUALIFIERS));
+    if is_contradicted || is_qualified || has_alternative_number(&words, number_index) {
+        return None;
+    }
+    Some(number.clone())
+}
+
+/// Replaces symbols such as `>=` with words, because [`split_into_words`] would drop them.
+fn replace_symbols_with_words(answer: &str) -> String {
+    let mut text = answer.to_owned();
+    for (symbol, word) in SYMBOL_WORDS {
+        text = text.replace(symbol, word);
+    }
+    text
+}
+
+/// Returns true if an alternative follows the number at `number_index`, as in `3, 4, 5` or
+/// `3 to 5`.
+fn has_alternative_number(words: &[AnswerWord], number_index: usize) -> bool {
+    let number = &words[number_index];
+    let clause = first_clause(&words[number_index + 1..]);
+    let is_different_number = |word: &AnswerWord| word.is_number() && word.text != number.text;
+    let is_connective = |word: &AnswerWord| word.is_one_of(CONNECTIVES);
+
+    // A number follows directly: `3 4` or `3, 4`. After punctuation, it can also begin an
+    // explanation, as in `3. Two of five may be down`.
+    if clause.first().is_some_and(is_different_number) {
+        let begins_explanation = number.ends_clause && clause.get(1).is_some_and(|word| !is_connective(word));
+        if !begins_explanation {
+            return true;
+        }
+    }
+
+    // A connective and a number follow: `3 servers or 4`. After punctuation, they must come first.
+    let relevant_words = if number.ends_clause {
         clause.get(..2).unwrap_or_default()
     } else {
         clause
     };
-    is_next
-        || joints
-            .windows(2)
-            .any(|pair| is_joint(&pair[0]) && is_other(&pair[1]))
+    relevant_words
+        .windows(2)
+        .any(|pair| is_connective(&pair[0]) && is_different_number(&pair[1]))
 }
 
+/// Returns the words up to and including the first one that ends a clause.
 fn first_clause(words: &[AnswerWord]) -> &[AnswerWord] {
     words
         .split_inclusive(|word| word.ends_clause)
@@ -228,11 +333,13 @@ fn first_clause(words: &[AnswerWord]) -> &[AnswerWord] {
         .unwrap_or_default()
 }
 
-/// Joins words, so that `Pre-Vote` and `PreVote` are equal. Numbers stay separate.
-fn joined(words: &[AnswerWord]) -> String {
+/// Joins words without spaces, so that `Pre-Vote` equals `PreVote`. Adjacent numbers keep a space,
+/// so that `1 2` differs from `12`.
+fn join_words(words: &[AnswerWord]) -> String {
     let mut text = String::new();
     for word in words {
-        if word.is_number() && text.ends_with(|last: char| last.is_ascii_digit()) {
+        let follows_digit = text.ends_with(|character: char| character.is_ascii_digit());
+        if follows_digit && word.is_number() {
             text.push(' ');
         }
         text.push_str(&word.text);
@@ -240,41 +347,49 @@ fn joined(words: &[AnswerWord]) -> String {
     text
 }
 
-fn words(text: &str) -> Vec<AnswerWord> {
-    let text: Vec<char> = text.to_lowercase().chars().collect();
+/// Splits a text into lower-case words, and converts number words to digits.
+///
+/// For example, `Three, or 3,5` gives `3` (which ends a clause), `or` and `3.5`.
+fn split_into_words(text: &str) -> Vec<AnswerWord> {
+    let characters: Vec<char> = text.to_lowercase().chars().collect();
     let mut words: Vec<AnswerWord> = Vec::new();
-    let mut is_inside = false;
-    for (place, letter) in text.iter().enumerate() {
-        let is_digit = |place: Option<usize>| {
-            let letter = place.and_then(|place| text.get(place));
-            letter.is_some_and(char::is_ascii_digit)
-        };
-        // `3.5` and `3,5` are one number.
-        let is_point = ".,".contains(*letter) && is_digit(place.checked_sub(1)) && is_digit(Some(place + 1));
+    let mut is_inside_word = false;
+
+    for (index, &character) in characters.iter().enumerate() {
         match words.last_mut() {
-            Some(word) if is_inside && is_point => word.text.push('.'),
-            Some(word) if is_inside && letter.is_alphanumeric() => word.text.push(*letter),
-            _ if letter.is_alphanumeric() => {
-                is_inside = true;
+            // The current word continues.
+            Some(word) if is_inside_word && is_decimal_separator(&characters, index) => word.text.push('.'),
+            Some(word) if is_inside_word && character.is_alphanumeric() => word.text.push(character),
+            // A new word starts.
+            _ if character.is_alphanumeric() => {
+                is_inside_word = true;
                 words.push(AnswerWord {
-                    text: letter.to_string(),
+                    text: character.to_string(),
                     ends_clause: false,
                 });
             }
-            last => {
-                is_inside = false;
-                if let Some(word) = last {
-                    word.ends_clause |= CLAUSE_ENDS.contains(*letter);
-                }
+            // Punctuation or whitespace follows a word.
+            Some(word) => {
+                is_inside_word = false;
+                word.ends_clause |= CLAUSE_ENDS.contains(character);
             }
+            None => {}
         }
     }
+
     for word in &mut words {
-        if let Some(number) = NUMBERS.iter().position(|name| *name == word.text) {
-            word.text = number.to_string();
+        if let Some(value) = NUMBER_WORDS.iter().position(|name| *name == word.text) {
+            word.text = value.to_string();
         }
     }
     words
+}
+
+/// True if `characters[index]` is a point or a comma between two digits, as in `3.5` or `3,5`.
+fn is_decimal_separator(characters: &[char], index: usize) -> bool {
+    let has_digit_before = characters[..index].last().is_some_and(char::is_ascii_digit);
+    let has_digit_after = characters.get(index + 1).is_some_and(char::is_ascii_digit);
+    ".,".contains(characters[index]) && has_digit_before && has_digit_after
 }
 
 #[cfg(test)]
@@ -282,7 +397,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_form_of_a_right_answer_does_not_matter() {
+    fn accepts_right_answers_in_any_phrasing() {
         for (right, answers) in [
             (
                 "3",
@@ -323,13 +438,17 @@ mod tests {
             ("no", &["No, because S1 leads."]),
         ] {
             for answer in answers {
-                assert_eq!(judge(right, answer, false), Some(true), "{right}: {answer}");
+                assert_eq!(
+                    check_correctness(right, answer, false),
+                    Some(true),
+                    "{right}: {answer}"
+                );
             }
         }
     }
 
     #[test]
-    fn only_a_single_word_is_called_wrong() {
+    fn marks_only_single_word_answers_as_wrong() {
         for (right, answers) in [
             (
                 "3",
@@ -363,10 +482,10 @@ mod tests {
             ("12", &["1 2", "1"]),
         ] {
             for answer in answers {
-                let is_single = !answer.contains([' ', '/']) && *answer != "3-4";
+                let is_single_word = !answer.contains([' ', '/']) && *answer != "3-4";
                 assert_eq!(
-                    judge(right, answer, false),
-                    is_single.then_some(false),
+                    check_correctness(right, answer, false),
+                    is_single_word.then_some(false),
                     "{right}: {answer}"
                 );
             }
@@ -374,7 +493,7 @@ mod tests {
     }
 
     #[test]
-    fn unclear_answers_are_for_a_person() {
+    fn leaves_unclear_answers_undecided() {
         for answer in [
             "> 2",
             "5 servers need 3 votes",
@@ -393,17 +512,17 @@ mod tests {
             "2 (not counting itself)",
             "3 if all are up",
         ] {
-            assert_eq!(judge("3", answer, false), None, "{answer}");
+            assert_eq!(check_correctness("3", answer, false), None, "{answer}");
         }
         for answer in ["not PreVote", "PreVotte", "asking first", "PreVote, CheckQuorum"] {
-            assert_eq!(judge("PreVote", answer, false), None, "{answer}");
+            assert_eq!(check_correctness("PreVote", answer, false), None, "{answer}");
         }
-        assert_eq!(judge("4", "up to four", true), Some(true));
-        assert_eq!(judge("4", "at least 4", true), None);
+        assert_eq!(check_correctness("4", "up to four", true), Some(true));
+        assert_eq!(check_correctness("4", "at least 4", true), None);
     }
 
     #[test]
-    fn a_number_can_be_a_word() {
+    fn recognizes_numbers_in_digits_and_words() {
         assert!(is_number("3") && is_number("Three") && is_number("3.5"));
         assert!(!is_number("PreVote") && !is_number("") && !is_number("3 of 5"));
     }

@@ -43,7 +43,7 @@ impl Aim {
         }
     }
 
-    /// Returns the name of the time: `reach`, `keep` or `end`.
+    /// Returns the keyword in a task file: `reach`, `keep` or `end`.
     pub fn word(&self) -> &'static str {
         match self {
             Self::Reach(_) => "reach",
@@ -60,7 +60,8 @@ impl fmt::Display for Goal {
     }
 }
 
-/// Returns the author's description. If that is empty, returns the condition with these names for its servers.
+/// Returns the author's description of a goal. Without one, describes the condition using the given
+/// server names, e.g. `no violation, all the time`.
 pub fn goal_with_names(goal: &Goal, names: &ServerNames) -> String {
     if !goal.text.is_empty() {
         return goal.text.clone();
@@ -74,7 +75,7 @@ pub fn goal_with_names(goal: &Goal, names: &ServerNames) -> String {
     }
 }
 
-/// Structure of a goal with fields.
+/// The long form of a goal in a task file, e.g. `(text: "Be safe", keep: "no violation")`.
 #[derive(Deserialize)]
 #[serde(rename = "Goal", deny_unknown_fields)]
 struct GoalFile {
@@ -90,66 +91,78 @@ struct GoalFile {
     points: Option<PointScore>,
 }
 
-/// A goal before the names of the servers are known.
+/// A parsed goal whose server names have not been resolved yet.
 pub(super) struct UnresolvedTaskGoal {
     text: String,
-    aim: fn(Condition) -> Aim,
+    /// The [`Aim`] variant that will wrap the resolved condition.
+    make_aim: fn(Condition) -> Aim,
     condition: ConditionWithServerNames,
     points: u32,
 }
 
 impl UnresolvedTaskGoal {
-    pub(super) fn for_start(&self, labels: &StartStateLabels) -> Result<Goal, ConditionError> {
+    /// Resolves the server names in the condition, using the labels of the task's starting state.
+    pub(super) fn resolve_names(&self, labels: &StartStateLabels) -> Result<Goal, ConditionError> {
+        let condition = self.condition.for_start(labels)?;
         let mut goal = Goal {
             text: self.text.clone(),
-            aim: (self.aim)(self.condition.for_start(labels)?),
+            aim: (self.make_aim)(condition),
             points: self.points,
         };
 
-        // A condition forgets the names, but tables of grades must call the goal as its author did.
+        // A resolved condition has no custom server names, but grade tables must show the goal as
+        // its author wrote it. So store that wording as the description.
         if self.condition.needs_names() {
             goal.text = goal_with_names(&goal, &labels.shown_names());
         }
         Ok(goal)
     }
+
+    /// Parses the short form of a goal: a condition to reach, e.g. `a leader`. It is worth 1 point.
+    fn parse_condition(text: &str) -> Result<Self, String> {
+        let deserializer = StrDeserializer::<value::Error>::new(text);
+        let condition =
+            ConditionWithServerNames::deserialize(deserializer).map_err(|error| error.to_string())?;
+
+        Ok(Self {
+            text: String::new(),
+            make_aim: Aim::Reach,
+            condition,
+            points: 1,
+        })
+    }
+
+    /// Converts the long form of a goal, which must have exactly one of `reach`, `keep` and `end`.
+    fn from_fields(fields: GoalFile) -> Result<Self, &'static str> {
+        let (make_aim, condition): (fn(Condition) -> Aim, _) = match (fields.reach, fields.keep, fields.end) {
+            (Some(condition), None, None) => (Aim::Reach, condition),
+            (None, Some(condition), None) => (Aim::Keep, condition),
+            (None, None, Some(condition)) => (Aim::End, condition),
+            _ => return Err("a goal has one of reach, keep and end"),
+        };
+
+        Ok(Self {
+            text: neutralised(&fields.text),
+            make_aim,
+            condition,
+            points: fields.points.map_or(1, PointScore::rounded_up),
+        })
+    }
 }
 
 impl<'de> Deserialize<'de> for UnresolvedTaskGoal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let of_text = |text: &str| {
-            let condition = ConditionWithServerNames::deserialize(StrDeserializer::<value::Error>::new(text));
-            Ok(Self {
-                text: String::new(),
-                aim: Aim::Reach,
-                condition: condition.map_err(|error| error.to_string())?,
-                points: 1,
-            })
-        };
-        let of_fields = |file: GoalFile| {
-            let (aim, condition): (fn(Condition) -> Aim, _) = match (file.reach, file.keep, file.end) {
-                (Some(condition), None, None) => (Aim::Reach, condition),
-                (None, Some(condition), None) => (Aim::Keep, condition),
-                (None, None, Some(condition)) => (Aim::End, condition),
-                _ => return Err("a goal has one of reach, keep and end"),
-            };
-            Ok(Self {
-                text: neutralised(&file.text),
-                aim,
-                condition,
-                points: file.points.map_or(1, PointScore::rounded_up),
-            })
-        };
-
         let expected = "a goal: a condition, or (text: \"…\", reach: \"…\"), with keep or end for reach";
-        text_or_fields(deserializer, expected, of_text, of_fields)
+        text_or_fields(deserializer, expected, Self::parse_condition, Self::from_fields)
     }
 }
 
+/// Outside a task there is no starting state, so only the default server names resolve.
 impl<'de> Deserialize<'de> for Goal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let written = UnresolvedTaskGoal::deserialize(deserializer)?;
-        written
-            .for_start(&StartStateLabels::default())
+        let unresolved_goal = UnresolvedTaskGoal::deserialize(deserializer)?;
+        unresolved_goal
+            .resolve_names(&StartStateLabels::default())
             .map_err(D::Error::custom)
     }
 }

@@ -1,4 +1,4 @@
-//! Puts a teacher's scene file into her task. So a handout and a student's save need no second file.
+//! Inlines a teacher's scene file into a task, so that handouts and saves need no second file.
 
 use std::path::Path;
 
@@ -17,42 +17,54 @@ struct RawTaskStartField<'a> {
     start: &'a RawValue,
 }
 
-/// If `start` names a file beside the task, returns the task with that file's content in its place.
-pub(super) fn inserted(text: &str, task: &Path) -> Result<Option<String>, DocumentError> {
-    // `Task::check` reports a mistake in the text.
-    let Ok(RawTaskStartField { start }) = save::ron_options().from_str(text) else {
-        return Ok(None);
-    };
-    let file = start.into_rust::<String>().unwrap_or_default();
-    // Typed logs can contain a point, as in `x=1.5`.
-    let is_file = Path::new(&file).extension().is_some() && !file.contains(" / ");
-    let Some(place) = part_of(text, start.trim().get_ron()).filter(|_| is_file) else {
+/// Replaces the file name in e.g. `start: "scene.ron"` with the content of that file, which is
+/// relative to the task's folder. Returns `None` if `start` does not name a file.
+pub(super) fn inline_start_file(task_text: &str, task_path: &Path) -> Result<Option<String>, DocumentError> {
+    // Syntax errors are left for `Task::check` to report.
+    let Ok(RawTaskStartField { start }) = save::ron_options().from_str(task_text) else {
         return Ok(None);
     };
 
-    let path = task.with_file_name(file);
-    let name = path.display().to_string();
-    let scene = match read_text(&path, BYTES_MAX) {
-        Ok(scene) => scene,
+    // `start` can also hold typed logs, separated by ` / `. A point in those, as in `x=1.5`, is not
+    // a file extension.
+    let file_name = start.into_rust::<String>().unwrap_or_default();
+    let is_file_name = Path::new(&file_name).extension().is_some() && !file_name.contains(" / ");
+    if !is_file_name {
+        return Ok(None);
+    }
+    let Some(value_range) = part_of(task_text, start.trim().get_ron()) else {
+        return Ok(None);
+    };
+
+    // Validate the scene separately, so that an error names the scene's file.
+    let scene_path = task_path.with_file_name(file_name);
+    let name = scene_path.display().to_string();
+    let scene_text = match read_text(&scene_path, BYTES_MAX) {
+        Ok(scene_text) => scene_text,
         Err(source) => return Err(DocumentError::Text { name, source }),
     };
-    Template::parse(&scene, &name)?;
+    Template::parse(&scene_text, &name)?;
 
+    // The scene goes on a single line, so that the task's line numbers don't change.
+    let before_value = &task_text[..value_range.start];
+    let after_value = &task_text[value_range.end..];
     Ok(Some(
-        [&text[..place.start], &one_line(&scene), &text[place.end..]].concat(),
+        [before_value, &collapse_to_one_line(&scene_text), after_value].concat(),
     ))
 }
 
-/// Leaves out comments and line breaks, so that the lines of the task keep their numbers.
-fn one_line(text: &str) -> String {
+/// Replaces each run of whitespace and comments between RON tokens with a single space.
+fn collapse_to_one_line(text: &str) -> String {
     let mut line = String::new();
     let mut rest = skip_blank(text);
-    while let Some(letter) = rest.chars().next() {
-        let after = past(rest, letter);
-        line += &rest[..rest.len() - after.len()];
+    while let Some(first_char) = rest.chars().next() {
+        let after_token = past(rest, first_char);
+        let token = &rest[..rest.len() - after_token.len()];
+        line += token;
 
-        rest = skip_blank(after);
-        if rest.len() < after.len() {
+        rest = skip_blank(after_token);
+        let skipped_blanks = rest.len() < after_token.len();
+        if skipped_blanks {
             line.push(' ');
         }
     }

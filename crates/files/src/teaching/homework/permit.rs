@@ -1,4 +1,4 @@
-//! The commands that a task allows, and its answer to the others.
+//! Checks which commands a task allows, and explains why it refuses the others.
 
 use raft_consensus::Rule;
 use raft_simulator::__private::ServerNames;
@@ -13,12 +13,12 @@ use crate::lesson::CommandKind;
 pub struct AttemptedCommands<'a> {
     /// The name of the typed command, or of the pressed key's command. `None` if it is unknown.
     pub verb: Option<&'a str>,
-    /// The commands that it means now.
+    /// The commands that the line or key expands to in the current cluster.
     pub commands: &'a [Command],
 }
 
 impl<'a> AttemptedCommands<'a> {
-    /// Returns a single command of unknown origin.
+    /// Wraps a single command whose verb is unknown.
     pub const fn of(command: &'a Command) -> Self {
         Self {
             verb: None,
@@ -26,96 +26,131 @@ impl<'a> AttemptedCommands<'a> {
         }
     }
 
-    /// Returns the sentence with which a task refuses it, or `None` if the task allows it.
+    /// Explains why the task refuses these commands, or returns `None` if it allows all of them.
+    ///
+    /// Returns e.g. ``This task does not allow `restart`. It allows elect``.
     pub fn refusal(self, task: &Task) -> Option<String> {
-        let forbidden = self.commands.iter().find(|command| !task.allows(command))?;
-        if let Some(rule) = rule_of(forbidden) {
-            let change = if CommandKind::of(forbidden) == CommandKind::Keep {
-                "restore"
-            } else {
-                "break"
-            };
-            return Some(match task.rules.as_slice() {
-                [] => format!("This task does not allow you to {change} {rule}"),
-                rules => format!(
-                    "This task does not allow you to {change} {rule}, only {}",
-                    list(rules)
-                ),
-            });
+        let forbidden = self.commands.iter().find(|command| !task.is_allowed(command))?;
+        if let Some(rule) = rule_changed_by(forbidden) {
+            return Some(format_rule_refusal(forbidden, rule, &task.rules));
         }
 
-        let unparser = RunCommandFormatter::new(ServerNames::usual(), 0).with_links_of(&task.start.image);
-        let needed = unparser.verb(forbidden);
-        let typed = self.verb.unwrap_or(needed);
-        // `heal all` can restart servers, and `restart` can thaw one. The list would contradict their names.
-        let what = if verb_called(typed).is_some_and(|verb| task.permit.contains(&verb.kind)) {
-            format!("`{needed}`, which this `{typed}` needs")
+        let formatter = RunCommandFormatter::new(ServerNames::usual(), 0).with_links_of(&task.start.image);
+        let forbidden_verb = formatter.verb(forbidden);
+        let typed_verb = self.verb.unwrap_or(forbidden_verb);
+
+        // A permitted verb can expand to a forbidden command: `heal all` can restart servers, and
+        // `restart` can thaw one. Naming only the typed verb would contradict the list of actions.
+        let is_typed_verb_permitted =
+            verb_called(typed_verb).is_some_and(|verb| task.permit.contains(&verb.kind));
+        let refused_action = if is_typed_verb_permitted {
+            format!("`{forbidden_verb}`, which this `{typed_verb}` needs")
         } else {
-            format!("`{typed}`")
+            format!("`{typed_verb}`")
         };
         Some(format!(
-            "This task does not allow {what}. It allows {}",
+            "This task does not allow {refused_action}. It allows {}",
             task.permitted()
         ))
     }
 
-    /// Returns why it is too long for a task in which the user has given some commands, if only a part fits.
-    pub fn excess(self, task: &Task, given: usize) -> Option<String> {
-        let (count, left) = (self.commands.len(), task.most.saturating_sub(given));
-        (1..count)
-            .contains(&left)
-            .then(|| format!("This line counts as {count} commands, and the task allows only {left} more"))
+    /// Explains that only some of these commands fit into the task's limit, after `used_count`
+    /// earlier commands. Returns `None` if all of them fit, or none.
+    ///
+    /// Returns e.g. `This line counts as 3 commands, and the task allows only 2 more`.
+    pub fn excess(self, task: &Task, used_count: usize) -> Option<String> {
+        let count = self.commands.len();
+        let remaining = task.most.saturating_sub(used_count);
+        if remaining == 0 || remaining >= count {
+            return None;
+        }
+
+        Some(format!(
+            "This line counts as {count} commands, and the task allows only {remaining} more"
+        ))
     }
 }
 
 impl Task {
-    /// Checks if the task permits a command.
+    /// Checks whether the task permits a command.
     ///
     /// # Errors
     ///
     /// A sentence that says what is permitted.
     pub fn permits(&self, command: &Command) -> Result<(), String> {
-        AttemptedCommands::of(command).refusal(self).map_or(Ok(()), Err)
+        match AttemptedCommands::of(command).refusal(self) {
+            Some(refusal) => Err(refusal),
+            None => Ok(()),
+        }
     }
 
-    fn allows(&self, command: &Command) -> bool {
-        match rule_of(command) {
+    /// True if the task allows a command. `rules` governs rule changes, and `permit` everything
+    /// else.
+    fn is_allowed(&self, command: &Command) -> bool {
+        match rule_changed_by(command) {
             Some(rule) => self.rules.contains(&rule),
             None => self.permit.contains(&CommandKind::of(command)),
         }
     }
 
-    /// Lists the permitted actions as text.
+    /// Lists the permitted actions, e.g. `crash, restart`, `all actions` or `only waiting`.
     pub fn permitted(&self) -> String {
-        let actions: Vec<&str> = if every_action().all(|kind| self.permit.contains(&kind)) {
-            vec!["all actions"]
-        } else {
-            let kinds = self
-                .permit
-                .iter()
-                .filter(|kind| every_action().any(|action| action == **kind));
-            kinds.flat_map(|kind| names_of(*kind)).collect()
-        };
-        let rules = self.rules.iter().map(|rule| format!("break {rule}"));
+        let action_names = self.list_permitted_verbs().into_iter().map(str::to_owned);
+        let rule_actions = self.rules.iter().map(|rule| format!("break {rule}"));
 
-        // An author can name one kind by several of its commands.
-        let mut all: Vec<String> = Vec::new();
-        for action in actions.into_iter().map(str::to_owned).chain(rules) {
-            if !all.contains(&action) {
-                all.push(action);
+        // Remove duplicates, because an author can name one kind by several of its commands.
+        let mut actions: Vec<String> = Vec::new();
+        for action in action_names.chain(rule_actions) {
+            if !actions.contains(&action) {
+                actions.push(action);
             }
         }
-        if all.is_empty() {
+
+        if actions.is_empty() {
             "only waiting".to_owned()
         } else {
-            all.join(", ")
+            actions.join(", ")
         }
+    }
+
+    /// Returns the verbs for the kinds in `permit`, or just `all actions` if no kind is missing.
+    fn list_permitted_verbs(&self) -> Vec<&'static str> {
+        if permittable_kinds().all(|kind| self.permit.contains(&kind)) {
+            return vec!["all actions"];
+        }
+
+        let mut verb_names = Vec::new();
+        for &kind in &self.permit {
+            if is_permittable(kind) {
+                verb_names.extend(representative_verbs(kind));
+            }
+        }
+        verb_names
     }
 }
 
-/// Returns the commands that represent a kind in a list.
-fn names_of(kind: CommandKind) -> Vec<&'static str> {
-    // No setting implies the others: `latency` does not tell a student that `loss` works.
+/// Returns e.g. `This task does not allow you to break one-vote-per-term`, followed by the rules
+/// that may be changed, if any.
+fn format_rule_refusal(command: &Command, rule: Rule, changeable_rules: &[Rule]) -> String {
+    let change = if CommandKind::of(command) == CommandKind::Keep {
+        "restore"
+    } else {
+        "break"
+    };
+
+    if changeable_rules.is_empty() {
+        format!("This task does not allow you to {change} {rule}")
+    } else {
+        format!(
+            "This task does not allow you to {change} {rule}, only {}",
+            format_rule_list(changeable_rules)
+        )
+    }
+}
+
+/// Returns the verbs that stand for a kind of command in the list of permitted actions.
+fn representative_verbs(kind: CommandKind) -> Vec<&'static str> {
+    // Settings are listed individually: `latency` does not tell a student that `loss` works, too.
     if matches!(kind, CommandKind::Link | CommandKind::Protect | CommandKind::Set) {
         verbs()
             .filter(|verb| verb.kind == kind)
@@ -126,24 +161,32 @@ fn names_of(kind: CommandKind) -> Vec<&'static str> {
     }
 }
 
-/// All actions that `permit` can list. Breaking a rule is not among them, because `rules` permits it.
-pub(super) fn every_action() -> impl Iterator<Item = CommandKind> {
-    let all = CommandKind::ALL.iter().copied();
-    all.filter(|kind| !matches!(kind, CommandKind::Break | CommandKind::Keep))
+/// Returns all kinds of commands that a task's `permit` list governs.
+pub(super) fn permittable_kinds() -> impl Iterator<Item = CommandKind> {
+    CommandKind::ALL
+        .iter()
+        .copied()
+        .filter(|kind| is_permittable(*kind))
+}
+
+/// True if `permit` governs this kind. Breaking and restoring rules is governed by `rules` instead.
+fn is_permittable(kind: CommandKind) -> bool {
+    !matches!(kind, CommandKind::Break | CommandKind::Keep)
 }
 
 /// Returns the rule that a command breaks or restores.
-fn rule_of(command: &Command) -> Option<Rule> {
+fn rule_changed_by(command: &Command) -> Option<Rule> {
     if let Command::Break(rule) | Command::Keep(rule) = command {
         Some(*rule)
     } else if let Command::Via { command, .. } = command {
-        rule_of(command)
+        rule_changed_by(command)
     } else {
         None
     }
 }
 
-fn list(rules: &[Rule]) -> String {
+/// Joins the names of rules with commas.
+fn format_rule_list(rules: &[Rule]) -> String {
     let words: Vec<&str> = rules.iter().map(|rule| rule.word()).collect();
     words.join(", ")
 }

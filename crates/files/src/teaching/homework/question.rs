@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer};
 
-use super::answer;
+use super::answer::{self, has_same_words};
 use super::score::PointScore;
 use crate::lesson::text_or_fields;
 use crate::save::scalar::{List, neutralised};
@@ -15,82 +15,103 @@ pub struct Question {
     /// The correct answer, if the program can check it. Its form does not matter: `3 servers` and
     /// `Three.` are equal to `3`.
     pub right: Option<String>,
-    /// The possible answers. They have the letters `a`, `b` and so on, unless one is itself a letter. Empty
-    /// for a free answer.
+    /// The possible answers, or empty for a free answer. They are labelled `a`, `b` and so on,
+    /// unless a choice is itself a letter.
     pub choices: Vec<String>,
     /// Points for a right answer, rounded up.
     pub points: u32,
-    /// Whether the answer is a number, if it is not in the student's own words.
+    /// Whether the answer is a number or a name. `None` if it is free text.
     is_number: Option<bool>,
-    /// True if "at most" fits the number. Otherwise "at least" does.
+    /// True if the number may be phrased as "at most 4", and false for "at least 4".
     is_maximum: bool,
 }
 
 impl Question {
-    /// Says what kind of answer the student must give.
+    /// Describes the expected kind of answer, e.g. `A number` or `a) They stop, b) They go on`.
     #[doc(hidden)]
     pub fn expects(&self) -> String {
-        let choices = ('a'..='z')
-            .zip(&self.choices)
-            .map(|(letter, choice)| format!("{letter}) {choice}"));
+        if offers_letters(self) {
+            let labelled_choices: Vec<String> = ('a'..='z')
+                .zip(&self.choices)
+                .map(|(letter, choice)| format!("{letter}) {choice}"))
+                .collect();
+            return labelled_choices.join(", ");
+        }
+        if !self.choices.is_empty() {
+            return self.choices.join(", ");
+        }
+
         match self.is_number {
-            _ if offers_letters(self) => choices.collect::<Vec<_>>().join(", "),
-            _ if !self.choices.is_empty() => self.choices.join(", "),
             Some(true) => "A number".to_owned(),
             Some(false) => "A name or a word".to_owned(),
             None => "In your own words".to_owned(),
         }
     }
 
-    /// Checks the form of an answer, and not whether it is right.
+    /// Validates the format of an answer, but not whether it is right. An empty answer is valid.
     ///
     /// # Errors
     ///
-    /// Says what the question expects.
-    pub fn check(&self, given: &str) -> Result<(), String> {
-        if given.trim().is_empty() {
-            Ok(())
-        } else if !self.choices.is_empty() {
-            self.chosen(given)
-                .map(drop)
-                .ok_or_else(|| format!("Choose one of {}", self.expects()))
-        } else if self.is_number == Some(true) && !answer::is_number(given) {
-            Err("This question asks for one number. Type only that number".to_owned())
-        } else {
-            Ok(())
+    /// A message that says what the question expects.
+    pub fn check(&self, answer: &str) -> Result<(), String> {
+        if answer.trim().is_empty() {
+            return Ok(());
         }
+
+        if !self.choices.is_empty() && self.find_choice_index(answer).is_none() {
+            return Err(format!("Choose one of {}", self.expects()));
+        }
+        if asks_for_number(self) && !answer::is_number(answer) {
+            return Err("This question asks for one number. Type only that number".to_owned());
+        }
+        Ok(())
     }
 
-    /// True if the question asks for a number, but the answer is no clear one. A person then reads it.
+    /// True if the question asks for a number, but the answer does not clearly state one. A person
+    /// must then grade it.
     #[doc(hidden)]
-    pub fn is_unclear(&self, given: &str) -> bool {
+    pub fn is_unclear(&self, answer: &str) -> bool {
         asks_for_number(self)
-            && !given.trim().is_empty()
-            && answer::number_in(given, self.is_maximum).is_none()
+            && !answer.trim().is_empty()
+            && answer::find_leading_number(answer, self.is_maximum).is_none()
     }
 
     /// Returns whether an answer is right, or `None` if a person must decide.
-    pub(super) fn judge(&self, given: &str) -> Option<bool> {
-        let right = self.right.as_deref()?;
-        if self.choices.is_empty() || given.trim().is_empty() {
-            return answer::judge(right, given, self.is_maximum);
+    pub(super) fn check_correctness(&self, answer: &str) -> Option<bool> {
+        let right_answer = self.right.as_deref()?;
+        if self.choices.is_empty() || answer.trim().is_empty() {
+            return answer::check_correctness(right_answer, answer, self.is_maximum);
         }
-        Some(self.chosen(given)? == self.chosen(right)?)
+
+        let selected_index = self.find_choice_index(answer)?;
+        let right_index = self.find_choice_index(right_answer)?;
+        Some(selected_index == right_index)
     }
 
-    /// Returns the choice that an answer names by its text or its letter.
-    pub(super) fn chosen(&self, given: &str) -> Option<usize> {
-        // `is_same` ignores case and signs, so only an exact match tells `<` from `>`, or `-1` from `1`.
-        let choices = || self.choices.iter();
-        let by_text = choices()
-            .position(|choice| choice.trim() == given.trim())
-            .or_else(|| choices().position(|choice| answer::is_same(choice, given)));
-        by_text.or_else(|| {
-            let mut choices = ('a'..='z').zip(&self.choices);
-            choices.position(|(letter, choice)| {
-                answer::is_same(&letter.to_string(), given)
-                    || answer::is_same(&format!("{letter} {choice}"), given)
-            })
+    /// Returns the index of the choice that an answer selects, e.g. `They go on`, `b` or
+    /// `b) They go on`.
+    pub(super) fn find_choice_index(&self, answer: &str) -> Option<usize> {
+        // Try an exact match first. `has_same_words` ignores case and symbols, so it can't tell `<`
+        // from `>`, or `-1` from `1`.
+        if let Some(index) = self
+            .choices
+            .iter()
+            .position(|choice| choice.trim() == answer.trim())
+        {
+            return Some(index);
+        }
+        if let Some(index) = self
+            .choices
+            .iter()
+            .position(|choice| has_same_words(choice, answer))
+        {
+            return Some(index);
+        }
+
+        // Otherwise, accept the letter, alone or followed by the text.
+        ('a'..='z').zip(&self.choices).position(|(letter, choice)| {
+            has_same_words(&letter.to_string(), answer)
+                || has_same_words(&format!("{letter} {choice}"), answer)
         })
     }
 }
@@ -100,25 +121,30 @@ pub fn asks_for_number(question: &Question) -> bool {
     question.choices.is_empty() && question.is_number == Some(true)
 }
 
-/// True if the choices of a question are shown with letters.
+/// True if the choices of a question are labelled with letters.
 ///
-/// An answer that is the text of a choice means that choice. So with the choices `B`, `C` and `A`, a student
-/// who reads "c) A" and types `c` would choose `C`.
+/// They are not if a choice is itself a letter, because a choice's text takes priority over a
+/// label. With the choices `B`, `C` and `A`, a student who reads "c) A" and types `c` would select
+/// `C`.
 pub fn offers_letters(question: &Question) -> bool {
-    let is_letter = |choice: &String| ('a'..='z').any(|letter| answer::is_same(choice, &letter.to_string()));
+    let is_letter = |choice: &String| ('a'..='z').any(|letter| has_same_words(choice, &letter.to_string()));
     !question.choices.is_empty() && !question.choices.iter().any(is_letter)
 }
 
-/// Returns the choice that an answer selects by its position, although the question offers no letters.
+/// Returns the choice that an answer selects by letter, although the question shows no letters.
 ///
-/// Releases have accepted `b` for the second of the choices `c`, `d` and `e`, so that still works.
-pub fn find_choice_by_hidden_letter<'a>(question: &'a Question, given: &str) -> Option<&'a str> {
-    let choice = &question.choices[question.chosen(given)?];
-    let is_by_position = !offers_letters(question) && !answer::is_same(choice, given);
-    is_by_position.then_some(choice.as_str())
+/// Earlier releases accepted `b` for the second of the choices `c`, `d` and `e`, so that still
+/// works.
+pub fn find_choice_by_hidden_letter<'a>(question: &'a Question, answer: &str) -> Option<&'a str> {
+    let index = question.find_choice_index(answer)?;
+    let choice = &question.choices[index];
+    if offers_letters(question) || has_same_words(choice, answer) {
+        return None;
+    }
+    Some(choice)
 }
 
-/// Structure of a question with fields.
+/// The long form of a question in a task file, e.g. `(text: "How many?", right: "3")`.
 #[derive(Default, Deserialize)]
 #[serde(rename = "Question", deny_unknown_fields)]
 struct QuestionFile {
@@ -136,37 +162,41 @@ struct QuestionFile {
 }
 
 impl QuestionFile {
-    fn question(self) -> Result<Question, &'static str> {
+    /// Builds the question. Fails if it has choices, and the right answer is not among them.
+    fn into_question(self) -> Result<Question, &'static str> {
+        // Without a `number` field, the right answer determines the expected type.
+        let is_right_answer_a_number = self.right.as_deref().map(answer::is_number);
         let question = Question {
             text: neutralised(&self.text),
-            is_number: self.number.or(self.right.as_deref().map(answer::is_number)),
+            is_number: self.number.or(is_right_answer_a_number),
             right: self.right,
             choices: self.choices.iter().map(|choice| neutralised(choice)).collect(),
             points: self.points.map_or(1, PointScore::rounded_up),
             is_maximum: self.maximum,
         };
-        match &question.right {
-            Some(right) if !question.choices.is_empty() && question.chosen(right).is_none() => {
-                Err("`right` must be one of the `choices`")
-            }
-            Some(_) | None => Ok(question),
+
+        if let Some(right_answer) = &question.right
+            && !question.choices.is_empty()
+            && question.find_choice_index(right_answer).is_none()
+        {
+            return Err("`right` must be one of the `choices`");
         }
+        Ok(question)
     }
 }
 
 impl<'de> Deserialize<'de> for Question {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        text_or_fields(
-            deserializer,
-            "a question: a text, or (text: \"…\", right: \"…\")",
-            |text| {
-                Ok(QuestionFile {
-                    text: text.to_owned(),
-                    ..QuestionFile::default()
-                }
-                .question()?)
-            },
-            QuestionFile::question,
-        )
+        // A plain string is a question with a free answer.
+        let from_text = |text: &str| {
+            let fields = QuestionFile {
+                text: text.to_owned(),
+                ..QuestionFile::default()
+            };
+            fields.into_question().map_err(str::to_owned)
+        };
+
+        let expected = "a question: a text, or (text: \"…\", right: \"…\")";
+        text_or_fields(deserializer, expected, from_text, QuestionFile::into_question)
     }
 }

@@ -1,4 +1,4 @@
-//! Holds a script to the limits of a task, as the screen does with typed lines.
+//! Enforces a task's limits on a script, as the screen does for typed lines.
 
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::Inspect;
@@ -9,70 +9,95 @@ use crate::language::{StoredCommandError, TimedStoredCommand};
 use crate::rehearsal::Rehearsal;
 use crate::save::Save;
 
-/// A task that a script continues.
+/// Checks a script against a task's permitted commands, command limit and time limit.
 #[derive(Clone, Debug)]
 pub struct TaskLimitEnforcer {
     task: Task,
-    /// The number of commands before the script.
-    before: usize,
+    /// The number of commands that were executed before the script starts.
+    earlier_command_count: usize,
 }
 
 impl TaskLimitEnforcer {
-    /// For a script that begins at the start of a task.
+    /// Creates an enforcer for a script that begins at the start of a task.
     pub const fn new(task: Task) -> Self {
-        Self { task, before: 0 }
-    }
-
-    /// For a script that follows a save. Returns `None` if the save belongs to no known task.
-    pub fn of_save(save: &Save) -> Option<Self> {
-        let solution = save.solution.as_deref()?;
-        let name = solution.task.as_deref()?;
-        let own = solution.task_text.clone().map(|text| TaskText::of(text, name));
-        let task = own.or_else(|| TaskText::included(name))?.task_of(solution).ok()?;
-
-        // The user can have gone back in time before saving.
-        let commands = solution.commands.iter();
-        let before = commands.filter(|timed| timed.at <= save.image.now).count();
-        Some(Self { task, before })
-    }
-
-    /// Returns why the task refuses a line at this time, after `given` commands of the script.
-    pub(crate) fn refusal(
-        &self,
-        attempt: AttemptedCommands<'_>,
-        given: usize,
-        at: VirtualTime,
-    ) -> Option<String> {
-        let Self { task, before } = self;
-        let end = task.start.image.now.after(task.time);
-
-        if let Some(refusal) = attempt.refusal(task) {
-            Some(refusal)
-        } else if before + given + attempt.commands.len() > task.most {
-            Some(format!(
-                "This task allows no more commands. Its limit is {}",
-                task.most
-            ))
-        } else {
-            (at > end).then(|| format!("This task ends at {end} s. Give the command earlier"))
+        Self {
+            task,
+            earlier_command_count: 0,
         }
     }
 
-    /// Fails with the first order that the task refuses. Other mistakes are left to the run.
+    /// Creates an enforcer for a script that continues a save. Returns `None` if the save belongs
+    /// to no known task.
+    pub fn of_save(save: &Save) -> Option<Self> {
+        let solution = save.solution.as_deref()?;
+        let task_name = solution.task.as_deref()?;
+
+        // A save contains the text of a teacher's task, but only the name of a built-in task.
+        let task_text = match &solution.task_text {
+            Some(text) => TaskText::of(text.clone(), task_name),
+            None => TaskText::included(task_name)?,
+        };
+        let task = task_text.task_of(solution).ok()?;
+
+        // The user may have rewound before saving, so later commands don't count.
+        let earlier_command_count = solution
+            .commands
+            .iter()
+            .filter(|timed| timed.at <= save.image.now)
+            .count();
+        Some(Self {
+            task,
+            earlier_command_count,
+        })
+    }
+
+    /// Explains why the task refuses a line at `time`, after the script has used `used_count`
+    /// commands. Returns `None` if the task allows the line.
+    pub(crate) fn refusal(
+        &self,
+        attempt: AttemptedCommands<'_>,
+        used_count: usize,
+        time: VirtualTime,
+    ) -> Option<String> {
+        let task = &self.task;
+        if let Some(refusal) = attempt.refusal(task) {
+            return Some(refusal);
+        }
+
+        let total_count = self.earlier_command_count + used_count + attempt.commands.len();
+        if total_count > task.most {
+            return Some(format!(
+                "This task allows no more commands. Its limit is {}",
+                task.most
+            ));
+        }
+
+        let deadline = task.start.image.now.after(task.time);
+        if time > deadline {
+            return Some(format!(
+                "This task ends at {deadline} s. Give the command earlier"
+            ));
+        }
+        None
+    }
+
+    /// Fails at the first script line that the task refuses. Other errors are left for the real
+    /// run.
     pub fn check<M: Inspect + Default>(
         &self,
         mut rehearsal: Rehearsal<M>,
-        orders: &[TimedStoredCommand],
+        lines: &[TimedStoredCommand],
     ) -> Result<(), StoredCommandError> {
-        let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
-        let mut given = 0;
+        // Only typed lines depend on the state of the cluster, so simulate up to the last of them.
+        let last_typed_index = lines.iter().rposition(|line| line.released().is_none());
+        let mut used_count = 0;
 
-        for (place, TimedStoredCommand { at, after, stored }) in orders.iter().enumerate() {
-            // Only the meaning of a typed line depends on the cluster.
-            let is_played = Some(place) <= last_typed;
-            if is_played {
+        for (index, line) in lines.iter().enumerate() {
+            let stored = &line.stored;
+            let needs_simulation = last_typed_index.is_some_and(|last_index| index <= last_index);
+            if needs_simulation {
                 rehearsal
-                    .run_into(*at, *after)
+                    .run_into(line.at, line.after)
                     .map_err(|error| stored.error(error))?;
             }
 
@@ -81,12 +106,16 @@ impl TaskLimitEnforcer {
                 verb: stored.verb(),
                 commands: &commands,
             };
-            if let Some(refusal) = self.refusal(attempt, given, *at) {
+            if let Some(refusal) = self.refusal(attempt, used_count, line.at) {
                 return Err(stored.error(refusal));
             }
 
-            given += commands.len();
-            for command in commands.into_iter().filter(|_| is_played) {
+            used_count += commands.len();
+            if !needs_simulation {
+                continue;
+            }
+            for command in commands {
+                // If the cluster rejects the command, the real run reports that.
                 drop(rehearsal.give(command));
             }
         }

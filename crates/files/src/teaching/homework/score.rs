@@ -1,4 +1,4 @@
-//! Points that need not be whole.
+//! Fractional points for goals and questions.
 
 use std::fmt;
 use std::ops::AddAssign;
@@ -11,28 +11,31 @@ use super::{Task, TaskText};
 use crate::lesson::text_or_fields;
 use crate::save;
 
+const HUNDREDTHS_PER_POINT: u32 = 100;
+
 /// A number of points, in hundredths, so that sums are exact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PointScore(u32);
 
-/// A text that is no [`PointScore`].
+/// The error for a text that is not a valid [`PointScore`].
 #[derive(Debug, thiserror::Error)]
 #[error("points are a number from 0 to 65535 with up to two decimals, such as 2 or 0.5")]
 pub struct PointScoreParseError;
 
 impl PointScore {
-    /// Returns a whole number of points.
+    /// Creates a score from a whole number of points.
     pub const fn whole(points: u32) -> Self {
-        Self(points * 100)
+        Self(points * HUNDREDTHS_PER_POINT)
     }
 
-    /// Returns the points as a fraction.
+    /// Returns the number of points, e.g. `0.5`.
     pub fn number(self) -> f64 {
-        f64::from(self.0) / 100.0
+        f64::from(self.0) / f64::from(HUNDREDTHS_PER_POINT)
     }
 
+    /// Returns the number of points, rounded up to a whole number.
     pub(super) fn rounded_up(self) -> u32 {
-        self.0.div_ceil(100)
+        self.0.div_ceil(HUNDREDTHS_PER_POINT)
     }
 }
 
@@ -48,29 +51,33 @@ impl fmt::Display for PointScore {
     }
 }
 
-/// Also reads a decimal comma, which spreadsheets write in many languages.
+/// Parses e.g. `2`, `1.50` or `0,5`. Spreadsheets write a decimal comma in many languages.
 impl FromStr for PointScore {
     type Err = PointScoreParseError;
 
     fn from_str(text: &str) -> Result<Self, PointScoreParseError> {
-        let (whole, part) = text.split_once(['.', ',']).unwrap_or((text, ""));
-        let digits = format!("{whole}{part}");
-        if digits.is_empty() || part.len() > 2 || !digits.bytes().all(|digit| digit.is_ascii_digit()) {
+        let (integer, decimals) = text.split_once(['.', ',']).unwrap_or((text, ""));
+        let digits = format!("{integer}{decimals}");
+        let is_numeric = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+        if !is_numeric || decimals.len() > 2 {
             return Err(PointScoreParseError);
         }
 
-        let score = format!("{whole}{part:0<2}").parse().ok().map(Self);
-        score
-            .filter(|score| *score <= Self::whole(u16::MAX.into()))
-            .ok_or(PointScoreParseError)
+        // Padding the decimals to two digits gives hundredths: `1.5` becomes `150`.
+        let hundredths = format!("{integer}{decimals:0<2}");
+        let score = Self(hundredths.parse().map_err(|_| PointScoreParseError)?);
+        if score > Self::whole(u16::MAX.into()) {
+            return Err(PointScoreParseError);
+        }
+        Ok(score)
     }
 }
 
 /// Whole points are integers in JSON.
 impl Serialize for PointScore {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.0.is_multiple_of(100) {
-            serializer.serialize_u32(self.0 / 100)
+        if self.0.is_multiple_of(HUNDREDTHS_PER_POINT) {
+            serializer.serialize_u32(self.0 / HUNDREDTHS_PER_POINT)
         } else {
             serializer.serialize_f64(self.number())
         }
@@ -79,50 +86,57 @@ impl Serialize for PointScore {
 
 impl<'de> Deserialize<'de> for PointScore {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        // Convert the value to text, so that `from_str` validates integers and floats alike.
         let number = ron::Value::deserialize(deserializer)?;
         let text = ron::to_string(&number).map_err(D::Error::custom)?;
         text.parse().map_err(D::Error::custom)
     }
 }
 
-/// The exact points of a task. The fields of [`Task`] have only whole ones.
+/// The exact points of a task's goals and questions. [`Task`] only stores them rounded up.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename = "Task")]
 pub struct TaskPointAllocation {
     /// The points of each goal.
-    #[serde(deserialize_with = "scores")]
+    #[serde(deserialize_with = "deserialize_points")]
     pub goals: Vec<PointScore>,
     /// The points of each question.
-    #[serde(default, deserialize_with = "scores")]
+    #[serde(default, deserialize_with = "deserialize_points")]
     pub questions: Vec<PointScore>,
 }
 
 impl TaskPointAllocation {
-    /// Returns the scale of a task that was read from this text.
-    pub fn of(task: &Task, text: &TaskText) -> Self {
-        let read = |text| save::ron_options().from_str(&task.variant.fill(text)).ok();
-        text.own_text().and_then(read).unwrap_or_else(|| Self {
-            goals: task.goals.iter().map(|it| PointScore::whole(it.points)).collect(),
-            questions: task
-                .questions
-                .iter()
-                .map(|it| PointScore::whole(it.points))
-                .collect(),
-        })
+    /// Returns the exact points of `task`, which was parsed from `task_text`.
+    pub fn of(task: &Task, task_text: &TaskText) -> Self {
+        // A teacher's file can have fractions that `Task` has rounded, so parse it again.
+        if let Some(text) = task_text.own_text()
+            && let Ok(allocation) = save::ron_options().from_str(&task.variant.fill(text))
+        {
+            return allocation;
+        }
+
+        let goal_points = task.goals.iter().map(|goal| goal.points);
+        let question_points = task.questions.iter().map(|question| question.points);
+        Self {
+            goals: goal_points.map(PointScore::whole).collect(),
+            questions: question_points.map(PointScore::whole).collect(),
+        }
     }
 }
 
-/// Reads only the points from a list of goals or questions.
-fn scores<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PointScore>, D::Error> {
+/// Deserializes only the points from a list of goals or questions. The default is 1 point, so
+/// `["Why?", (text: "How?", points: 0.5)]` gives 1 and 0.5.
+fn deserialize_points<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PointScore>, D::Error> {
     #[derive(Deserialize)]
     struct Fields {
         #[serde(default)]
         points: Option<PointScore>,
     }
 
-    struct Item(Option<PointScore>);
+    /// The `points` field of one goal or question. The plain string form has none.
+    struct OptionalPoints(Option<PointScore>);
 
-    impl<'de> Deserialize<'de> for Item {
+    impl<'de> Deserialize<'de> for OptionalPoints {
         fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
             text_or_fields(
                 deserializer,
@@ -133,9 +147,11 @@ fn scores<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PointScore>,
         }
     }
 
-    let items = Vec::<Item>::deserialize(deserializer)?.into_iter();
+    let items = Vec::<OptionalPoints>::deserialize(deserializer)?;
+    let default_points = PointScore::whole(1);
     Ok(items
-        .map(|Item(points)| points.unwrap_or(PointScore::whole(1)))
+        .into_iter()
+        .map(|OptionalPoints(points)| points.unwrap_or(default_points))
         .collect())
 }
 
@@ -144,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_spreadsheets_write_and_nothing_else() {
+    fn parses_only_plain_decimal_scores_within_range() {
         for (text, hundredths) in [
             ("2", 200),
             ("0,5", 50),

@@ -1,10 +1,10 @@
-//! Tasks that are part of the program.
+//! The built-in tasks, and loading the text of a built-in or custom task.
 
 use std::borrow::Cow;
 use std::path::Path;
 
 use super::task::Task;
-use super::variant::{StudentNameMatching, placeholder_in};
+use super::variant::{StudentNameMatching, find_placeholder};
 use crate::included;
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::revision::{Included, earlier};
@@ -18,7 +18,7 @@ pub(super) const KIND: DocumentKind = DocumentKind {
     shipped: SHIPPED,
 };
 
-/// Tasks that are part of the program, easier ones first.
+/// The name and text of each built-in task, easier ones first.
 const SHIPPED: &[(&str, &str)] = &[
     ("choose-leader", included!("assets/tasks/choose-leader.ron")),
     ("two-down", included!("assets/tasks/two-down.ron")),
@@ -31,27 +31,29 @@ const SHIPPED: &[(&str, &str)] = &[
     ("second-vote", included!("assets/tasks/second-vote.ron")),
 ];
 
-/// The same tasks, with their earlier revisions.
+/// The built-in tasks, together with their earlier revisions.
 pub(crate) const TASKS: Included = Included {
     current: SHIPPED,
     earlier: earlier!("tasks": 1 => ["count-too-much", "lost-value", "no-quorum"], 2 => ["grow", "high-term", "lost-value", "no-quorum", "second-vote", "split-twice", "two-down"], 3 => ["high-term", "second-vote", "split-twice"]),
 };
 
-/// Returns the names of the tasks that are part of the program.
+/// Returns the names of the built-in tasks.
 pub fn shipped_names() -> impl Iterator<Item = &'static str> {
     KIND.shipped_names()
 }
 
-/// The text of a task, from which the variant of each student is read.
+/// The source text of a task, from which each student's variant is parsed.
 #[derive(Clone, Debug)]
 pub struct TaskText {
+    /// Borrowed for a built-in task, and owned for a teacher's custom task.
     text: Cow<'static, str>,
     name: String,
 }
 
 impl TaskText {
-    /// Returns the task with this name that is part of the program. Other names are paths of files,
-    /// with or without `.ron`. So a file can't replace an included task by accident.
+    /// Loads a built-in task by its name, or a task file by its path, with or without `.ron`.
+    ///
+    /// Built-in names take priority, so that a file can't replace a built-in task by accident.
     ///
     /// # Errors
     ///
@@ -60,19 +62,20 @@ impl TaskText {
         if let Some(included) = Self::included(name) {
             return Ok(included);
         }
+
         let path = path_named(name, Path::exists).ok_or_else(|| KIND.unknown(name))?;
         let name = path.display().to_string();
-        match read_text(&path, BYTES_MAX) {
-            Ok(text) => {
-                let text = super::own_start::inserted(&text, &path)?.unwrap_or(text);
-                Task::check(&text, &name)?;
-                Ok(Self::of(text, &name))
-            }
-            Err(source) => Err(DocumentError::Text { name, source }),
-        }
+        let file_text = match read_text(&path, BYTES_MAX) {
+            Ok(file_text) => file_text,
+            Err(source) => return Err(DocumentError::Text { name, source }),
+        };
+
+        let text = super::own_start::inline_start_file(&file_text, &path)?.unwrap_or(file_text);
+        Task::check(&text, &name)?;
+        Ok(Self::of(text, &name))
     }
 
-    /// Returns the task with this name that is part of the program.
+    /// Returns the built-in task with this name, e.g. `two-down`, or `two-down@2` for a revision.
     pub fn included(name: &str) -> Option<Self> {
         Some(Self {
             text: TASKS.text(name)?.into(),
@@ -80,7 +83,7 @@ impl TaskText {
         })
     }
 
-    /// Returns the task with this text. Errors use `name` for the file.
+    /// Wraps the text of a custom task without validating it. Errors use `name` for the file.
     pub fn of(text: String, name: &str) -> Self {
         Self {
             text: text.into(),
@@ -88,12 +91,12 @@ impl TaskText {
         }
     }
 
-    /// Returns the path of the file, or the name of a task that is part of the program.
+    /// Returns the path of the file, or the name of a built-in task.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Returns the text, or `None` if the task is part of the program.
+    /// Returns the text of a custom task, or `None` for a built-in task.
     pub fn own_text(&self) -> Option<&str> {
         match &self.text {
             Cow::Borrowed(_) => None,
@@ -101,106 +104,136 @@ impl TaskText {
         }
     }
 
-    /// Returns the text without the right answers and without comments, for students. A solution of it
-    /// is graded with the whole task.
-    pub fn handout(&self) -> String {
-        let variant = self.task(None).map(|task| task.variant);
-        super::handout::of(&self.text, &variant.unwrap_or_default())
+    fn is_built_in(&self) -> bool {
+        self.own_text().is_none()
     }
 
-    /// Returns the variant of a student. `None` returns the task as its author wrote it.
+    /// Returns the text for students, without right answers and comments. Solutions of the handout
+    /// are graded against the full task.
+    pub fn handout(&self) -> String {
+        let author_variant = self.task(None).map(|task| task.variant).unwrap_or_default();
+        super::handout::remove_answers(&self.text, &author_variant)
+    }
+
+    /// Parses a student's variant of the task. Without a student, parses the author's variant.
     ///
     /// # Errors
     ///
     /// If the text is not a valid task.
     pub fn task(&self, student: Option<&str>) -> Result<Task, DocumentError> {
-        self.variant(student.map(|name| (name, StudentNameMatching::Any)), None)
+        let student = student.map(|name| (name, StudentNameMatching::Normalized));
+        self.parse_variant(student, None)
     }
 
-    fn variant(
+    /// Parses a student's variant. `recorded_key` is the title that selected a solution's variant.
+    fn parse_variant(
         &self,
         student: Option<(&str, StudentNameMatching)>,
-        key: Option<&str>,
+        recorded_key: Option<&str>,
     ) -> Result<Task, DocumentError> {
-        // The title of a revision never changes, so it is the key.
-        let key = key.filter(|_| self.own_text().is_some());
-        Task::parse_with(&self.text, &self.name, student, key)
+        // The title of a built-in revision never changes, so that title is always the key.
+        let key = if self.is_built_in() { None } else { recorded_key };
+        Task::parse_with_variant_key(&self.text, &self.name, student, key)
     }
 
-    /// Returns the task as the author of a solution got it: its revision, variant and start.
+    /// Reconstructs the task that a solution's author had: its revision, variant and starting
+    /// state.
     ///
     /// # Errors
     ///
     /// If the text is not a valid task, or if only a newer program has that revision.
     pub fn task_of(&self, solution: &Script) -> Result<Task, DocumentError> {
-        let is_it = self.own_text().is_none() && solution.task.as_ref() == Some(&self.name);
-        let revised = solution
-            .recorded_revision()
-            .filter(|_| is_it)
-            .map(|revision| TASKS.stored(&self.name, revision))
-            .map(|revision| (revision, Self::included(&TASKS.name_of(&self.name, revision))));
-        let latest = TASKS.split(&self.name).1;
-        let text = match &revised {
-            Some((_, Some(text))) => text,
-            &Some((revision, None)) if revision > latest => {
-                return Err(DocumentError::Version {
-                    kind: KIND.name,
-                    name: self.name.clone(),
-                    found: revision.into(),
-                    supported: latest.into(),
-                });
-            }
-            Some((_, None)) | None => self,
+        let recorded_revision = self.find_recorded_revision(solution)?;
+        let text = recorded_revision.as_ref().unwrap_or(self);
+        let parse_task = |name_matching| -> Result<Task, DocumentError> {
+            let student = solution.student.as_deref().map(|name| (name, name_matching));
+            let task = text.parse_variant(student, solution.variant.as_deref())?;
+            Ok(task.with_scene_revision_of(solution))
         };
-        let (student, key) = (solution.student.as_deref(), solution.variant.as_deref());
-        let spelled = |spelling| {
-            Ok::<_, DocumentError>(
-                text.variant(student.map(|name| (name, spelling)), key)?
-                    .with_start_of(solution),
-            )
-        };
-        // The releases drew variants from the name as it was typed.
+
+        // Early releases selected the variant by the student's name exactly as it was typed.
         if solution.is_of_first_release() {
-            return spelled(StudentNameMatching::Typed);
+            return parse_task(StudentNameMatching::Exact);
         }
-        let task = spelled(StudentNameMatching::Any)?;
-        if task.is_start_of(solution) != Some(false) {
-            return Ok(task);
+
+        // For other solutions, prefer the normalized name, unless only the exact name gives the
+        // recorded starting state.
+        let task = parse_task(StudentNameMatching::Normalized)?;
+        if task.is_start_of(solution) == Some(false) {
+            let exact_name_task = parse_task(StudentNameMatching::Exact)?;
+            if exact_name_task.is_start_of(solution) == Some(true) {
+                return Ok(exact_name_task);
+            }
         }
-        let typed = spelled(StudentNameMatching::Typed)?;
-        Ok(if typed.is_start_of(solution) == Some(true) {
-            typed
-        } else {
-            task
-        })
+        Ok(task)
+    }
+
+    /// Returns the revision of this built-in task that a solution was recorded with.
+    ///
+    /// Returns `None` for a custom task, and if the solution names no known revision of this task.
+    /// Fails if the revision is newer than this program.
+    fn find_recorded_revision(&self, solution: &Script) -> Result<Option<Self>, DocumentError> {
+        if !self.is_built_in() || solution.task.as_ref() != Some(&self.name) {
+            return Ok(None);
+        }
+        let Some(recorded_revision) = solution.recorded_revision() else {
+            return Ok(None);
+        };
+
+        let revision = TASKS.stored(&self.name, recorded_revision);
+        let revision_text = Self::included(&TASKS.name_of(&self.name, revision));
+        let (_, latest_revision) = TASKS.split(&self.name);
+        if revision_text.is_none() && revision > latest_revision {
+            return Err(DocumentError::Version {
+                kind: KIND.name,
+                name: self.name.clone(),
+                found: revision.into(),
+                supported: latest_revision.into(),
+            });
+        }
+        Ok(revision_text)
     }
 }
 
 impl Task {
-    /// Returns an earlier revision of an included task with the goals of the latest one, if only those
-    /// differ.
+    /// Returns this revision of a built-in task with the goals of the latest revision, if both have
+    /// the same placeholders, starting state and notes. Otherwise, returns an unchanged copy.
     ///
     /// # Errors
     ///
-    /// Those of [`TaskText::task`].
+    /// See [`TaskText::task`].
     pub fn with_todays_goals(&self) -> Result<Self, DocumentError> {
-        let Some(text) = self.revision.and_then(|_| TASKS.text(&self.name)) else {
-            return Ok(self.clone());
+        let mut task = self.clone();
+        if let Some(latest) = self.parse_latest_revision()?
+            && latest.start.image == self.start.image
+            && latest.notes == self.notes
+        {
+            task.goals = latest.goals;
+        }
+        Ok(task)
+    }
+
+    /// Parses the latest revision of this built-in task, with the same variant.
+    ///
+    /// Returns `None` for a custom task, and if the latest revision has different placeholders.
+    fn parse_latest_revision(&self) -> Result<Option<Self>, DocumentError> {
+        if self.revision.is_none() {
+            return Ok(None);
+        }
+        let Some(latest_text) = TASKS.text(&self.name) else {
+            return Ok(None);
         };
-        let has_variant =
-            self.variant.unused(text).is_none() && placeholder_in(&self.variant.fill(text)).is_none();
-        let today = has_variant
-            .then(|| Self::filled(text, &self.name, self.variant.clone()))
-            .transpose()?;
-        let today = today.filter(|today| today.start.image == self.start.image && today.notes == self.notes);
-        Ok(Self {
-            goals: today.map_or_else(|| self.goals.clone(), |today| today.goals),
-            ..self.clone()
-        })
+
+        let has_same_placeholders = self.variant.find_unused_placeholder(latest_text).is_none()
+            && find_placeholder(&self.variant.fill(latest_text)).is_none();
+        if !has_same_placeholders {
+            return Ok(None);
+        }
+        Self::parse_variant(latest_text, &self.name, self.variant.clone()).map(Some)
     }
 }
 
-/// Reads a task as its author wrote it, see [`TaskText::named`].
+/// Loads a task by name or path, and parses the author's variant. See [`TaskText::named`].
 ///
 /// # Errors
 ///

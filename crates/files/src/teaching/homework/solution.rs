@@ -1,14 +1,17 @@
-//! Solutions that students hand in, and how they fit a task that may have been edited since.
+//! Solutions that students hand in, and grading them against a task that may have been edited
+//! since.
 //!
-//! A solution records the values of its variant, with hashes of the start and the goals that do not depend
-//! on any text. The hash of the start includes the values, so a student can't take those of another file.
+//! A solution records its variant's placeholder values, and fingerprints of the starting state and
+//! the goals that don't depend on any wording. The state's fingerprint includes the values, so a
+//! student can't copy the values from another file.
 //!
-//! Released solutions have only a hash of the rendered start. `Task::start_hash` must keep giving it. It
-//! also tells whether the variant came from the name as it was typed, or from its normal form.
+//! Solutions from earlier releases only have a hash of the rendered starting state, which
+//! `Task::start_hash` must keep producing. That hash also reveals whether the variant was selected
+//! by the student's name as typed, or by its normalized form.
 //!
-//! A save of a task contains the solution so far, and the text of the task unless it is an included one.
-//! Its past begins at the start of the task. If that past can't be repeated, the state opens without the
-//! task, because grading could not repeat it either.
+//! A save of a task contains the solution so far, and the task's text unless the task is built in.
+//! Its history begins at the start of the task. If that history can't be replayed, the state opens
+//! without the task, because grading could not replay it either.
 
 pub(crate) mod fit;
 
@@ -31,267 +34,353 @@ use crate::save::script::{FormatError, Script, ScriptError, SolvedTaskFingerprin
 use crate::save::text::read_text;
 use crate::save::{self, DocumentError, Fingerprint};
 
-/// Reads a solution: a script, or a save of the task, which contains one.
+/// Reads a solution file: either a script, or a save of the task that contains a script.
 ///
 /// # Errors
 ///
 /// If the file can't be read, or if it contains no solution.
 pub fn read_solution(path: &Path) -> Result<Script, ScriptError> {
-    let read = read_text(path, SUBMISSION_BYTES_MAX);
-    let text = read.map_err(|source| ScriptError::Read {
+    let text = read_text(path, SUBMISSION_BYTES_MAX).map_err(|source| ScriptError::Read {
         path: path.to_owned(),
         source,
     })?;
     parse_solution(&text, path)
 }
 
-/// Like [`read_solution`], for a text. Errors use `path` for the file.
+/// Like [`read_solution`], but parses a text. Errors use `path` for the file.
 ///
 /// # Errors
 ///
 /// If the text contains no solution.
 pub fn parse_solution(text: &str, path: &Path) -> Result<Script, ScriptError> {
     let solution = Solution::parse(text, path)?;
-    if solution.typed.is_none() {
+    if solution.typed_lines.is_none() {
         return Ok(solution.script);
     }
-    // This names the first command that needs the task.
+
+    // A typed line such as `crash leader` can't be resolved without the task. The error of
+    // `Script::parse` names the first such line.
     Script::parse(text).map_err(|source| ScriptError::Format {
         path: path.to_owned(),
         source,
     })
 }
 
-/// A script, with what its task meant when the student solved it. So its grade does not depend on the
-/// wording or the order of the task's text.
+/// A script, with fingerprints of its task as the student solved it. They make the grade
+/// independent of later changes to the wording or the order of the task's text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Solution {
     /// The commands and the answers.
     pub script: Script,
-    /// `None` for scripts of earlier releases, and for those that a person wrote.
-    basis: Option<SolvedTaskFingerprints>,
-    /// All commands, if some are typed. `script` lacks those until the task is known.
-    typed: Option<Vec<TimedStoredCommand>>,
+    /// `None` for handwritten scripts, and for scripts from earlier releases.
+    fingerprints: Option<SolvedTaskFingerprints>,
+    /// All command lines, if any is typed rather than serialized. Typed lines can't be resolved
+    /// until the task is known, so `script` lacks them.
+    typed_lines: Option<Vec<TimedStoredCommand>>,
 }
 
 impl Solution {
-    /// Returns the solution of a task. An answer that names a choice becomes the text of that choice.
+    /// Creates a solution from a script, and records the fingerprints of its task.
     pub fn of(task: &Task, mut script: Script) -> Self {
+        // Store a choice's text rather than its letter, so that the teacher can reorder the
+        // choices.
         for (question, answer) in task.questions.iter().zip(&mut script.answers) {
-            if let Some(place) = question.chosen(answer) {
-                answer.clone_from(&question.choices[place]);
+            if let Some(index) = question.find_choice_index(answer) {
+                answer.clone_from(&question.choices[index]);
             }
         }
-        let values = task.variant.values();
-        let basis = SolvedTaskFingerprints {
+
+        let values = task.variant.values_by_name();
+        let fingerprints = SolvedTaskFingerprints {
             program: env!("CARGO_PKG_VERSION").to_owned(),
             seed: task.variant.seed,
-            state: state_of(task, &values),
+            state: fingerprint_start(task, &values),
             values,
-            goals: goals_of(task),
-            questions: questions_of(task),
+            goals: fingerprint_goals(task),
+            questions: fingerprint_questions(task),
         };
         Self {
             script,
-            basis: Some(basis),
-            typed: None,
+            fingerprints: Some(fingerprints),
+            typed_lines: None,
         }
     }
 
-    /// Reads a script, or a save of the task, which contains one. Errors use `path` for the file.
+    /// Parses a script, or a save of the task that contains a script. Errors use `path` for the
+    /// file.
     ///
     /// # Errors
     ///
     /// If the text contains no solution.
     pub fn parse(text: &str, path: &Path) -> Result<Self, ScriptError> {
-        if !save::place_of(text, "solution").is_empty() {
-            match save::parse(text, &path.display().to_string()) {
-                Ok(save::Save {
-                    solution: Some(script),
-                    ..
-                }) => return Ok(Self::saved(*script)),
-                Err(error @ save::SaveError::Version { .. }) => {
-                    let source = save::TextError::Read(std::io::Error::other(error));
-                    return Err(ScriptError::Read {
-                        path: path.to_owned(),
-                        source,
-                    });
-                }
-                Ok(_) | Err(_) => {}
-            }
+        if let Some(script) = extract_script_from_save(text, path)? {
+            return Ok(Self::from_saved_script(script));
         }
-        let written = WrittenScript::parse(text).map_err(|source| ScriptError::Format {
+
+        let parsed = WrittenScript::parse(text).map_err(|source| ScriptError::Format {
             path: path.to_owned(),
-            source: advice_for_plain_lines(text).unwrap_or(source),
+            source: diagnose_plain_command_lines(text).unwrap_or(source),
         })?;
-        let typed = written.is_typed().then_some(written.orders);
-        let (mut script, basis) = (written.script, written.basis);
+        let typed_lines = parsed.is_typed().then_some(parsed.orders);
+
+        // In version 1, only the header comment has the title that selected the variant.
+        let mut script = parsed.script;
         if script.student.is_some() && script.variant.is_none() {
-            // In version 1, only the first comment has the title that selected the variant.
-            let comment = text.lines().next().and_then(|line| line.strip_prefix("// "));
-            script.variant = comment
-                .and_then(|line| line.rsplit_once(": raft-play grade "))
-                .map(|(title, _)| title.to_owned());
+            script.variant = parse_title_from_header(text).map(str::to_owned);
         }
-        Ok(Self { script, basis, typed })
+
+        Ok(Self {
+            script,
+            fingerprints: parsed.basis,
+            typed_lines,
+        })
     }
 
-    /// A save contains a teacher's task as the student had it.
-    fn saved(script: Script) -> Self {
-        let text = script.task_text.clone().zip(script.task.as_deref());
-        let task = text.and_then(|(text, name)| TaskText::of(text, name).task_of(&script).ok());
-        match task.filter(|task| task.is_start_of(&script) == Some(true)) {
-            Some(task) => Self::of(&task, script),
-            None => Self {
-                script,
-                basis: None,
-                typed: None,
-            },
+    /// Creates a solution from the script in a save.
+    ///
+    /// A save contains a teacher's task as the student had it, so the fingerprints can be computed
+    /// from that text.
+    fn from_saved_script(script: Script) -> Self {
+        if let (Some(text), Some(name)) = (&script.task_text, &script.task)
+            && let Ok(task) = TaskText::of(text.clone(), name).task_of(&script)
+            && task.is_start_of(&script) == Some(true)
+        {
+            return Self::of(&task, script);
+        }
+
+        Self {
+            script,
+            fingerprints: None,
+            typed_lines: None,
         }
     }
 
-    /// Returns the text of the file. `comment` is at its beginning.
+    /// Serializes the solution as the text of a file that starts with `comment`.
     ///
     /// # Errors
     ///
     /// If it exceeds the limits of a solution.
     pub fn text(&self, comment: &str) -> Result<String, FormatError> {
         self.script.check()?;
-        let text = self.script.text_with(self.basis.as_ref(), comment);
+
+        let text = self.script.text_with(self.fingerprints.as_ref(), comment);
         if text.len() as u64 > SUBMISSION_BYTES_MAX {
             return Err(FormatError::Large(SUBMISSION_BYTES_MAX));
         }
         Ok(text)
     }
 
-    /// Returns the task in the revision and the variant that the student had, as far as its text still
-    /// offers them.
+    /// Reconstructs the revision and the variant of the task that the student had, as far as
+    /// `task_text` still allows.
     ///
     /// # Errors
     ///
-    /// Those of [`TaskText::task_of`].
-    pub fn task(&self, text: &TaskText) -> Result<Task, DocumentError> {
-        let Some(basis) = &self.basis else {
-            return text.task_of(&self.script);
+    /// See [`TaskText::task_of`].
+    pub fn task(&self, task_text: &TaskText) -> Result<Task, DocumentError> {
+        let Some(fingerprints) = &self.fingerprints else {
+            return task_text.task_of(&self.script);
         };
-        let task = text.task_of(&Script {
+
+        // The fingerprints identify the starting state, so ignore the script's start hash.
+        let mut task = task_text.task_of(&Script {
             start: None,
             ..self.script.clone()
         })?;
-        let chosen = text
-            .own_text()
-            .and_then(|text| task.with_values(text, &basis.values));
-        let task = chosen.unwrap_or(task);
-        let fits = |task: &Task| state_of(task, &basis.values) == basis.state;
-        Ok(if fits(&task) {
-            task
-        } else {
-            task.with_earlier_start(fits)
-        })
+
+        // If the teacher has edited `variants`, the student's name may select different values.
+        if let Some(custom_text) = task_text.own_text()
+            && let Some(task_with_recorded_values) =
+                task.reparse_with_values(custom_text, &fingerprints.values)
+        {
+            task = task_with_recorded_values;
+        }
+
+        // The task may start from a built-in scene that has been revised since.
+        let has_recorded_start =
+            |task: &Task| fingerprint_start(task, &fingerprints.values) == fingerprints.state;
+        if has_recorded_start(&task) {
+            return Ok(task);
+        }
+        Ok(task.with_earlier_scene_revision(has_recorded_start))
     }
 
-    /// Like [`grade_while`], for the result of [`task`](Self::task). If the task has changed so that the
-    /// solution can't be judged, the verdict is unknown, and [`Grade::unrepeatable`] says why.
+    /// Grades the solution like [`grade_while`]. `task` should come from [`task`](Self::task).
+    ///
+    /// If the task has changed so that the solution can't be judged, the verdict is unknown, and
+    /// [`Grade::unrepeatable`] says why.
     ///
     /// # Errors
     ///
-    /// Those of [`grade_while`].
+    /// See [`grade_while`].
     pub fn grade(
         &self,
         task: &Task,
-        goes_on: &mut dyn FnMut(VirtualTime) -> bool,
+        should_continue: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
-        if let Some(orders) = &self.typed {
-            return self.grade_typed(task, orders, goes_on);
+        if let Some(lines) = &self.typed_lines {
+            return self.grade_typed_lines(task, lines, should_continue);
         }
-        let Some(basis) = &self.basis else {
-            return grade_while(task, &self.script, goes_on);
+        let Some(fingerprints) = &self.fingerprints else {
+            return grade_while(task, &self.script, should_continue);
         };
-        let other_start = other_start(task, basis);
-        // A copy of another student's file, or a solution of another task, is not excused.
-        let is_own = basis.seed == task.variant.seed && (other_start.is_none() || self.is_of(task, basis));
+
+        // A copy of another student's file, or a solution of another task, must fail. It can't be
+        // excused by an edit of the task.
+        let start_change = describe_start_change(task, fingerprints);
+        let is_genuine = fingerprints.seed == task.variant.seed
+            && (start_change.is_none() || self.may_be_for_task(task, fingerprints));
+
+        // `grade_while` only compares start hashes. An inverted hash makes it report a fault.
+        let start_hash = if is_genuine {
+            task.start_hash()
+        } else {
+            !task.start_hash()
+        };
         let script = Script {
-            start: Some(if is_own {
-                task.start_hash()
-            } else {
-                !task.start_hash()
-            }),
-            answers: answers_in_order(&self.script.answers, &basis.questions, &questions_of(task)),
+            start: Some(start_hash),
+            answers: reorder_answers(
+                &self.script.answers,
+                &fingerprints.questions,
+                &fingerprint_questions(task),
+            ),
             ..self.script.clone()
         };
-        let mut grade = grade_while(task, &script, goes_on)?;
-        let change = other_start.clone().or_else(|| self.other_demands(task, basis));
-        let change = change.or_else(|| misplaced_answer(task, &script.answers, basis));
-        if let Some(change) = change.filter(|_| is_own) {
-            grade
-                .faults
-                .extend(other_start.map(|_| "the solution is for another start".to_owned()));
+        let mut grade = grade_while(task, &script, should_continue)?;
+        if !is_genuine {
+            return Ok(grade);
+        }
+
+        // Report the first edit of the task that makes the grade unreliable.
+        if start_change.is_some() {
+            grade.faults.push("the solution is for another start".to_owned());
+        }
+        let change = start_change
+            .or_else(|| self.describe_requirement_change(task, fingerprints))
+            .or_else(|| describe_question_change(task, &script.answers, fingerprints));
+        if let Some(change) = change {
             grade.unrepeatable = Some(format!(
                 "the task has changed since the student solved it with raft-play {}: {change}. Grade it with the task as it was",
-                brief(&basis.program)
+                brief(&fingerprints.program)
             ));
         }
         Ok(grade)
     }
 
-    /// True if the student had this task. A teacher's handout can have another name than her own file.
-    fn is_of(&self, task: &Task, basis: &SolvedTaskFingerprints) -> bool {
-        let has_question = questions_of(task).iter().any(|own| basis.questions.contains(own));
-        let is_renamed = task.revision.is_none() && (basis.goals == goals_of(task) || has_question);
-        is_renamed || self.script.task.as_ref() == Some(&task.name)
+    /// True if the student seems to have solved some version of `task`.
+    ///
+    /// A handout can have a different name than the teacher's file. So for a custom task, the same
+    /// goals or one shared question are enough.
+    fn may_be_for_task(&self, task: &Task, fingerprints: &SolvedTaskFingerprints) -> bool {
+        let has_same_name = self.script.task.as_ref() == Some(&task.name);
+        let is_custom_task = task.revision.is_none();
+        let shares_question = fingerprint_questions(task)
+            .iter()
+            .any(|question| fingerprints.questions.contains(question));
+
+        has_same_name
+            || (is_custom_task && (shares_question || fingerprints.goals == fingerprint_goals(task)))
     }
 
-    /// Grades a solution that a person has typed. A command that means nothing is a fault.
-    fn grade_typed(
+    /// Resolves typed lines to commands, and grades the result. A line that can't be resolved is a
+    /// fault, and then no command is executed.
+    fn grade_typed_lines(
         &self,
         task: &Task,
-        orders: &[TimedStoredCommand],
-        goes_on: &mut dyn FnMut(VirtualTime) -> bool,
+        lines: &[TimedStoredCommand],
+        should_continue: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
         let rehearsal = Rehearsal::of(&task.start)?.named(task.variant.labels.names().clone());
-        let resolved = allowed_commands(task, rehearsal, orders);
-        let (commands, faults) = resolved.unwrap_or_else(|error| (Vec::new(), vec![error.to_string()]));
-        let mut solution = Self {
-            typed: None,
+        let (commands, faults) = match resolve_allowed_commands(task, rehearsal, lines) {
+            Ok(commands_and_faults) => commands_and_faults,
+            Err(error) => (Vec::new(), vec![error.to_string()]),
+        };
+
+        let mut resolved_solution = Self {
+            typed_lines: None,
             ..self.clone()
         };
-        solution.script.commands = commands;
+        resolved_solution.script.commands = commands;
 
-        let mut grade = solution.grade(task, goes_on)?;
+        let mut grade = resolved_solution.grade(task, should_continue)?;
         grade.faults.extend(faults);
         Ok(grade)
     }
 
-    /// Says what a teacher's task asks for that it did not ask of the student.
-    fn other_demands(&self, task: &Task, basis: &SolvedTaskFingerprints) -> Option<String> {
-        let is_forbidden = |timed: &TimedCommand| task.permits(&timed.command).is_err();
-        let (had, has) = (basis.questions.len(), task.questions.len());
+    /// Describes how a custom task's goals, limits, question count or permitted commands have
+    /// changed since the student solved it, e.g. `it has 3 questions, and had 2`.
+    fn describe_requirement_change(
+        &self,
+        task: &Task,
+        fingerprints: &SolvedTaskFingerprints,
+    ) -> Option<String> {
+        // A revision of a built-in task never changes.
         if task.revision.is_some() {
-            None
-        } else if basis.goals != goals_of(task) {
-            Some("it has other goals or limits".to_owned())
-        } else if has != had {
-            Some(format!("it has {has} questions, and had {had}"))
-        } else {
-            // The screen records no forbidden command, so only an edited script can have had one.
-            let is_recorded = self.script.expected().is_some();
-            (is_recorded && self.script.commands.iter().any(is_forbidden))
-                .then(|| "it permits other commands".to_owned())
+            return None;
         }
+
+        if fingerprints.goals != fingerprint_goals(task) {
+            return Some("it has other goals or limits".to_owned());
+        }
+
+        let old_count = fingerprints.questions.len();
+        let new_count = task.questions.len();
+        if new_count != old_count {
+            return Some(format!("it has {new_count} questions, and had {old_count}"));
+        }
+
+        // The screen never records a forbidden command. So if an unedited script has one, the
+        // command was permitted at the time.
+        let is_unedited = self.script.expected().is_some();
+        let is_forbidden = |timed: &TimedCommand| task.permits(&timed.command).is_err();
+        if is_unedited && self.script.commands.iter().any(is_forbidden) {
+            return Some("it permits other commands".to_owned());
+        }
+        None
     }
 }
 
-/// Returns an error if a text has plain lines of commands. They have no place for answers or a student's name.
-fn advice_for_plain_lines(text: &str) -> Option<FormatError> {
-    if skip_blank(text).starts_with('(') || text.contains("commands:") {
+/// Returns the script in a save's `solution` field, or `None` if `text` is not a valid save with
+/// one.
+///
+/// Fails only if the save has an unsupported version.
+fn extract_script_from_save(text: &str, path: &Path) -> Result<Option<Script>, ScriptError> {
+    let has_solution_field = !save::place_of(text, "solution").is_empty();
+    if !has_solution_field {
+        return Ok(None);
+    }
+
+    match save::parse(text, &path.display().to_string()) {
+        Ok(save) => Ok(save.solution.map(|script| *script)),
+        Err(error @ save::SaveError::Version { .. }) => Err(ScriptError::Read {
+            path: path.to_owned(),
+            source: save::TextError::Read(std::io::Error::other(error)),
+        }),
+        Err(_) => Ok(None),
+    }
+}
+
+/// Returns the task's title from a first line such as `// One down: raft-play grade down ada.ron`.
+fn parse_title_from_header(text: &str) -> Option<&str> {
+    let comment = text.lines().next()?.strip_prefix("// ")?;
+    let (title, _) = comment.rsplit_once(": raft-play grade ")?;
+    Some(title)
+}
+
+/// Returns an error with advice if `text` has plain command lines, e.g. `:crash 3`, instead of RON.
+///
+/// Such a file can't be a solution, because it has no place for answers or a student's name.
+fn diagnose_plain_command_lines(text: &str) -> Option<FormatError> {
+    let looks_like_ron = skip_blank(text).starts_with('(') || text.contains("commands:");
+    if looks_like_ron {
         return None;
     }
 
     let is_command =
         |line: &str| verb_in(line.trim().trim_start_matches(':'), MachineVtable::key_value()).is_ok();
+    let first_command_index = text.lines().position(is_command)?;
     Some(FormatError::Syntax {
-        line: text.lines().position(is_command)? + 1,
+        line: first_command_index + 1,
         column: 1,
         reason: "plain lines of commands are not a solution yet. Play them with `raft-play --task TASK --commands \
                  FILE`, type :hand-in, and grade the file that it writes"
@@ -299,125 +388,175 @@ fn advice_for_plain_lines(text: &str) -> Option<FormatError> {
     })
 }
 
-/// Returns the commands that orders mean, and a fault for each line that the task refuses. Such a line has no
-/// effect, as on the screen.
-fn allowed_commands(
+/// Resolves script lines to commands. Also returns a fault for each line that the task refuses.
+///
+/// A refused line has no effect, as on the screen.
+fn resolve_allowed_commands(
     task: &Task,
     rehearsal: Rehearsal,
-    orders: &[TimedStoredCommand],
+    lines: &[TimedStoredCommand],
 ) -> Result<(Vec<TimedCommand>, Vec<String>), StoredCommandError> {
     let mut faults = Vec::new();
-    let allowed = rehearsal.resolve_where(
-        orders,
-        |TimedStoredCommand { at, stored, .. }, commands, before| {
-            let attempt = AttemptedCommands {
-                verb: stored.verb(),
-                commands,
-            };
-            let Some(refusal) = attempt.refusal(task).or_else(|| attempt.excess(task, before)) else {
-                return true;
-            };
-            faults.push(format!("the command at {at} was ignored: {refusal}"));
-            false
-        },
-    )?;
-    Ok((allowed, faults))
+
+    // The callback returns true to keep a line, and false to skip it.
+    let allowed_commands = rehearsal.resolve_where(lines, |line, commands, used_count| {
+        let attempt = AttemptedCommands {
+            verb: line.stored.verb(),
+            commands,
+        };
+        let refusal = attempt.refusal(task).or_else(|| attempt.excess(task, used_count));
+        let Some(refusal) = refusal else {
+            return true;
+        };
+
+        faults.push(format!("the command at {} was ignored: {refusal}", line.at));
+        false
+    })?;
+    Ok((allowed_commands, faults))
 }
 
-/// Says why an answer may no longer stand at its question or its choice.
-fn misplaced_answer(task: &Task, answers: &[String], basis: &SolvedTaskFingerprints) -> Option<String> {
-    let pairs = || task.questions.iter().zip(answers);
-    let is_gone = |(question, answer): &(&Question, &String)| {
-        !question.choices.is_empty() && question.check(answer).is_err()
-    };
-    if let Some((_, answer)) = pairs().find(is_gone).filter(|_| task.revision.is_none()) {
-        return Some(format!("`{}` is no choice any more", brief(answer)));
-    }
-    let reworded: Vec<_> = pairs()
-        .filter(|(question, _)| !basis.questions.contains(&Fingerprint::of_text(&question.text)))
-        .collect();
-    let fits_another = |(question, answer): &(&Question, &String)| {
-        question.judge(answer) == Some(false)
-            && reworded
-                .iter()
-                .any(|(other, _)| other.judge(answer) == Some(true))
-    };
-    reworded
-        .iter()
-        .any(fits_another)
-        .then(|| "several questions have new texts, and may have changed places".to_owned())
-}
-
-/// Says why the task does not start as it did for the student.
-fn other_start(task: &Task, basis: &SolvedTaskFingerprints) -> Option<String> {
-    let values = task.variant.values();
-    match basis
-        .values
-        .iter()
-        .find(|(name, value)| values.get(*name) != Some(value))
-    {
-        Some((name, value)) => Some(format!("`{}` can't be `{}` any more", brief(name), brief(value))),
-        None => {
-            (state_of(task, &basis.values) != basis.state).then(|| "it starts from another state".to_owned())
+/// Describes an edit after which an answer may not match its choice or its question, e.g.
+/// `` `They go on` is no choice any more ``.
+fn describe_question_change(
+    task: &Task,
+    answers: &[String],
+    fingerprints: &SolvedTaskFingerprints,
+) -> Option<String> {
+    // The teacher may have removed or reworded the choice that the student selected.
+    let is_custom_task = task.revision.is_none();
+    for (question, answer) in task.questions.iter().zip(answers) {
+        if is_custom_task && !question.choices.is_empty() && question.check(answer).is_err() {
+            return Some(format!("`{}` is no choice any more", brief(answer)));
         }
     }
+
+    // Answers to reworded questions are assigned by position. If an answer is wrong for its
+    // question but right for another reworded one, the questions may also have been swapped.
+    let is_reworded = |question: &Question| {
+        !fingerprints
+            .questions
+            .contains(&Fingerprint::of_text(&question.text))
+    };
+    let reworded: Vec<(&Question, &String)> = task
+        .questions
+        .iter()
+        .zip(answers)
+        .filter(|(question, _)| is_reworded(question))
+        .collect();
+    let is_right_elsewhere = |answer: &str| {
+        reworded
+            .iter()
+            .any(|(other_question, _)| other_question.check_correctness(answer) == Some(true))
+    };
+    for (question, answer) in &reworded {
+        if question.check_correctness(answer) == Some(false) && is_right_elsewhere(answer) {
+            return Some("several questions have new texts, and may have changed places".to_owned());
+        }
+    }
+    None
 }
 
-/// The result is stored in files, so it must be the same in every version. A difference that it misses
-/// shows in the state that the commands reach.
-fn state_of(task: &Task, values: &BTreeMap<String, String>) -> Fingerprint {
+/// Describes how the task's placeholder values or starting state differ from the recorded ones,
+/// e.g. `it starts from another state`. Returns `None` if they are the same.
+fn describe_start_change(task: &Task, fingerprints: &SolvedTaskFingerprints) -> Option<String> {
+    let current_values = task.variant.values_by_name();
+    for (name, recorded_value) in &fingerprints.values {
+        if current_values.get(name) != Some(recorded_value) {
+            return Some(format!(
+                "`{}` can't be `{}` any more",
+                brief(name),
+                brief(recorded_value)
+            ));
+        }
+    }
+
+    if fingerprint_start(task, &fingerprints.values) != fingerprints.state {
+        return Some("it starts from another state".to_owned());
+    }
+    None
+}
+
+/// Hashes the task's starting cluster, seed, cut links and broken rules, and the placeholder
+/// values.
+///
+/// Solution files store the result, so it must be the same in every version. Any difference that it
+/// misses shows up in the final state of the run.
+fn fingerprint_start(task: &Task, values: &BTreeMap<String, String>) -> Fingerprint {
     let Ok(mut world) = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None) else {
         return Fingerprint::of_text("");
     };
-    let seen = world.snapshot();
-    let mut lines = vec![format!("{} {}", Fingerprint::of(&seen).number(), seen.seed)];
-    lines.extend(
-        seen.cut
-            .iter()
-            .map(|(from, to)| format!("{} {}", from.number(), to.number())),
-    );
-    lines.extend(seen.settings.rules.broken().map(|rule| rule.word().to_owned()));
-    lines.extend(values.iter().map(|(name, value)| format!("{name}={value}")));
+    let cluster = world.snapshot();
+
+    let mut lines = vec![format!("{} {}", Fingerprint::of(&cluster).number(), cluster.seed)];
+    for (from, to) in &cluster.cut {
+        lines.push(format!("{} {}", from.number(), to.number()));
+    }
+    for rule in cluster.settings.rules.broken() {
+        lines.push(rule.word().to_owned());
+    }
+    for (name, value) in values {
+        lines.push(format!("{name}={value}"));
+    }
     Fingerprint::of_text(&lines.join("\n"))
 }
 
-fn goals_of(task: &Task) -> Fingerprint {
-    let goals = task
+/// Hashes the task's limits and goal conditions, ignoring the goals' order and descriptions.
+fn fingerprint_goals(task: &Task) -> Fingerprint {
+    let mut goal_lines: Vec<String> = task
         .goals
         .iter()
-        .map(|goal| format!("{} {}", goal.aim.word(), goal.aim.condition()));
-    let mut lines: Vec<String> = goals.collect();
-    lines.sort();
+        .map(|goal| format!("{} {}", goal.aim.word(), goal.aim.condition()))
+        .collect();
+    goal_lines.sort();
+
     Fingerprint::of_text(&format!(
         "{} {} {}",
         task.most,
         task.time.as_nanos(),
-        lines.join("\n")
+        goal_lines.join("\n")
     ))
 }
 
-fn questions_of(task: &Task) -> Vec<Fingerprint> {
+/// Hashes the text of each question.
+fn fingerprint_questions(task: &Task) -> Vec<Fingerprint> {
     task.questions
         .iter()
         .map(|question| Fingerprint::of_text(&question.text))
         .collect()
 }
 
-/// Returns the answers in the order of today's questions. A question that moved keeps its answer. The
-/// others count as reworded if their number is the same, and else have no answer.
-fn answers_in_order(answers: &[String], asked: &[Fingerprint], today: &[Fingerprint]) -> Vec<String> {
-    let mut left: Vec<_> = asked.iter().zip(answers).collect();
-    let mut take = |question| {
-        let place = left.iter().position(|(asked, _)| *asked == question)?;
-        Some(left.remove(place).1)
-    };
-    let found: Vec<_> = today.iter().map(&mut take).collect();
-    let mut reworded = left
+/// Reorders the `answers` to `old_questions` so that they match `new_questions`.
+///
+/// A question without an answer gets an empty string.
+fn reorder_answers(
+    answers: &[String],
+    old_questions: &[Fingerprint],
+    new_questions: &[Fingerprint],
+) -> Vec<String> {
+    // A question with unchanged text keeps its answer, even if it has moved.
+    let mut unassigned: Vec<(&Fingerprint, &String)> = old_questions.iter().zip(answers).collect();
+    let mut new_answers: Vec<Option<&String>> = vec![None; new_questions.len()];
+    for (question, new_answer) in new_questions.iter().zip(&mut new_answers) {
+        if let Some(index) = unassigned
+            .iter()
+            .position(|(old_question, _)| *old_question == question)
+        {
+            let (_, answer) = unassigned.remove(index);
+            *new_answer = Some(answer);
+        }
+    }
+
+    // If the number of questions is unchanged, assume that the others were only reworded. They get
+    // the remaining answers in order.
+    if old_questions.len() == new_questions.len() {
+        let gaps = new_answers.iter_mut().filter(|answer| answer.is_none());
+        for (gap, (_, answer)) in gaps.zip(unassigned) {
+            *gap = Some(answer);
+        }
+    }
+
+    new_answers
         .into_iter()
-        .map(|(_, answer)| answer)
-        .filter(|_| asked.len() == today.len());
-    let answers = found.into_iter().map(|answer| answer.or_else(|| reworded.next()));
-    answers
         .map(|answer| answer.cloned().unwrap_or_default())
         .collect()
 }

@@ -12,13 +12,13 @@ use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
 use super::goal::{Aim, Goal, UnresolvedTaskGoal};
-use super::permit::every_action;
+use super::permit::permittable_kinds;
 use super::question::Question;
 use super::shipped::{KIND, TASKS};
-use super::variant::{StudentNameMatching, Variant, placeholder_in};
+use super::variant::{StudentNameMatching, Variant, find_placeholder};
 use crate::digest::digest;
 use crate::language::ServerNameResolver;
-use crate::lesson::{CommandKind, Condition, NEEDS_SCENE, Step, StepFile};
+use crate::lesson::{CommandKind, NEEDS_SCENE, Step, StepFile};
 use crate::save::locate::SaveProblemLocation;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
@@ -39,7 +39,8 @@ const TIME_MAX: Duration = Duration::from_secs(600);
 const NAME_LENGTH: usize = 80;
 /// Maximum number of goals, questions or notes.
 const ITEMS_MAX: usize = 50;
-/// The comment of a save in the releases whose solutions are matched by [`Task::start_hash`].
+/// The header comment that saves had in earlier releases. It is part of [`Task::start_hash`], so it
+/// must never change.
 const HASHED_HEADER: &str = "\
 // A save of raft-play: open it with `raft-play --load` and this file's name.
 // Times are in seconds, or without a point in nanoseconds. An entry of a log is its term, or
@@ -50,9 +51,9 @@ const HASHED_HEADER: &str = "\
 /// A task for students.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
-    /// Name: that of the file without `.ron`, or the one with which the program includes it.
+    /// The file name without `.ron`, or the name of the built-in task.
     pub name: String,
-    /// Individual parts of this task.
+    /// The student's placeholder values and seed.
     pub variant: Variant,
     /// Title of the task.
     pub title: String,
@@ -72,9 +73,9 @@ pub struct Task {
     pub goals: Vec<Goal>,
     /// Questions that the student answers.
     pub questions: Vec<Question>,
-    /// The revision, if the task is part of the program.
+    /// The revision of a built-in task. `None` for a teacher's custom task.
     pub revision: Option<u32>,
-    /// The included scene that is the start, if it is one.
+    /// The name of the built-in scene that the task starts from, if any.
     pub scene: Option<String>,
 }
 
@@ -114,6 +115,7 @@ struct TaskFile<'a> {
     questions: List<Question, ITEMS_MAX>,
 }
 
+/// An element of the `permit` list, e.g. `"crash"`.
 struct PermittedCommandKind(CommandKind);
 
 impl<'de> Deserialize<'de> for PermittedCommandKind {
@@ -124,7 +126,9 @@ impl<'de> Deserialize<'de> for PermittedCommandKind {
 }
 
 impl Task {
-    /// Reads a task from a text, as the author wrote it. Errors use `name` for the file.
+    /// Parses the author's variant of a task. Errors use `name` for the file.
+    ///
+    /// For example: `(title: "Elect", start: (nodes: 3), goals: ["a leader"])`.
     ///
     /// # Errors
     ///
@@ -133,231 +137,286 @@ impl Task {
         Self::parse_for(text, name, None)
     }
 
-    /// Reads the individual variant of a student. It depends only on the task's title and
+    /// Parses a student's variant of a task. The variant depends only on the task's title and
     /// `variants`, and on the student's name.
     ///
     /// # Errors
     ///
-    /// Those of [`parse`](Self::parse).
+    /// See [`parse`](Self::parse).
     pub fn parse_for(text: &str, name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
-        Self::parse_with(
-            text,
-            name,
-            student.map(|name| (name, StudentNameMatching::Any)),
-            None,
-        )
+        let student = student.map(|student| (student, StudentNameMatching::Normalized));
+        Self::parse_with_variant_key(text, name, student, None)
     }
 
-    /// Like [`parse_for`](Self::parse_for). `key` selects the variant in place of the title.
-    pub(super) fn parse_with(
+    /// Like [`parse_for`](Self::parse_for), but `key`, if given, selects the variant instead of the
+    /// title.
+    pub(super) fn parse_with_variant_key(
         text: &str,
         name: &str,
         student: Option<(&str, StudentNameMatching)>,
         key: Option<&str>,
     ) -> Result<Self, DocumentError> {
-        let header = TaskHeader::of(text, name)?;
-        // A comment contains the title as the screen shows it.
-        let key = key.filter(|key| *key != neutralised(&header.title));
-        let variant = Variant::of(key.unwrap_or(&header.title), &header.variants, student);
-        let variant = variant.map_err(|problem| problem_in(text, name, "variants", problem))?;
-        let included = (TASKS.text(name) == Some(text)).then(|| TASKS.split(name));
-        Ok(Self {
-            revision: included.map(|(_, revision)| revision),
-            ..Self::filled(text, included.map_or(name, |(name, _)| name), variant)?
-        })
+        let header = TaskHeader::parse(text, name)?;
+
+        // A key from a solution's header comment is the title as the screen shows it. In that case,
+        // the original title selected the variant.
+        let key = match key {
+            Some(key) if key != neutralised(&header.title) => key,
+            Some(_) | None => header.title.as_str(),
+        };
+        let variant = Variant::select_for_student(key, &header.variants, student)
+            .map_err(|problem| error_at_field(text, name, "variants", problem))?;
+
+        let is_built_in = TASKS.text(name) == Some(text);
+        if !is_built_in {
+            return Self::parse_variant(text, name, variant);
+        }
+
+        // A built-in name can include a revision, e.g. `two-down@2`.
+        let (base_name, revision) = TASKS.split(name);
+        let mut task = Self::parse_variant(text, base_name, variant)?;
+        task.revision = Some(revision);
+        Ok(task)
     }
 
-    /// Reads the task with every value of its placeholders, because a mistake can concern only some
-    /// students.
+    /// Validates a task with every value of its placeholders, because a mistake may affect only
+    /// some students.
     ///
     /// # Errors
     ///
-    /// Those of [`parse`](Self::parse).
+    /// See [`parse`](Self::parse).
     pub fn check(text: &str, name: &str) -> Result<(), DocumentError> {
-        let header = TaskHeader::of(text, name)?;
-        let variants = Variant::all(&header.variants);
-        let variants = variants.map_err(|problem| problem_in(text, name, "variants", problem))?;
-        let mut variants = variants.into_iter();
-        variants.try_for_each(|variant| Self::filled(text, name, variant).map(drop))
+        let header = TaskHeader::parse(text, name)?;
+        let variants = Variant::cover_all_values(&header.variants)
+            .map_err(|problem| error_at_field(text, name, "variants", problem))?;
+
+        for variant in variants {
+            Self::parse_variant(text, name, variant)?;
+        }
+        Ok(())
     }
 
-    /// Returns this task with other values of its placeholders. `text` is its text. Returns `None` if the
-    /// task does not offer them.
-    pub(super) fn with_values(&self, text: &str, values: &BTreeMap<String, String>) -> Option<Self> {
-        let variant = self
-            .variant
-            .with(values, &TaskHeader::of(text, &self.name).ok()?.variants)?;
-        let task = Self::filled(text, &self.name, variant).ok()?;
+    /// Parses this task's `text` again with different placeholder values. Returns `None` if the
+    /// task does not offer these values, or is invalid with them.
+    pub(super) fn reparse_with_values(&self, text: &str, values: &BTreeMap<String, String>) -> Option<Self> {
+        let header = TaskHeader::parse(text, &self.name).ok()?;
+        let variant = self.variant.with_values(values, &header.variants)?;
+        let task = Self::parse_variant(text, &self.name, variant).ok()?;
+
         Some(Self {
             name: self.name.clone(),
             ..task
         })
     }
 
-    /// Reads a variant.
-    pub(super) fn filled(text: &str, name: &str, mut variant: Variant) -> Result<Self, DocumentError> {
-        if let Some(unused) = variant.unused(text) {
-            let problem = format!("the text does not contain `{unused}`");
-            return Err(problem_in(text, name, "variants", problem));
-        }
-        let filled = variant.fill(text);
-        let text = filled.as_str();
-        if let Some(placeholder) = placeholder_in(text) {
-            let before = &text[..text.find(placeholder).unwrap_or_default()];
-            let line = before.lines().count().max(1);
-            return Err(DocumentError::Part {
-                name: name.to_owned(),
-                place: format!("line {line}: "),
-                problem: format!("`variants` contains no values for `{placeholder}`"),
-            });
-        }
-        let file: TaskFile<'_> = task_part(text, name)?;
-        let start = Template::parse_start(file.start, text, name)?;
-        variant.labels = StartStateLabels::of(&start);
-        let (goals, notes) = file
-            .goals_and_notes(&variant.labels)
-            .map_err(|(location, problem)| DocumentError::Part {
-                name: name.to_owned(),
-                place: save::place_in(text, Some(location)),
-                problem,
-            })?;
+    /// Fills in the variant's placeholder values and seed, and parses and validates the task.
+    pub(super) fn parse_variant(text: &str, name: &str, mut variant: Variant) -> Result<Self, DocumentError> {
+        let text = &fill_placeholders(text, name, &variant)?;
+        let file: TaskFile<'_> = deserialize_task_fields(text, name)?;
+
+        // Goals and notes can use server names that the starting state defines.
+        let template = Template::parse_start(file.start, text, name)?;
+        variant.labels = StartStateLabels::of(&template);
+        let error_at_location = |(location, problem)| DocumentError::Part {
+            name: name.to_owned(),
+            place: save::place_in(text, Some(location)),
+            problem,
+        };
+        let goals = file.resolve_goals(&variant.labels).map_err(error_at_location)?;
+        let notes = file.resolve_notes(&variant.labels).map_err(error_at_location)?;
 
         let start = match variant.seed {
-            Some(seed) => start.with_seed(seed)?,
-            None => start.save()?,
+            Some(seed) => template.with_seed(seed)?,
+            None => template.save()?,
         };
-        let stem = Path::new(name).file_stem().unwrap_or_default();
-        file.with(start, goals, notes, variant, neutralised(&stem.to_string_lossy()))
-            .map_err(|(field, problem)| problem_in(text, name, field, problem))
+        let to_document_error = |(field, problem)| error_at_field(text, name, field, problem);
+        file.validate_conditions(&start, &goals, &notes)
+            .map_err(to_document_error)?;
+        file.validate_limits(&start, &goals).map_err(to_document_error)?;
+
+        let file_stem = Path::new(name).file_stem().unwrap_or_default();
+        let task_name = neutralised(&file_stem.to_string_lossy());
+        Ok(file.into_task(task_name, variant, start, goals, notes))
     }
 
-    /// Returns a hash of the starting state, to detect solutions that began from another one.
+    /// Returns a hash of the starting state, to detect solutions that began from a different state.
     pub fn start_hash(&self) -> u128 {
-        let bare = Save {
+        let state_only = Save {
             title: None,
             notes: Vec::new(),
             ..self.start.clone()
         };
-        // The starting state was read from a text, so writing it can't fail.
-        let text = save::bare_text(&bare, u64::MAX, MachineVtable::key_value());
-        // Released solutions contain this hash, so it must follow neither the comment nor the version of
-        // the trace.
-        let text = text
-            .map(|text| format!("{HASHED_HEADER}{text}"))
-            .unwrap_or_default();
+
+        // Existing solutions contain this hash, so the hashed text must stay as it was in earlier
+        // releases: with their header comment, and with their trace version.
+        let text = match save::bare_text(&state_only, u64::MAX, MachineVtable::key_value()) {
+            Ok(body) => format!("{HASHED_HEADER}{body}"),
+            // The starting state was parsed from a text, so serializing it can't fail.
+            Err(_) => String::new(),
+        };
         digest(&text.replacen(&format!("trace: {TRACE_VERSION},"), "trace: 18,", 1))
     }
 
-    /// If the task starts from a scene, takes the revision from which a solution started.
-    pub(super) fn with_start_of(self, solution: &Script) -> Self {
-        self.with_earlier_start(|task| {
+    /// If the task starts from a built-in scene, switches to the revision that a solution started
+    /// from.
+    pub(super) fn with_scene_revision_of(self, solution: &Script) -> Self {
+        // The first release's hashes can't be compared, so its solutions get the oldest revision.
+        self.with_earlier_scene_revision(|task| {
             solution.is_of_first_release() || solution.start == Some(task.start_hash())
         })
     }
 
-    /// If the task starts from a scene, takes the first earlier revision that fits.
-    pub(super) fn with_earlier_start(self, fits: impl Fn(&Self) -> bool) -> Self {
-        let Some(scene) = self.scene.as_deref().filter(|scene| !scene.contains('@')) else {
+    /// If the task starts from a built-in scene, switches to the oldest earlier revision of the
+    /// scene that `is_match` accepts. Otherwise, returns the task unchanged.
+    pub(super) fn with_earlier_scene_revision(self, is_match: impl Fn(&Self) -> bool) -> Self {
+        let Some(scene) = self.scene.as_deref() else {
             return self;
         };
-        let earlier = (revision::FIRST..SCENES.split(scene).1).filter_map(|revision| {
-            let start = Template::parse(SCENES.text(&SCENES.name_of(scene, revision))?, scene).ok()?;
-            let start = self
-                .variant
-                .seed
-                .map_or_else(|| start.save(), |seed| start.with_seed(seed))
-                .ok()?;
-            Some(Self {
+
+        // A name such as `figure-8@1` already pins a revision.
+        if scene.contains('@') {
+            return self;
+        }
+
+        let (_, latest_revision) = SCENES.split(scene);
+        for revision in revision::FIRST..latest_revision {
+            let Some(start) = load_scene_revision(scene, revision, self.variant.seed) else {
+                continue;
+            };
+            let candidate = Self {
                 start,
                 ..self.clone()
-            })
-        });
-        let found = { earlier }.find(fits);
-        found.unwrap_or(self)
+            };
+            if is_match(&candidate) {
+                return candidate;
+            }
+        }
+        self
     }
 
-    /// Returns whether a solution started from this task's state, or `None` if it does not tell. The first
-    /// release hashed another text.
+    /// Returns whether a solution started from this task's state, or `None` if that is unknown.
     #[doc(hidden)]
     pub fn is_start_of(&self, solution: &Script) -> Option<bool> {
-        solution
-            .start
-            .filter(|_| !solution.is_of_first_release())
-            .map(|start| start == self.start_hash())
+        // The first release hashed a different text, so its hashes can't be compared.
+        if solution.is_of_first_release() {
+            return None;
+        }
+
+        let recorded_hash = solution.start?;
+        Some(recorded_hash == self.start_hash())
     }
 
-    /// Returns the proposed name for the file with the solution. It contains the task and the student.
+    /// Suggests a file name for the solution, e.g. `two-down-Ada.ron` or `two-down-solution.ron`.
     pub fn solution_file(&self) -> String {
         let student = self.variant.student.as_deref().unwrap_or("solution");
         format!("{}.ron", file_name(&[&self.name, student]))
     }
 
-    /// Returns the notes that a student reads: the author's notes, the permitted actions, and then
-    /// each goal and question as a step. A step with a `reach` goal waits until the goal is met.
+    /// Returns the steps that a student reads: the author's notes, the limits, each goal, each
+    /// question, and how to save the solution. A step with a `reach` goal waits until it is met.
     pub fn steps(&self) -> Vec<Step> {
-        let limits = format!("{} `:grade` checks your goals.", self.limits());
-        let goals = self.goals.iter().enumerate().map(|(place, goal)| Step {
-            text: format!("Goal {} of {}: {goal}.", place + 1, self.goals.len()),
-            answer: None,
-            until: match &goal.aim {
+        let mut steps = self.notes.clone();
+        steps.push(Step::from(format!(
+            "{} `:grade` checks your goals.",
+            self.limits()
+        )));
+
+        for (index, goal) in self.goals.iter().enumerate() {
+            let awaited_condition = match &goal.aim {
                 Aim::Reach(condition) => Some(condition.clone()),
                 Aim::Keep(_) | Aim::End(_) => None,
-            },
-            lecture: None,
-            is_current: false,
-            shows_commits: false,
-        });
-        let questions = self.questions.iter().enumerate().map(|(place, question)| {
-            let number = place + 1;
-            Step::from(format!(
+            };
+            steps.push(Step {
+                text: format!("Goal {} of {}: {goal}.", index + 1, self.goals.len()),
+                answer: None,
+                until: awaited_condition,
+                lecture: None,
+                is_current: false,
+                shows_commits: false,
+            });
+        }
+
+        for (index, question) in self.questions.iter().enumerate() {
+            let number = index + 1;
+            steps.push(Step::from(format!(
                 "Question {number}: {} {}: `:answer {number} …`",
                 question.text,
                 question.expects()
-            ))
-        });
-        let end = format!("Done? `:script {}` saves your solution.", self.solution_file());
-        self.notes
-            .iter()
-            .cloned()
-            .chain([limits.into()])
-            .chain(goals)
-            .chain(questions)
-            .chain([end.into()])
-            .collect()
+            )));
+        }
+
+        let closing_text = format!("Done? `:script {}` saves your solution.", self.solution_file());
+        steps.push(Step::from(closing_text));
+        steps
     }
 
-    /// Says what the student may do.
+    /// Describes the limits, e.g. `Allowed: crash, restart. Up to 8 commands, within 20 s.`
     #[doc(hidden)]
     pub fn limits(&self) -> String {
-        let (permitted, seconds) = (self.permitted(), self.time.as_secs_f32());
+        let permitted_actions = self.permitted();
+        let seconds = self.time.as_secs_f32();
         format!(
-            "Allowed: {permitted}. Up to {} commands, within {seconds} s.",
+            "Allowed: {permitted_actions}. Up to {} commands, within {seconds} s.",
             self.most
         )
     }
 }
 
-/// Returns the names of a task's servers, and its first index.
+/// Returns the server names and the first log index that a task's starting state defines.
 pub const fn labels_of_task(task: &Task) -> &StartStateLabels {
     &task.variant.labels
 }
 
-/// Returns a name for a file that contains these parts. Letters that are inconvenient in a file name
-/// are replaced.
+/// Joins `parts` into a safe file name of limited length, without an extension.
+///
+/// For example, `["two-down", "Ada L."]` gives `two-down-Ada-L`.
 pub fn file_name(parts: &[&str]) -> String {
-    let plain = |letter: char| {
-        if letter.is_alphanumeric() || "-_".contains(letter) {
-            letter
+    let sanitize = |character: char| {
+        if character.is_alphanumeric() || "-_".contains(character) {
+            character
         } else {
             '-'
         }
     };
-    let name: String = parts.join("-").chars().map(plain).take(NAME_LENGTH).collect();
+
+    let name: String = parts.join("-").chars().map(sanitize).take(NAME_LENGTH).collect();
     name.trim_matches('-').to_owned()
 }
 
-/// Returns an error about a field.
-fn problem_in(text: &str, name: &str, field: &'static str, problem: String) -> DocumentError {
+/// Replaces the placeholders in a task's text. Fails if the text and `variants` don't have the same
+/// placeholders.
+fn fill_placeholders(text: &str, name: &str, variant: &Variant) -> Result<String, DocumentError> {
+    if let Some(placeholder) = variant.find_unused_placeholder(text) {
+        let problem = format!("the text does not contain `{placeholder}`");
+        return Err(error_at_field(text, name, "variants", problem));
+    }
+
+    // A placeholder that remains after filling has no values.
+    let filled_text = variant.fill(text);
+    if let Some(placeholder) = find_placeholder(&filled_text) {
+        let offset = filled_text.find(placeholder).unwrap_or_default();
+        let line = filled_text[..offset].lines().count().max(1);
+        return Err(DocumentError::Part {
+            name: name.to_owned(),
+            place: format!("line {line}: "),
+            problem: format!("`variants` contains no values for `{placeholder}`"),
+        });
+    }
+    Ok(filled_text)
+}
+
+/// Builds the state of a built-in scene's revision. `seed`, if given, replaces the scene's seed.
+fn load_scene_revision(scene: &str, revision: u32, seed: Option<u64>) -> Option<Save> {
+    let scene_text = SCENES.text(&SCENES.name_of(scene, revision))?;
+    let template = Template::parse(scene_text, scene).ok()?;
+    match seed {
+        Some(seed) => template.with_seed(seed).ok(),
+        None => template.save().ok(),
+    }
+}
+
+/// Creates an error that points to where `field` is in the task's text.
+fn error_at_field(text: &str, name: &str, field: &'static str, problem: String) -> DocumentError {
     DocumentError::Part {
         name: name.to_owned(),
         place: save::place_of(text, field),
@@ -365,144 +424,186 @@ fn problem_in(text: &str, name: &str, field: &'static str, problem: String) -> D
     }
 }
 
-/// Returns true if a text looks like a task, also if it contains mistakes. Only tasks have goals.
+/// Returns true if a text looks like a task, even an invalid one. Only tasks have a `goals` field.
 pub fn is_task(text: &str) -> bool {
-    !save::place_of(text, "goals").is_empty()
+    has_field(text, "goals")
 }
 
-/// Reads the fields of `T` from a task.
-fn task_part<'a, T: Deserialize<'a>>(text: &'a str, name: &str) -> Result<T, DocumentError> {
+/// True if a RON text contains this field.
+fn has_field(text: &str, field: &'static str) -> bool {
+    !save::place_of(text, field).is_empty()
+}
+
+/// Deserializes a task's text as `T`, which has all of the task's fields or only some.
+fn deserialize_task_fields<'a, T: Deserialize<'a>>(text: &'a str, name: &str) -> Result<T, DocumentError> {
     save::ron_options().from_str(text).map_err(|error| {
-        not_a_task(text, name).unwrap_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE).into())
+        // If the user passed a solution or a save, say that instead of the syntax error.
+        diagnose_wrong_file_kind(text, name)
+            .unwrap_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE).into())
     })
 }
 
-/// Returns an error if the text is a file of another kind.
-fn not_a_task(text: &str, name: &str) -> Option<DocumentError> {
-    let kinds = [
-        (
-            "commands",
-            "this is a solution, not a task. Name the task first: raft-play grade TASK SOLUTION",
-        ),
-        ("nodes", "this is a save, not a task. raft-play --load opens it"),
-    ];
-    let mut kinds = kinds.into_iter();
-    let (field, problem) = kinds.find(|(field, _)| !save::place_of(text, field).is_empty())?;
-    Some(problem_in(text, name, field, problem.to_owned()))
+/// Returns an error with advice if the text is a solution or a save, rather than a task.
+fn diagnose_wrong_file_kind(text: &str, name: &str) -> Option<DocumentError> {
+    if has_field(text, "commands") {
+        let problem = "this is a solution, not a task. Name the task first: raft-play grade TASK SOLUTION";
+        return Some(error_at_field(text, name, "commands", problem.to_owned()));
+    }
+    if has_field(text, "nodes") {
+        let problem = "this is a save, not a task. raft-play --load opens it";
+        return Some(error_at_field(text, name, "nodes", problem.to_owned()));
+    }
+    None
 }
 
 impl TaskHeader {
-    /// Reads the head, and checks the version. Fails for every text that is not valid RON.
-    fn of(text: &str, name: &str) -> Result<Self, DocumentError> {
-        let header: Self = task_part(text, name)?;
+    /// Parses the header fields of a task, and checks its version. Fails if the text is not valid
+    /// RON.
+    fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
+        let header: Self = deserialize_task_fields(text, name)?;
         KIND.check_version(header.version, name)?;
         Ok(header)
     }
 }
 
 impl TaskFile<'_> {
-    /// Reads the conditions with the names of the start, or returns the invalid element and the reason.
-    fn goals_and_notes(
-        &self,
-        labels: &StartStateLabels,
-    ) -> Result<(Vec<Goal>, Vec<Step>), (SaveProblemLocation, String)> {
+    /// Resolves the server names in the goals, or returns the invalid goal's location and the
+    /// reason.
+    fn resolve_goals(&self, labels: &StartStateLabels) -> Result<Vec<Goal>, (SaveProblemLocation, String)> {
         let mut goals = Vec::new();
-        for (place, goal) in self.goals.iter().enumerate() {
-            let goal = goal.for_start(labels);
-            goals.push(
-                goal.map_err(|error| (SaveProblemLocation::Element("goals", place), error.to_string()))?,
-            );
-        }
-
-        let mut notes = Vec::new();
-        for (place, mut note) in self.notes.iter().cloned().enumerate() {
-            let location = SaveProblemLocation::Element("notes", place);
-            if let Err(error) = note.name_servers(ServerNameResolver::in_file(labels.names())) {
-                return Err((location, error.to_string()));
+        for (index, unresolved_goal) in self.goals.iter().enumerate() {
+            match unresolved_goal.resolve_names(labels) {
+                Ok(goal) => goals.push(goal),
+                Err(error) => return Err((SaveProblemLocation::Element("goals", index), error.to_string())),
             }
+        }
+        Ok(goals)
+    }
+
+    /// Resolves the server names in the notes, or returns the invalid note's location and the
+    /// reason.
+    fn resolve_notes(&self, labels: &StartStateLabels) -> Result<Vec<Step>, (SaveProblemLocation, String)> {
+        let mut notes = Vec::new();
+        for (index, mut note) in self.notes.iter().cloned().enumerate() {
+            let location = SaveProblemLocation::Element("notes", index);
+            note.name_servers(ServerNameResolver::in_file(labels.names()))
+                .map_err(|error| (location, error.to_string()))?;
+
+            // Only the notes of a scene can have typed commands.
             if note.is_typed() {
                 return Err((location, NEEDS_SCENE.to_owned()));
             }
             notes.push(note.step.reworded(neutralised));
         }
-        Ok((goals, notes))
+        Ok(notes)
     }
 
-    /// Creates the task, or returns the invalid field and the reason.
-    fn with(
+    /// Checks that the conditions of the goals and notes are possible for the cluster's size.
+    ///
+    /// An error has the name of the invalid field and the reason.
+    fn validate_conditions(
+        &self,
+        start: &Save,
+        goals: &[Goal],
+        notes: &[Step],
+    ) -> Result<(), (&'static str, String)> {
+        // Only an author who explicitly permits `join` expects the cluster to grow.
+        let is_join = |PermittedCommandKind(kind): &PermittedCommandKind| *kind == CommandKind::Join;
+        let permits_join = self
+            .permit
+            .as_ref()
+            .is_some_and(|permit| permit.iter().any(is_join));
+        let initial_size = start.image.nodes.len() as u64;
+        let max_size = if permits_join { NODES_MAX } else { initial_size };
+        let cluster_sizes = initial_size..=max_size;
+
+        for goal in goals {
+            if let Some(problem) = goal.aim.condition().impossible_with(&cluster_sizes) {
+                return Err(("goals", problem));
+            }
+        }
+
+        for note in notes {
+            if let Some(condition) = &note.until
+                && let Some(problem) = condition.impossible_with(&cluster_sizes)
+            {
+                return Err(("notes", problem));
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that the task has a goal, limits within range, and no scheduled commands.
+    ///
+    /// An error has the name of the invalid field and the reason.
+    fn validate_limits(&self, start: &Save, goals: &[Goal]) -> Result<(), (&'static str, String)> {
+        if goals.is_empty() {
+            return Err(("goals", "a task needs at least one goal".to_owned()));
+        }
+
+        let command_limit = self.command_limit();
+        if command_limit > COMMANDS_MAX {
+            let problem = format!("`most` is {command_limit}, but the limit is {COMMANDS_MAX}");
+            return Err(("most", problem));
+        }
+
+        let time_limit = self.time_limit();
+        if time_limit.is_zero() || time_limit > TIME_MAX {
+            let problem = format!("`time` must be 0.001 to {} seconds", TIME_MAX.as_secs());
+            return Err(("time", problem));
+        }
+
+        if !start.then.is_empty() {
+            let problem = "the start contains scheduled commands (`then`), which a task can't have. Let the save \
+                           run past them, and save it again";
+            return Err(("start", problem.to_owned()));
+        }
+        Ok(())
+    }
+
+    fn command_limit(&self) -> u32 {
+        self.most.unwrap_or(DEFAULT_COMMANDS)
+    }
+
+    fn time_limit(&self) -> Duration {
+        self.time.map_or(DEFAULT_TIME, Seconds::duration)
+    }
+
+    /// Builds the task from the validated file and its resolved parts, with defaults for missing
+    /// fields.
+    fn into_task(
         self,
+        name: String,
+        variant: Variant,
         start: Save,
         goals: Vec<Goal>,
         notes: Vec<Step>,
-        variant: Variant,
-        name: String,
-    ) -> Result<Task, (&'static str, String)> {
-        let permit = self
-            .permit
-            .map(|permit| permit.into_iter().map(|PermittedCommandKind(kind)| kind));
-        let permit: Option<Vec<CommandKind>> = permit.map(Iterator::collect);
-        // Only an author who lists `join` expects more servers than those at the start.
-        let founders = start.image.nodes.len() as u64;
-        let sizes = match &permit {
-            Some(permit) if permit.contains(&CommandKind::Join) => founders..=NODES_MAX,
-            Some(_) | None => founders..=founders,
+    ) -> Task {
+        let command_limit = usize::try_from(self.command_limit()).unwrap_or(usize::MAX);
+        let time_limit = self.time_limit();
+        let permit = match self.permit {
+            Some(kinds) => kinds.into_iter().map(|PermittedCommandKind(kind)| kind).collect(),
+            None => permittable_kinds().collect(),
         };
-        let impossible = |condition: &Condition| condition.impossible_with(&sizes);
-        let goal = goals.iter().find_map(|goal| impossible(goal.aim.condition()));
-        let note = notes
-            .iter()
-            .find_map(|note| note.until.as_ref().and_then(impossible));
-        if let Some(problem) = goal
-            .map(|problem| ("goals", problem))
-            .or(note.map(|problem| ("notes", problem)))
-        {
-            return Err(problem);
-        }
-        let most = self.most.unwrap_or(DEFAULT_COMMANDS);
-        let time = self.time.map_or(DEFAULT_TIME, Seconds::duration);
-        let problems = [
-            (
-                goals.is_empty(),
-                "goals",
-                "a task needs at least one goal".to_owned(),
-            ),
-            (
-                most > COMMANDS_MAX,
-                "most",
-                format!("`most` is {most}, but the limit is {COMMANDS_MAX}"),
-            ),
-            (
-                time.is_zero() || time > TIME_MAX,
-                "time",
-                format!("`time` must be 0.001 to {} seconds", TIME_MAX.as_secs()),
-            ),
-            (
-                !start.then.is_empty(),
-                "start",
-                "the start contains scheduled commands (`then`), which a task can't have. Let the save run past them, \
-                 and save it again"
-                    .to_owned(),
-            ),
-        ];
-        if let Some((_, field, problem)) = problems.into_iter().find(|(is_wrong, ..)| *is_wrong) {
-            return Err((field, problem));
-        }
 
-        let scene: Option<String> = self.start.into_rust().ok();
-        Ok(Task {
+        // If `start` is a string, it may name a built-in scene.
+        let start_text: Option<String> = self.start.into_rust().ok();
+        let scene = start_text.filter(|scene_name| save::shipped_text(scene_name).is_some());
+
+        Task {
             name,
             variant,
             title: neutralised(&self.title),
             notes,
             start,
-            permit: permit.unwrap_or_else(|| every_action().collect()),
+            permit,
             rules: self.rules.into_iter().collect(),
-            most: usize::try_from(most).unwrap_or(usize::MAX),
-            time,
+            most: command_limit,
+            time: time_limit,
             goals,
             questions: self.questions.into_iter().collect(),
             revision: None,
-            scene: scene.filter(|name| save::shipped_text(name).is_some()),
-        })
+            scene,
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Individual variants of a task, so that each student has other numbers and another run.
+//! Per-student variants of a task, so that each student gets different numbers and a different run.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,12 @@ use crate::digest::number_below;
 use crate::save::start_labels::StartStateLabels;
 
 /// Upper limit of seeds, so that they are easy to read out and to type.
-const SEEDS: u64 = 1_000_000;
+const SEED_COUNT: u64 = 1_000_000;
 
 /// Maximum number of values of a placeholder.
 const VALUES_MAX: usize = 100;
 
-/// Individual parts of a task: a value for each placeholder, and the seed.
+/// The parts of a task that differ between students: the placeholder values and the seed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Variant {
     /// Name of the student. `None` is the task as its author wrote it, with the first values.
@@ -24,160 +24,212 @@ pub struct Variant {
     #[doc(hidden)]
     pub key: Option<String>,
     /// The placeholders, such as `{n}`, and their values.
-    values: Vec<(String, String)>,
-    /// The labels of the start, which can contain placeholders, too.
+    substitutions: Vec<(String, String)>,
+    /// The labels of the starting state, which can depend on placeholders, too.
     pub(super) labels: StartStateLabels,
 }
 
-/// The form of a name that selects a variant.
+/// The form of a student's name that selects the variant.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum StudentNameMatching {
     /// All names with the same [`plain_name`] have the same variant.
-    Any,
-    /// The exact letters.
-    Typed,
+    Normalized,
+    /// The name as it was typed, except for surrounding whitespace.
+    Exact,
 }
 
-/// Returns a text that is equal for all Unicode forms, cases and spacings of a name.
+/// Normalizes the Unicode form, case and spacing of a name: `Jörg  Weiß` becomes `jörg weiss`.
 pub fn plain_name(name: &str) -> String {
-    // The way through capitals makes `ß` equal to `ss`.
-    let letters: String = name
+    // Converting to upper case first turns `ß` into `ss`.
+    let case_folded: String = name
         .nfkd()
         .flat_map(char::to_uppercase)
         .flat_map(char::to_lowercase)
         .nfkc()
         .collect();
-    letters.split_whitespace().collect::<Vec<_>>().join(" ")
+    case_folded.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 impl Variant {
-    /// Selects the values of a student. `variants` contains the possible values of each placeholder.
+    /// Selects a student's seed and placeholder values by hashing `key` with the student's name.
+    /// Without a student, selects the author's variant: the first values, and no seed.
     ///
     /// # Errors
     ///
     /// Describes a placeholder or a value that is not allowed.
-    pub(super) fn of(
+    pub(super) fn select_for_student(
         key: &str,
-        variants: &BTreeMap<String, Vec<String>>,
+        possible_values: &BTreeMap<String, Vec<String>>,
         student: Option<(&str, StudentNameMatching)>,
     ) -> Result<Self, String> {
-        let name = student.map(|(name, _)| name.trim().to_owned());
-        let student = student.map(|(name, spelling)| match spelling {
-            StudentNameMatching::Any => plain_name(name),
-            StudentNameMatching::Typed => name.trim().to_owned(),
-        });
-        let student = student.as_deref();
-        let place = |name: &str, count: usize| {
-            let place = student.map_or(0, |student| {
-                number_below(count as u64, &format!("{key}\n{student}\n{name}"))
+        let Some((student_name, name_matching)) = student else {
+            return Ok(Self {
+                substitutions: choose_substitutions(possible_values, |_, _| 0)?,
+                ..Self::default()
             });
-            usize::try_from(place).unwrap_or_default()
         };
+
+        let hashed_name = match name_matching {
+            StudentNameMatching::Normalized => plain_name(student_name),
+            StudentNameMatching::Exact => student_name.trim().to_owned(),
+        };
+        let choose_index = |placeholder_name: &str, value_count: usize| {
+            let index = number_below(
+                value_count as u64,
+                &format!("{key}\n{hashed_name}\n{placeholder_name}"),
+            );
+            usize::try_from(index).unwrap_or_default()
+        };
+
         Ok(Self {
-            student: name,
-            key: student.map(|_| key.to_owned()),
-            seed: student.map(|student| number_below(SEEDS, &format!("{key}\n{student}"))),
-            values: values(variants, place)?,
+            student: Some(student_name.trim().to_owned()),
+            key: Some(key.to_owned()),
+            seed: Some(number_below(SEED_COUNT, &format!("{key}\n{hashed_name}"))),
+            substitutions: choose_substitutions(possible_values, choose_index)?,
             labels: StartStateLabels::default(),
         })
     }
 
-    /// Returns variants that contain every value of every placeholder at least once.
+    /// Returns variants that together use every value of every placeholder at least once.
     ///
     /// # Errors
     ///
-    /// Those of [`of`](Self::of).
-    pub(super) fn all(variants: &BTreeMap<String, Vec<String>>) -> Result<Vec<Self>, String> {
-        let most = variants.values().map(Vec::len).max().unwrap_or_default();
-        let nth = |nth: usize| {
-            Ok(Self {
-                values: values(variants, |_, count| nth % count.max(1))?,
+    /// Describes a placeholder or a value that is not allowed.
+    pub(super) fn cover_all_values(
+        possible_values: &BTreeMap<String, Vec<String>>,
+    ) -> Result<Vec<Self>, String> {
+        // Even a task without placeholders has one variant.
+        let longest_list = possible_values.values().map(Vec::len).max().unwrap_or_default();
+        let variant_count = longest_list.max(1);
+
+        // Variant N takes value N of each placeholder. Shorter lists wrap around.
+        let mut variants = Vec::new();
+        for index in 0..variant_count {
+            let substitutions =
+                choose_substitutions(possible_values, |_, value_count| index % value_count.max(1))?;
+            variants.push(Self {
+                substitutions,
                 ..Self::default()
-            })
-        };
-        (0..most.max(1)).map(nth).collect()
-    }
-
-    /// Returns the value of each placeholder, by its name.
-    pub(super) fn values(&self) -> BTreeMap<String, String> {
-        let named = |(placeholder, value): &(String, String)| {
-            (placeholder.trim_matches(['{', '}']).to_owned(), value.clone())
-        };
-        self.values.iter().map(named).collect()
-    }
-
-    /// Returns this variant with chosen values, or `None` if `variants` does not offer one of them. Other
-    /// placeholders keep their values.
-    pub(super) fn with(
-        &self,
-        chosen: &BTreeMap<String, String>,
-        variants: &BTreeMap<String, Vec<String>>,
-    ) -> Option<Self> {
-        let mut values = self.values();
-        for (name, value) in chosen {
-            let offered = variants.get(name)?.iter().find(|offered| *offered == value)?;
-            values.insert(name.clone(), offered.clone());
+            });
         }
-        let values = values
+        Ok(variants)
+    }
+
+    /// Returns the value of each placeholder, keyed by its name without braces, e.g. `n`.
+    pub(super) fn values_by_name(&self) -> BTreeMap<String, String> {
+        let mut values = BTreeMap::new();
+        for (placeholder, value) in &self.substitutions {
+            let name = placeholder.trim_matches(['{', '}']);
+            values.insert(name.to_owned(), value.clone());
+        }
+        values
+    }
+
+    /// Returns a copy of this variant in which `new_values` override the placeholder values.
+    ///
+    /// Returns `None` if one of them is not among the `possible_values` of its placeholder.
+    pub(super) fn with_values(
+        &self,
+        new_values: &BTreeMap<String, String>,
+        possible_values: &BTreeMap<String, Vec<String>>,
+    ) -> Option<Self> {
+        let mut values = self.values_by_name();
+        for (name, value) in new_values {
+            if !possible_values.get(name)?.contains(value) {
+                return None;
+            }
+            values.insert(name.clone(), value.clone());
+        }
+
+        let substitutions = values
             .into_iter()
-            .map(|(name, value)| (format!("{{{name}}}"), value));
+            .map(|(name, value)| (format_placeholder(&name), value))
+            .collect();
         Some(Self {
-            values: values.collect(),
+            substitutions,
             ..self.clone()
         })
     }
 
-    /// Replaces the placeholders in a text.
+    /// Replaces the placeholders in a text with their values, e.g. `S{n}` with `S1`.
     pub fn fill(&self, text: &str) -> String {
-        let replace =
-            |text: String, (placeholder, value): &(String, String)| text.replace(placeholder, value);
-        self.values.iter().fold(text.to_owned(), replace)
+        let mut filled_text = text.to_owned();
+        for (placeholder, value) in &self.substitutions {
+            filled_text = filled_text.replace(placeholder, value);
+        }
+        filled_text
     }
 
-    /// Returns the first placeholder that a text does not contain.
-    pub(super) fn unused(&self, text: &str) -> Option<&str> {
-        let mut placeholders = self.values.iter().map(|(placeholder, _)| placeholder.as_str());
-        placeholders.find(|placeholder| !text.contains(placeholder))
+    /// Returns the first of this variant's placeholders that `text` does not contain.
+    pub(super) fn find_unused_placeholder(&self, text: &str) -> Option<&str> {
+        self.substitutions
+            .iter()
+            .map(|(placeholder, _)| placeholder.as_str())
+            .find(|placeholder| !text.contains(placeholder))
     }
 }
 
-/// Selects a value for each placeholder. `choose` gets the name of the placeholder and the number of
-/// its values.
-fn values(
-    variants: &BTreeMap<String, Vec<String>>,
-    choose: impl Fn(&str, usize) -> usize,
+/// Validates each placeholder, and picks one of its values. Returns pairs such as `("{n}", "1")`.
+///
+/// `choose_index` receives the placeholder's name and its number of values.
+fn choose_substitutions(
+    possible_values: &BTreeMap<String, Vec<String>>,
+    choose_index: impl Fn(&str, usize) -> usize,
 ) -> Result<Vec<(String, String)>, String> {
-    let mut values = Vec::new();
-    for (name, possible) in variants {
-        if name.is_empty() || !name.chars().all(char::is_alphanumeric) {
-            return Err("the name of a placeholder has only letters and digits".to_owned());
-        }
-        if possible.len() > VALUES_MAX {
-            return Err(format!("`{name}` has more than {VALUES_MAX} values"));
-        }
-        // The values become part of the task, where these characters have a meaning.
-        let is_odd =
-            |value: &String| value.contains(|letter: char| "\"\\{}".contains(letter) || letter.is_control());
-        if possible.iter().any(is_odd) {
-            return Err(format!(
-                "a value of `{name}` contains a quotation mark, a brace, a backslash or a control character"
-            ));
-        }
-        let value = possible.get(choose(name, possible.len()));
-        let value = value.ok_or_else(|| format!("`{name}` needs at least one value"))?;
-        values.push((format!("{{{name}}}"), value.clone()));
+    let mut substitutions = Vec::new();
+    for (name, values) in possible_values {
+        validate_placeholder(name, values)?;
+
+        let Some(value) = values.get(choose_index(name, values.len())) else {
+            return Err(format!("`{name}` needs at least one value"));
+        };
+        substitutions.push((format_placeholder(name), value.clone()));
     }
-    Ok(values)
+    Ok(substitutions)
 }
 
-/// Returns the first placeholder in a text, such as `{n}`. Ignores lines that are comments.
-pub(super) fn placeholder_in(text: &str) -> Option<&str> {
-    let lines = text.lines().filter(|line| !line.trim_start().starts_with("//"));
-    lines.flat_map(|line| line.split_inclusive('}')).find_map(|part| {
-        let found = &part[part.rfind('{')?..];
-        let name = found.strip_prefix('{')?.strip_suffix('}')?;
-        (!name.is_empty() && name.chars().all(char::is_alphanumeric)).then_some(found)
-    })
+/// Checks a placeholder's name, its number of values, and the characters in each value.
+fn validate_placeholder(name: &str, values: &[String]) -> Result<(), String> {
+    if !is_placeholder_name(name) {
+        return Err("the name of a placeholder has only letters and digits".to_owned());
+    }
+    if values.len() > VALUES_MAX {
+        return Err(format!("`{name}` has more than {VALUES_MAX} values"));
+    }
+
+    // Values are pasted into the task's text, where these characters could change its structure.
+    let is_forbidden = |character: char| "\"\\{}".contains(character) || character.is_control();
+    if values.iter().any(|value| value.contains(is_forbidden)) {
+        return Err(format!(
+            "a value of `{name}` contains a quotation mark, a brace, a backslash or a control character"
+        ));
+    }
+    Ok(())
+}
+
+fn is_placeholder_name(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(char::is_alphanumeric)
+}
+
+/// Returns e.g. `{n}` for the name `n`.
+fn format_placeholder(name: &str) -> String {
+    format!("{{{name}}}")
+}
+
+/// Returns the first placeholder in a text, e.g. `{n}` in `Stop S{n}`. Ignores comment lines.
+pub(super) fn find_placeholder(text: &str) -> Option<&str> {
+    // A placeholder ends with `}`, so it can only be at the end of one of these pieces.
+    text.lines()
+        .filter(|line| !line.trim_start().starts_with("//"))
+        .flat_map(|line| line.split_inclusive('}'))
+        .find_map(find_trailing_placeholder)
+}
+
+/// Returns the placeholder that `text` ends with, if any.
+fn find_trailing_placeholder(text: &str) -> Option<&str> {
+    let candidate = &text[text.rfind('{')?..];
+    let name = candidate.strip_prefix('{')?.strip_suffix('}')?;
+    is_placeholder_name(name).then_some(candidate)
 }
 
 #[cfg(test)]
@@ -192,28 +244,33 @@ mod tests {
             ("n".to_owned(), ["1", "2", "3"].map(str::to_owned).to_vec()),
             ("v".to_owned(), ["7", "8"].map(str::to_owned).to_vec()),
         ]);
-        let of = |student: Option<&str>| {
-            Variant::of(
-                "A task",
-                &variants,
-                student.map(|name| (name, StudentNameMatching::Any)),
-            )
-            .unwrap()
+        let variant_of = |student: Option<&str>| {
+            let student = student.map(|name| (name, StudentNameMatching::Normalized));
+            Variant::select_for_student("A task", &variants, student).unwrap()
         };
-        assert_eq!(of(None).fill("S{n} has {v}, {other}"), "S1 has 7, {other}");
-        assert_eq!(of(None).seed, None);
-        assert_eq!(of(Some("anna")), of(Some(" anna ")));
+
         assert_eq!(
-            of(Some("Jörg  Weiß")).seed,
-            of(Some("jo\u{308}rg\u{a0}WEISS")).seed
+            variant_of(None).fill("S{n} has {v}, {other}"),
+            "S1 has 7, {other}"
         );
-        assert_ne!(of(Some("anna")).seed, of(Some("ben")).seed);
+        assert_eq!(variant_of(None).seed, None);
+        assert_eq!(variant_of(Some("anna")), variant_of(Some(" anna ")));
+        assert_eq!(
+            variant_of(Some("Jörg  Weiß")).seed,
+            variant_of(Some("jo\u{308}rg\u{a0}WEISS")).seed
+        );
+        assert_ne!(variant_of(Some("anna")).seed, variant_of(Some("ben")).seed);
+
         // Variants must not change in later versions: students would lose their solutions.
         assert_eq!(
-            (of(Some("anna")).fill("{n} {v}"), of(Some("anna")).seed),
+            (
+                variant_of(Some("anna")).fill("{n} {v}"),
+                variant_of(Some("anna")).seed
+            ),
             ("3 8".to_owned(), Some(140_481))
         );
-        let filled = |number: u32| of(Some(&number.to_string())).fill("{n} {v}");
+
+        let filled = |number: u32| variant_of(Some(&number.to_string())).fill("{n} {v}");
         assert_eq!(
             (0..60).map(filled).collect::<BTreeSet<_>>().len(),
             6,
@@ -225,7 +282,8 @@ mod tests {
     fn values_can_not_change_the_structure_of_the_task() {
         let error = |name: &str, values: &[&str]| {
             let values = values.iter().map(|value| (*value).to_owned()).collect();
-            Variant::of("A task", &BTreeMap::from([(name.to_owned(), values)]), None).unwrap_err()
+            Variant::select_for_student("A task", &BTreeMap::from([(name.to_owned(), values)]), None)
+                .unwrap_err()
         };
         assert!(error("n", &["1", "\", most: 9"]).contains("quotation mark"));
         assert!(error("n", &[]).contains("needs at least one value"));

@@ -238,41 +238,53 @@ pub const COMMANDS: &[(&str, &str)] = &[
     ),
 ];
 
-/// Returns all conditions and commands as text. Commands are grouped by the word that permits them.
+/// Returns the reference text that lists all conditions and commands, with examples.
 pub fn words() -> String {
-    let width = |rows: &[(&str, &str)]| rows.iter().map(|(example, _)| example.len()).max().unwrap_or(0);
     let mut text = "Conditions, for `until` and for the goals of tasks:\n\n".to_owned();
-    let wide = width(CONDITIONS);
-    for (example, meaning) in CONDITIONS {
-        let _ = writeln!(text, "  {example:<wide$}  {meaning}");
-    }
+    write_example_table(&mut text, CONDITIONS);
+
     text += "\nCombined:\n\n";
-    let wide = width(COMBINED);
-    for (example, meaning) in COMBINED {
-        let _ = writeln!(text, "  {example:<wide$}  {meaning}");
-    }
+    write_example_table(&mut text, COMBINED);
+
     text += "\nCommands, for lectures and for `do` in other files. Each heading is a word for `permit` in tasks, and for\n\
              conditions such as `you crash`. Any command below it can be that word, too:\n";
-    let wide = verbs().map(|verb| verb.usage.len()).max().unwrap_or(0);
-    for kind in CommandKind::ALL {
-        let _ = match kind.verb() {
-            verb if verb == kind.word() => writeln!(text, "\n  {verb}"),
-            verb => writeln!(text, "\n  {verb}, or {kind}"),
-        };
-        for verb in verbs().filter(|verb| verb.kind == *kind) {
-            let _ = write!(text, "    {:<wide$}  {}", verb.usage, verb.what);
-            if verb.example != verb.usage {
-                let _ = write!(text, ": {}", verb.example);
-            }
-            text.push('\n');
-        }
-    }
+    write_verbs_by_kind(&mut text);
 
     text += "\nThe program writes commands in this spelling, which is valid, too:\n\n";
     for (example, _) in COMMANDS {
         let _ = writeln!(text, "  {example}");
     }
     text
+}
+
+/// Appends a line for each example and its meaning, in two aligned columns.
+fn write_example_table(text: &mut String, rows: &[(&str, &str)]) {
+    let width = rows.iter().map(|(example, _)| example.len()).max().unwrap_or(0);
+    for (example, meaning) in rows {
+        let _ = writeln!(text, "  {example:<width$}  {meaning}");
+    }
+}
+
+/// Appends the usage and description of each verb, grouped under the `permit` word of its kind.
+fn write_verbs_by_kind(text: &mut String) {
+    let usage_width = verbs().map(|verb| verb.usage.len()).max().unwrap_or(0);
+    for kind in CommandKind::ALL {
+        // The heading has the kind's main verb, and the kind's name if that differs.
+        let main_verb = kind.verb();
+        if main_verb == kind.word() {
+            let _ = writeln!(text, "\n  {main_verb}");
+        } else {
+            let _ = writeln!(text, "\n  {main_verb}, or {kind}");
+        }
+
+        for verb in verbs().filter(|verb| verb.kind == *kind) {
+            let _ = write!(text, "    {:<usage_width$}  {}", verb.usage, verb.what);
+            if verb.example != verb.usage {
+                let _ = write!(text, ": {}", verb.example);
+            }
+            text.push('\n');
+        }
+    }
 }
 
 #[cfg(test)]
@@ -284,25 +296,25 @@ mod tests {
     use super::*;
     use crate::lesson::Condition;
 
-    fn kind_of(example: &str) -> Option<CommandKind> {
-        let command = crate::save::ron_options().from_str(example);
-        command.ok().as_ref().map(CommandKind::of)
+    fn parse_command_kind(example: &str) -> Option<CommandKind> {
+        let command: Command = crate::save::ron_options().from_str(example).ok()?;
+        Some(CommandKind::of(&command))
     }
 
     #[test]
-    fn every_example_can_be_read() {
+    fn examples_parse_and_cover_every_command_kind() {
         for (example, _) in CONDITIONS.iter().chain(COMBINED) {
             let condition: Condition = example.parse().unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(condition.to_string(), *example);
         }
         for (example, _) in COMMANDS {
-            assert!(kind_of(example).is_some(), "{example}");
+            assert!(parse_command_kind(example).is_some(), "{example}");
         }
         for kind in CommandKind::ALL {
             assert!(
                 COMMANDS
                     .iter()
-                    .any(|(example, _)| kind_of(example) == Some(*kind)),
+                    .any(|(example, _)| parse_command_kind(example) == Some(*kind)),
                 "{kind}"
             );
         }
@@ -310,20 +322,23 @@ mod tests {
 
     #[test]
     fn every_command_has_an_example() {
-        let unknown = crate::save::ron_options()
+        // The error for an unknown variant lists the names of all commands.
+        let error = crate::save::ron_options()
             .from_str::<Command>("Nothing")
             .unwrap_err();
-        let ron::Error::NoSuchEnumVariant { expected, .. } = unknown.code else {
-            panic!("{unknown}")
+        let ron::Error::NoSuchEnumVariant { expected, .. } = error.code else {
+            panic!("{error}")
         };
+
         let examples: BTreeSet<&str> = COMMANDS
             .iter()
             .filter_map(|(example, _)| example.split('(').next())
             .collect();
-        // Earlier names are still understood, but not shown.
-        let earlier = ["Load", "Mend", "MendOneWay"];
+
+        // Old aliases are accepted, but not documented.
+        let aliases = ["Load", "Mend", "MendOneWay"];
         let names = expected.iter().copied();
-        let names: BTreeSet<&str> = names.filter(|name| !earlier.contains(name)).collect();
+        let names: BTreeSet<&str> = names.filter(|name| !aliases.contains(name)).collect();
         assert_eq!(examples, names);
     }
 }

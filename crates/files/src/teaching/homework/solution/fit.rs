@@ -1,9 +1,9 @@
-//! Tells the solution of a task from a student's solutions of other tasks, without playing it.
+//! Estimates whether a solution belongs to a task, without running it.
 //!
-//! No single field decides. A teacher can rename or edit a task after handing it out, and two tasks can share
-//! their start, a question, or the name of their file.
+//! No single field decides. A teacher can rename or edit a task after handing it out, and two tasks
+//! can share their starting state, a question, or their file name.
 
-use super::{Solution, goals_of, other_start, questions_of};
+use super::{Solution, describe_start_change, fingerprint_goals, fingerprint_questions};
 use crate::teaching::homework::{Task, TaskText};
 
 /// How well a solution fits a task. A greater value is stronger evidence.
@@ -23,49 +23,60 @@ pub enum SolutionTaskFit {
     Exact,
 }
 
-/// Compares the task that a solution records with a task.
+/// Rates how well the task that a solution has recorded matches `task_text`.
 ///
-/// Returns `None` if that decides nothing, for example because a typed solution names no task.
-pub fn compare_with_task(solution: &Solution, text: &TaskText) -> Option<SolutionTaskFit> {
-    let task = solution.task(text).ok()?;
-    let script = &solution.script;
-    let is_included = task.revision.is_some();
-    if is_included && script.task.as_ref() == Some(&task.name) {
+/// Returns `None` if there is no evidence, e.g. because a handwritten solution names no task.
+pub fn compare_with_task(solution: &Solution, task_text: &TaskText) -> Option<SolutionTaskFit> {
+    let task = solution.task(task_text).ok()?;
+    let recorded_name = solution.script.task.as_deref();
+    let is_built_in = task.revision.is_some();
+    if is_built_in && recorded_name == Some(task.name.as_str()) {
         return Some(SolutionTaskFit::Exact);
     }
 
-    // Teacher and student keep the file of a task in different folders.
-    let has_same_name = !is_included && script.task.as_deref().map(file_name) == Some(file_name(&task.name));
-    let Some(basis) = &solution.basis else {
-        return compare_start(solution, &task, has_same_name);
+    // Teacher and student keep the task file in different folders, so compare only file names.
+    let has_same_name = !is_built_in && recorded_name.map(file_name) == Some(file_name(&task.name));
+    let Some(fingerprints) = &solution.fingerprints else {
+        return compare_by_name_and_start(solution, &task, has_same_name);
     };
 
-    let has_same_goals = basis.goals == goals_of(&task) && other_start(&task, basis).is_none();
-    let questions = questions_of(&task);
-    let has_same_content = has_same_goals
-        && questions.len() == basis.questions.len()
+    let has_same_goals_and_start = fingerprints.goals == fingerprint_goals(&task)
+        && describe_start_change(&task, fingerprints).is_none();
+    let questions = fingerprint_questions(&task);
+    let has_same_questions = questions.len() == fingerprints.questions.len()
         && questions
             .iter()
-            .all(|question| basis.questions.contains(question));
+            .all(|question| fingerprints.questions.contains(question));
+    let has_same_content = has_same_goals_and_start && has_same_questions;
 
     Some(match (has_same_name, has_same_content) {
         (true, true) => SolutionTaskFit::Exact,
         (false, true) => SolutionTaskFit::SameContent,
         (true, false) => SolutionTaskFit::SameName,
-        (false, false) if has_same_goals => SolutionTaskFit::SameGoals,
-        (false, false) if solution.is_of(&task, basis) => SolutionTaskFit::Similar,
+        (false, false) if has_same_goals_and_start => SolutionTaskFit::SameGoals,
+        (false, false) if solution.may_be_for_task(&task, fingerprints) => SolutionTaskFit::Similar,
         (false, false) => SolutionTaskFit::Other,
     })
 }
 
-/// Handles the solutions of early releases and typed ones. They record at most a name and a start.
-fn compare_start(solution: &Solution, task: &Task, has_same_name: bool) -> Option<SolutionTaskFit> {
+/// Rates a solution without fingerprints, which is handwritten or comes from an early release. It
+/// records at most a task name and a start hash.
+fn compare_by_name_and_start(
+    solution: &Solution,
+    task: &Task,
+    has_same_name: bool,
+) -> Option<SolutionTaskFit> {
     let has_same_start = task.is_start_of(&solution.script);
-    let Some(name) = &solution.script.task else {
-        return (has_same_start == Some(false)).then_some(SolutionTaskFit::Other);
+    let Some(recorded_name) = &solution.script.task else {
+        // Without a name, the start can only rule the task out.
+        return match has_same_start {
+            Some(false) => Some(SolutionTaskFit::Other),
+            Some(true) | None => None,
+        };
     };
 
-    let may_be_renamed = task.revision.is_none() && TaskText::included(name).is_none();
+    // Only custom tasks can be renamed.
+    let may_be_renamed = task.revision.is_none() && TaskText::included(recorded_name).is_none();
     Some(match (has_same_name, has_same_start) {
         (true, Some(true) | None) => SolutionTaskFit::Exact,
         (true, Some(false)) => SolutionTaskFit::SameName,

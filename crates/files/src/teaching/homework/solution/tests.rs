@@ -19,16 +19,16 @@ const TASK: &str = r#"(
 )"#;
 const STUDENTS: [&str; 6] = ["Ada", "Ben", "Cem", "Dee", "Eve", "Fay"];
 
-/// Returns the file of a student who solves the task, and chooses this letter.
-fn handed_in(student: &str, letter: &str) -> String {
+/// Returns the solution file of a student who solves `TASK`, and picks `letter` for question 2.
+fn build_solution_file(student: &str, letter: &str) -> String {
     let task = TaskText::of(TASK.to_owned(), "down").task(Some(student)).unwrap();
     let number = task.variant.fill("{n}");
-    let (at, command) = (
-        VirtualTime::default(),
-        Command::Crash(NodeId::new(number.parse().unwrap())),
-    );
+    let at = VirtualTime::default();
+    let command = Command::Crash(NodeId::new(number.parse().unwrap()));
+
     let mut world = World::<KeyValue>::restore(task.start.image.clone(), HostKind::Inline, None).unwrap();
     world.command(command.clone()).unwrap();
+
     let script = Script {
         task: Some(task.name.clone()),
         student: Some(student.to_owned()),
@@ -49,7 +49,8 @@ fn handed_in(student: &str, letter: &str) -> String {
     Solution::of(&task, script).text("").unwrap()
 }
 
-fn graded(file: &str, (from, to): (&str, &str)) -> Grade {
+/// Grades a solution file against `TASK`, after replacing `from` with `to` in the task.
+fn grade_with_edited_task(file: &str, (from, to): (&str, &str)) -> Grade {
     assert!(TASK.contains(from), "{from}");
     let solution = Solution::parse(file, Path::new("file")).unwrap();
     let task = solution
@@ -60,10 +61,10 @@ fn graded(file: &str, (from, to): (&str, &str)) -> Grade {
 
 #[test]
 fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
-    let first = "        (text: \"Which server?\", right: \"S{n}\"),\n";
-    let moved = TASK
-        .replace(first, "")
-        .replace("    ],\n)", &format!("{first}    ],\n)"));
+    let first_question = "        (text: \"Which server?\", right: \"S{n}\"),\n";
+    let reordered_task = TASK
+        .replace(first_question, "")
+        .replace("    ],\n)", &format!("{first_question}    ],\n)"));
     let edits = [
         ("One down", "Two up"),
         (r#""3"]"#, r#""3", "1"]"#),
@@ -75,12 +76,13 @@ fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
         ("Which server?", "Which one did you stop?"),
         ("Be safe", "Violate nothing"),
         ("(nodes: 3)", "(/* three */ nodes: 3, notes: [\"Hello\"])"),
-        (TASK, &moved),
+        (TASK, &reordered_task),
     ];
+
     for student in STUDENTS {
         for (letter, passes) in [("b", true), ("a", false)] {
             for edit in edits {
-                let grade = graded(&handed_in(student, letter), edit);
+                let grade = grade_with_edited_task(&build_solution_file(student, letter), edit);
                 assert_eq!(
                     (grade.verdict(), &grade.unrepeatable),
                     (Some(passes), &None),
@@ -93,9 +95,9 @@ fn an_edit_that_keeps_the_meaning_keeps_each_verdict() {
 
 #[test]
 fn a_task_that_has_really_changed_gives_no_verdict_and_a_reason() {
-    let (front, _) = TASK.split_once("questions:").unwrap();
+    let (before_questions, _) = TASK.split_once("questions:").unwrap();
     let swapped = format!(
-        r#"{front}questions: [(text: "And then?", right: "They go on"), (text: "Who?", right: "S{{n}}")])"#
+        r#"{before_questions}questions: [(text: "And then?", right: "They go on"), (text: "Who?", right: "S{{n}}")])"#
     );
     let edits = [
         (("(nodes: 3)", "(nodes: 5)"), "starts from another state"),
@@ -110,46 +112,43 @@ fn a_task_that_has_really_changed_gives_no_verdict_and_a_reason() {
         ((TASK, &swapped), "may have changed places"),
     ];
     for (edit, reason) in edits {
-        let grade = graded(&handed_in("Ada", "b"), edit);
+        let grade = grade_with_edited_task(&build_solution_file("Ada", "b"), edit);
         assert_eq!(grade.verdict(), None, "{edit:?}");
-        let told = grade.unrepeatable.unwrap();
+        let message = grade.unrepeatable.unwrap();
         assert!(
-            told.contains(reason) && told.contains(env!("CARGO_PKG_VERSION")),
-            "{told}"
+            message.contains(reason) && message.contains(env!("CARGO_PKG_VERSION")),
+            "{message}"
         );
     }
 }
 
 #[test]
-fn a_copy_or_other_values_never_pass() {
-    let file = handed_in("Ada", "b");
+fn copied_or_forged_solutions_never_pass() {
+    let file = build_solution_file("Ada", "b");
     assert_eq!(
-        graded(&file.replace("Ada", "Ben"), ("", "")).verdict(),
+        grade_with_edited_task(&file.replace("Ada", "Ben"), ("", "")).verdict(),
         Some(false)
     );
-    let own = Solution::parse(&file, Path::new("file"))
-        .unwrap()
-        .basis
-        .unwrap()
-        .values["n"]
-        .clone();
-    let other = if own == "1" { "2" } else { "1" };
-    let forged = [r#""n":"N""#, "Crash(N)", "\"SN\""]
-        .iter()
-        .fold(file, |file, part| {
-            assert!(file.contains(&part.replace('N', &own)), "{part} {file}");
-            file.replace(&part.replace('N', &own), &part.replace('N', other))
-        });
-    assert_eq!(graded(&forged, ("", "")).verdict(), None);
+
+    // Forge a solution that crashes a different server than Ada's variant requires.
+    let solution = Solution::parse(&file, Path::new("file")).unwrap();
+    let real_value = solution.fingerprints.unwrap().values["n"].clone();
+    let forged_value = if real_value == "1" { "2" } else { "1" };
+    let mut forged_file = file;
+    for pattern in [r#""n":"N""#, "Crash(N)", "\"SN\""] {
+        let real_text = pattern.replace('N', &real_value);
+        assert!(forged_file.contains(&real_text), "{pattern} {forged_file}");
+        forged_file = forged_file.replace(&real_text, &pattern.replace('N', forged_value));
+    }
+    assert_eq!(grade_with_edited_task(&forged_file, ("", "")).verdict(), None);
 }
 
 /// Students' files contain these numbers.
 #[test]
-fn the_basis_is_the_same_in_every_version() {
-    let basis = Solution::parse(&handed_in("Ada", "b"), Path::new("file"))
-        .unwrap()
-        .basis
-        .unwrap();
-    let numbers = [basis.state, basis.goals, basis.questions[0]].map(Fingerprint::number);
+fn task_fingerprints_are_the_same_in_every_version() {
+    let solution = Solution::parse(&build_solution_file("Ada", "b"), Path::new("file")).unwrap();
+    let fingerprints = solution.fingerprints.unwrap();
+    let numbers =
+        [fingerprints.state, fingerprints.goals, fingerprints.questions[0]].map(Fingerprint::number);
     insta::assert_snapshot!(format!("{numbers:?}"), @"[4094274475, 2131859735, 387443188]");
 }
