@@ -1,18 +1,19 @@
-//! Lessons: lecture notes in Markdown, with blocks of typed commands. To users, a lesson is a "lecture".
+//! Lessons: lecture notes in Markdown, with blocks of typed commands. To users, a lesson is a
+//! "lecture".
 //!
-//! Reading a lesson [rehearses](crate::rehearsal) it. That finds each mistake, and gives [`LectureSlide`]s whose
-//! commands have exact moments. The player of lectures shows them.
+//! Compiling a lesson [rehearses](crate::rehearsal) it. That finds its mistakes, and produces
+//! [`LectureSlide`]s whose commands have exact moments. The lecture player shows these slides.
 //!
-//! | module | its step |
+//! | module | job |
 //! |---|---|
-//! | `markdown` | from the text to headings, commands and `content`, with its `picture`s |
-//! | `compile` | from those to slides, and from a plain script to its run |
-//! | `recipe` | from lines such as `nodes 5` to a cluster, and back |
-//! | `included` | from a scene or a story to slides |
-//! | `write` | from a run to a text, with a `stamp` on each block that waits for a time |
-//! | `link` | from a text to a share code, and back |
-//! | `transcript` | from a text to the words of its slides, for the search |
-//! | `check` | the same findings for scenes and scripts |
+//! | `markdown` | parses the text into headings, commands and `content`, with its `picture`s |
+//! | `compile` | turns those into slides, and a plain script into a run |
+//! | `recipe` | converts between lines such as `nodes 5` and a cluster |
+//! | `included` | turns a scene or a story into slides |
+//! | `write` | exports a run as a lesson, with a `stamp` on each block that waits for a time |
+//! | `link` | converts between a lesson's text and its share code |
+//! | `transcript` | extracts the plain text of each slide, for the search |
+//! | `check` | finds the same kinds of mistakes in scenes and scripts |
 
 mod check;
 mod compile;
@@ -63,8 +64,8 @@ const PARTS_MAX: usize = 500;
 const SLIDES_MAX: usize = 1_000;
 /// Maximum number of lines in all blocks of a lecture, or in a plain script.
 const LINES_MAX: usize = 10_000;
-/// Reading stops after this number of mistakes, because later ones mostly follow from them.
-const MISTAKES_TOLD: usize = 20;
+/// Checking stops after this number of mistakes, because later ones mostly follow from them.
+const REPORTED_MISTAKES_LIMIT: usize = 20;
 
 /// The lessons that are part of the program: the name and the text of each.
 pub const INCLUDED: [(&str, &str); 3] = [
@@ -81,28 +82,30 @@ pub const INCLUDED: [(&str, &str); 3] = [
 pub struct CompiledLecture {
     /// The title.
     pub title: String,
-    /// True if rules end its slides. Each is a part then, and its steps are slides.
+    /// True for a slide deck, in which rules such as `---` separate the slides. Each slide of a
+    /// deck is a [`LecturePart`], and each of its steps is a [`LectureSlide`].
     pub is_deck: bool,
     /// The parts. Each has at least one slide.
     pub parts: Vec<LecturePart>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
-    /// The first line that opens a file of the author.
+    /// The number of the first line that opens one of the author's files.
     pub opens_file: Option<usize>,
 }
 
-/// The screen's part in reading a lesson.
+/// The services that the compiler needs from the screen: command names, view commands and files.
 pub trait LectureCompileHost {
-    /// Returns a line with the main name of the palette's command.
+    /// Resolves an alias or an abbreviation in a typed line to the command's main name.
     fn line_of(&self, typed: &str) -> Result<crate::language::CanonicalLine, String>;
 
-    /// Checks a line that is neither about the cluster nor about time. Only the view may change.
+    /// Validates a command that is neither about the cluster nor about time, such as `speed 2`.
+    /// It must change only the view.
     fn check_view(&self, line: &str, cluster: &ClusterView) -> Result<(), String>;
 
-    /// Loads a save that lies beside the lesson.
+    /// Loads a save from the lesson's folder.
     fn load(&self, name: &str) -> Result<SavedRun, String>;
 
-    /// Returns a warning if [`load`](Self::load) takes this save from another folder.
+    /// Returns a warning if this save is loaded from another folder than the lesson's.
     fn warning_about_save(&self, _name: &str) -> Option<String> {
         None
     }
@@ -114,56 +117,58 @@ pub trait LectureCompileHost {
 }
 
 impl CompiledLecture {
-    /// Reads and rehearses a text. Without a heading, the title is `name`.
-    pub fn read(text: &str, name: &str, surroundings: &dyn LectureCompileHost) -> Self {
-        compile::compile(text, name, surroundings)
+    /// Parses and rehearses the Markdown of a lesson. `default_title` is used if it has no title.
+    pub fn read(text: &str, default_title: &str, host: &dyn LectureCompileHost) -> Self {
+        compile::compile_lecture(text, default_title, host)
     }
 
-    /// Returns the findings that keep it from being presented.
+    /// Returns the findings that keep the lecture from being presented.
     pub fn mistakes(&self) -> impl Iterator<Item = &AuthorFinding> {
         self.findings.iter().filter(|finding| finding.is_mistake)
     }
 }
 
-/// Returns the text of an included lesson.
+/// Returns the Markdown of the included lesson with this name.
 pub fn included_text(name: &str) -> Option<&'static str> {
     INCLUDED
         .iter()
-        .find(|(own, _)| *own == name)
+        .find(|(lesson_name, _)| *lesson_name == name)
         .map(|(_, text)| *text)
 }
 
 /// Returns the names of all included lectures. Those in Markdown come first.
 pub fn lecture_names() -> impl Iterator<Item = &'static str> {
-    INCLUDED
-        .iter()
-        .map(|(name, _)| *name)
-        .chain(lecture::shipped_names())
+    let markdown_names = INCLUDED.iter().map(|(name, _)| *name);
+    markdown_names.chain(lecture::shipped_names())
 }
 
 /// Returns the title of an included lecture, without rehearsing it.
 pub fn lecture_title(name: &str) -> Option<String> {
-    match included_text(name) {
-        Some(text) => Some(text.lines().next()?.strip_prefix("# ")?.to_owned()),
-        None => Some(Lecture::listed(name).ok()?.title),
-    }
+    let Some(markdown) = included_text(name) else {
+        let scene_lecture = Lecture::listed(name).ok()?;
+        return Some(scene_lecture.title);
+    };
+
+    let first_line = markdown.lines().next()?;
+    first_line.strip_prefix("# ").map(str::to_owned)
 }
 
-/// True if the name of a file ends as those of Markdown files do.
-pub fn is_lesson_name(name: &str) -> bool {
-    let ending = Path::new(name).extension().unwrap_or_default();
-    ["md", "markdown"]
-        .iter()
-        .any(|own| ending.eq_ignore_ascii_case(own))
+/// True if a file name ends in `.md` or `.markdown`, in any case.
+pub fn is_lesson_name(file_name: &str) -> bool {
+    let extension = Path::new(file_name).extension().unwrap_or_default();
+    extension.eq_ignore_ascii_case("md") || extension.eq_ignore_ascii_case("markdown")
 }
 
-/// True if a file is a lesson. Earlier releases wrote saves under any name, and some editors add `.txt`.
-pub fn is_lesson(name: &str, text: &str) -> bool {
+/// True if a file is a lesson.
+///
+/// The name alone can't decide this. Earlier releases wrote saves under any name, and some editors
+/// add `.txt`.
+pub fn is_lesson(file_name: &str, text: &str) -> bool {
     let is_save = skip_blank(text).starts_with('(') && text.trim_end().ends_with(')');
-    !is_save && (is_lesson_name(name) || has_block(text))
+    !is_save && (is_lesson_name(file_name) || has_block(text))
 }
 
-/// True if a text has a block of commands. A script can mention one in a comment.
+/// True if a line of `text` opens a `raft` code block. A mention in a script's comment doesn't count.
 pub fn has_block(text: &str) -> bool {
     text.lines().any(|line| line.trim_start().starts_with("```raft"))
 }

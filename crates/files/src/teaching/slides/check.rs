@@ -2,7 +2,7 @@
 
 use raft_simulator::playground::ImageError;
 
-use super::{AuthorFinding, MISTAKES_TOLD};
+use super::{AuthorFinding, REPORTED_MISTAKES_LIMIT};
 use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, ambiguities_in};
 use crate::lesson::LectureNote;
 use crate::rehearsal::{Rehearsal, RehearsalError};
@@ -10,110 +10,166 @@ use crate::save::Save;
 use crate::save::locate::{SaveProblemLocation, locate};
 use crate::teaching::lecture::notes_of;
 
-/// Returns the line of a note in the text of a scene, or 1 if it is not found. `note` is an index.
-pub fn line_of_note(text: &str, note: usize) -> usize {
-    line_of(text, "notes", note)
+/// Returns the line number of a note in a scene's file, or 1 if the note is not found.
+pub fn line_of_note(scene_text: &str, note_index: usize) -> usize {
+    find_line(scene_text, SaveProblemLocation::Element("notes", note_index))
 }
 
-fn line_of(text: &str, list: &'static str, index: usize) -> usize {
-    locate(text, SaveProblemLocation::Element(list, index)).map_or(1, |(line, _)| line)
+/// Returns the line number of `location` in a scene's file, or 1 if it is not found.
+fn find_line(scene_text: &str, location: SaveProblemLocation) -> usize {
+    locate(scene_text, location).map_or(1, |(line, _column)| line)
 }
 
-/// Plays the scheduled commands of a scene, and its notes as a lecture does. `text` is its file.
+/// Plays the scheduled commands and the notes of a scene, and returns what fails.
 ///
-/// Outside a lecture, a note without the field `lecture` can wait for the user. So there it is only a remark
-/// if its condition is never met.
-pub fn check_scene(scene: &Save, text: &str, is_in_lecture: bool) -> Result<Vec<AuthorFinding>, ImageError> {
-    let bare = Save {
+/// `scene_text` is the scene's file, which gives the findings their line numbers.
+pub fn check_scene(
+    scene: &Save,
+    scene_text: &str,
+    is_in_lecture: bool,
+) -> Result<Vec<AuthorFinding>, ImageError> {
+    let mut findings = check_scheduled_commands(scene, scene_text)?;
+    findings.extend(find_ambiguous_conditions(scene, scene_text));
+    findings.extend(check_scene_notes(scene, scene_text, is_in_lecture)?);
+    Ok(findings)
+}
+
+/// Plays a scene's `then` list as a script. Every finding gets the line of the `then` field.
+fn check_scheduled_commands(scene: &Save, scene_text: &str) -> Result<Vec<AuthorFinding>, ImageError> {
+    let scene_without_schedule = Save {
         then: Vec::new(),
         ..scene.clone()
     };
     let scheduled: Vec<TimedStoredCommand> =
         scene.then.iter().cloned().map(TimedStoredCommand::from).collect();
-    let mut findings = check_script(Rehearsal::of(&bare)?, &scheduled);
+
+    let mut findings = check_script(Rehearsal::of(&scene_without_schedule)?, &scheduled);
     for finding in &mut findings {
-        finding.line = locate(text, SaveProblemLocation::Field("then")).map_or(1, |(line, _)| line);
-    }
-
-    for (place, step) in scene.notes.iter().enumerate() {
-        let in_lecture = step.lecture.iter().flat_map(|note| &note.until);
-        let remarks = step.until.iter().chain(in_lecture).flat_map(ambiguities_in);
-        findings.extend(remarks.map(|remark| AuthorFinding::remark(line_of_note(text, place), remark)));
-    }
-
-    let is_scripted = scene.notes.iter().any(|step| step.lecture.is_some());
-    let places = (0..scene.notes.len()).filter(|place| !is_scripted || scene.notes[*place].lecture.is_some());
-
-    let mut rehearsal = Rehearsal::of(scene)?;
-    for (place, note) in places.zip(notes_of(&scene.notes)) {
-        if note.again {
-            rehearsal = Rehearsal::of(scene)?.up_to(rehearsal.budget());
-        }
-        let Err(problem) = play(&mut rehearsal, &note) else {
-            continue;
-        };
-
-        let line = line_of_note(text, place);
-        findings.push(if is_scripted || is_in_lecture {
-            AuthorFinding::mistake(line, problem)
-        } else {
-            AuthorFinding::remark(
-                line,
-                format!("{problem}. So this note needs an action of the user"),
-            )
-        });
+        finding.line = find_line(scene_text, SaveProblemLocation::Field("then"));
     }
     Ok(findings)
 }
 
-fn play(rehearsal: &mut Rehearsal, note: &LectureNote) -> Result<(), String> {
-    let met = rehearsal.play_note(note, |rehearsal| {
-        note.commands.iter().try_for_each(|command| {
+/// Returns a remark for each ambiguity in the `until` conditions of a scene's notes.
+fn find_ambiguous_conditions(scene: &Save, scene_text: &str) -> Vec<AuthorFinding> {
+    let mut findings = Vec::new();
+    for (note_index, step) in scene.notes.iter().enumerate() {
+        let lecture_conditions = step.lecture.iter().flat_map(|note| &note.until);
+        let conditions = step.until.iter().chain(lecture_conditions);
+        for ambiguity in conditions.flat_map(ambiguities_in) {
+            findings.push(AuthorFinding::remark(
+                line_of_note(scene_text, note_index),
+                ambiguity,
+            ));
+        }
+    }
+    findings
+}
+
+/// Plays the notes of a scene as a lecture does, and returns a finding for each note that fails.
+fn check_scene_notes(
+    scene: &Save,
+    scene_text: &str,
+    is_in_lecture: bool,
+) -> Result<Vec<AuthorFinding>, ImageError> {
+    // If any note has a `lecture` field, a lecture plays only the notes that have one.
+    let has_lecture_notes = scene.notes.iter().any(|step| step.lecture.is_some());
+    let played_indexes =
+        (0..scene.notes.len()).filter(|index| !has_lecture_notes || scene.notes[*index].lecture.is_some());
+
+    let mut findings = Vec::new();
+    let mut rehearsal = Rehearsal::of(scene)?;
+    for (note_index, note) in played_indexes.zip(notes_of(&scene.notes)) {
+        if note.again {
+            rehearsal = Rehearsal::of(scene)?.up_to(rehearsal.budget());
+        }
+        let Err(problem) = rehearse_note(&mut rehearsal, &note) else {
+            continue;
+        };
+
+        let line = line_of_note(scene_text, note_index);
+        if has_lecture_notes || is_in_lecture {
+            findings.push(AuthorFinding::mistake(line, problem));
+        } else {
+            // Outside a lecture, a note can wait for the user, so an unmet condition is no mistake.
+            let remark = format!("{problem}. So this note needs an action of the user");
+            findings.push(AuthorFinding::remark(line, remark));
+        }
+    }
+    Ok(findings)
+}
+
+/// Executes a note's commands, and waits for its condition. An error quotes the part that failed.
+fn rehearse_note(rehearsal: &mut Rehearsal, note: &LectureNote) -> Result<(), String> {
+    let execute_commands = |rehearsal: &mut Rehearsal| -> Result<(), String> {
+        for command in &note.commands {
             let line = rehearsal.spell(command);
             rehearsal
                 .give(command.clone())
-                .map_err(|error| format!("`{line}`: {error}"))
-        })
-    })?;
-    met.map_err(|error| match &note.until {
+                .map_err(|error| format!("`{line}`: {error}"))?;
+        }
+        Ok(())
+    };
+
+    let wait_result = rehearsal.play_note(note, execute_commands)?;
+    wait_result.map_err(|error| match &note.until {
         Some(until) => format!("`until {until}`: {error}"),
         None => error.to_string(),
     })
 }
 
-/// Gives the commands of a script at their times, and names each one that fails.
-pub fn check_script(mut rehearsal: Rehearsal, orders: &[TimedStoredCommand]) -> Vec<AuthorFinding> {
+/// Executes the commands of a script at their times.
+///
+/// Returns a mistake for each command that fails, and a remark for each that a server refuses.
+pub fn check_script(mut rehearsal: Rehearsal, commands: &[TimedStoredCommand]) -> Vec<AuthorFinding> {
     let mut findings = Vec::new();
-    let mut mistakes = 0;
-    for TimedStoredCommand { at, after, stored } in orders {
-        let now = rehearsal.moment().0;
-        let ran = if *at < now {
+    let mut mistake_count = 0;
+
+    for TimedStoredCommand {
+        at: time,
+        after,
+        stored,
+    } in commands
+    {
+        // Run up to the command's moment.
+        let (now, _) = rehearsal.moment();
+        let run_result = if *time < now {
             Err(RehearsalError::Unreadable(format!(
                 "The cluster begins at {now} s"
             )))
         } else {
-            rehearsal.run_into(*at, *after)
+            rehearsal.run_into(*time, *after)
         };
-        let is_lost = ran == Err(RehearsalError::TooLong);
+        let is_out_of_events = run_result == Err(RehearsalError::TooLong);
 
-        let given = ran
-            .map_err(|rehearsal_error| stored.error(rehearsal_error))
-            .and_then(|()| give(&mut rehearsal, stored));
-        let told = |error: &StoredCommandError| format!("at {at} s, {}", error.problem);
-        if let Err(error) = given {
-            findings.push(AuthorFinding::mistake(error.line, told(&error)));
-            mistakes += 1;
-        } else if let Some(refusal) = rehearsal.refusal().map(|refusal| stored.error(refusal)) {
-            findings.push(AuthorFinding::remark(refusal.line, told(&refusal)));
+        let command_result = match run_result {
+            Ok(()) => execute_stored_command(&mut rehearsal, stored),
+            Err(error) => Err(stored.error(error)),
+        };
+
+        let describe = |error: &StoredCommandError| format!("at {time} s, {}", error.problem);
+        if let Err(error) = command_result {
+            findings.push(AuthorFinding::mistake(error.line, describe(&error)));
+            mistake_count += 1;
+        } else if let Some(refusal) = rehearsal.refusal() {
+            let error = stored.error(refusal);
+            findings.push(AuthorFinding::remark(error.line, describe(&error)));
         }
-        if is_lost || mistakes >= MISTAKES_TOLD {
+
+        if is_out_of_events || mistake_count >= REPORTED_MISTAKES_LIMIT {
             break;
         }
     }
     findings
 }
 
-fn give(rehearsal: &mut Rehearsal, stored: &StoredCommand) -> Result<(), StoredCommandError> {
-    let mut commands = rehearsal.meaning(stored)?.into_iter();
-    commands.try_for_each(|command| rehearsal.give(command).map_err(|error| stored.error(error)))
+/// Resolves a stored command against the current cluster, and executes the resulting commands.
+fn execute_stored_command(
+    rehearsal: &mut Rehearsal,
+    stored: &StoredCommand,
+) -> Result<(), StoredCommandError> {
+    for command in rehearsal.meaning(stored)? {
+        rehearsal.give(command).map_err(|error| stored.error(error))?;
+    }
+    Ok(())
 }

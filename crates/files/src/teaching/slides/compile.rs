@@ -1,4 +1,4 @@
-//! Puts the elements of a lesson on slides.
+//! Compiles the Markdown elements of a lesson into slides, and rehearses its command blocks.
 
 mod block;
 mod parts;
@@ -12,269 +12,320 @@ use raft_server::machine::{Inspect, KeyValue};
 pub use self::block::ClusterSetup;
 pub(super) use self::block::ClusterSlideSource;
 use self::block::PlayedCommandBlock;
+pub(super) use self::parts::DEEPEST_SECTION_LEVEL;
 use self::parts::LecturePartDraft;
-pub(super) use self::parts::SECTION;
 pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};
-use super::markdown::{CommandBlockLine, HiddenElementKind, MarkdownElement, ParsedMarkdown, outline, plain};
+use super::markdown::{
+    CommandBlockLine, HiddenElementKind, MarkdownElement, ParsedMarkdown, parse_markdown, sanitize_line,
+};
 use super::recipe::RunRecipe;
 use super::slide::{InitialClusterState, SlideClusterSetup};
 use super::stamp::{CommandBlockChecksum, CommandLinesHash};
 use super::{
-    AuthorFinding, CompiledLecture, LESSON_BYTES_MAX, LINES_MAX, LectureCompileHost, MISTAKES_TOLD,
-    PARTS_MAX, SLIDES_MAX, SlideContentProblem,
+    AuthorFinding, CompiledLecture, LESSON_BYTES_MAX, LINES_MAX, LectureCompileHost, PARTS_MAX,
+    REPORTED_MISTAKES_LIMIT, SLIDES_MAX, SlideContentProblem,
 };
 use crate::rehearsal::{EVENTS_MAX, Rehearsal};
 use crate::save::SavedRun;
 use crate::save::scalar::brief;
 use crate::teaching::homework::referee::TaskLimitEnforcer;
 
-/// A lesson while it is being rehearsed.
+/// Builds a lecture element by element, and plays each command block when it reaches it.
 pub(super) struct LectureCompiler<'a, M = KeyValue> {
-    surroundings: &'a dyn LectureCompileHost,
+    host: &'a dyn LectureCompileHost,
+    /// The finished parts, and the findings so far.
     lecture: CompiledLecture,
-    pub(super) lecture_cluster_state: LectureClusterState<M>,
+    pub(super) cluster: LectureClusterState<M>,
     draft: LecturePartDraft,
-    /// The commands for the view since the last `#` or `##`.
-    view: Vec<String>,
-    statuses: Vec<ScriptStatusRequest>,
-    /// The task that limits the commands of a script.
-    referee: Option<Box<TaskLimitEnforcer>>,
+    /// The view commands, such as `speed 2`, since the last `#` or `##` heading.
+    view_commands: Vec<String>,
+    status_requests: Vec<ScriptStatusRequest>,
+    /// Enforces a task's limits on the commands of a script.
+    limit_enforcer: Option<Box<TaskLimitEnforcer>>,
 }
 
 /// The current cluster of a lesson.
 pub(super) struct LectureClusterState<M = KeyValue> {
     pub(super) recipe: RunRecipe,
-    start: Arc<InitialClusterState>,
+    initial_state: Arc<InitialClusterState>,
     pub(super) rehearsal: Rehearsal<M>,
+    /// True if the cluster belongs to a `without` story.
     is_story: bool,
-    /// True after a failed `until`. Later commands expect its result, so their errors would only confuse.
-    is_derailed: bool,
-    transcript: CommandLinesHash,
+    /// True after a failed `until`. Later commands expect its result, so their errors would only
+    /// confuse the author.
+    has_failed_wait: bool,
+    /// Hash of the command lines that were played on this cluster.
+    lines_hash: CommandLinesHash,
 }
 
 impl LectureClusterState {
-    fn new(recipe: RunRecipe, run: SavedRun, budget: u64) -> Result<Self, String> {
-        let (mut save, labels) = (run.save, run.labels);
-        let names = labels.clone().unwrap_or_default().names;
+    fn new(recipe: RunRecipe, run: SavedRun, event_budget: u64) -> Result<Self, String> {
+        let mut save = run.save;
+        let labels = run.labels;
+        let server_names = labels.clone().unwrap_or_default().names;
         let rehearsal = Rehearsal::of(&save).map_err(|error| error.to_string())?;
 
-        // The slides contain the scheduled commands and the notes.
-        (save.then, save.notes, save.title, save.solution) = (Vec::new(), Vec::new(), None, None);
+        // The slides contain the scheduled commands and the notes, so keep only the cluster.
+        save.then = Vec::new();
+        save.notes = Vec::new();
+        save.title = None;
+        save.solution = None;
+
         Ok(Self {
             recipe,
-            start: Arc::new(InitialClusterState { save, labels }),
-            rehearsal: rehearsal.named(names).up_to(budget),
+            initial_state: Arc::new(InitialClusterState { save, labels }),
+            rehearsal: rehearsal.named(server_names).up_to(event_budget),
             is_story: false,
-            is_derailed: false,
-            transcript: CommandLinesHash::default(),
+            has_failed_wait: false,
+            lines_hash: CommandLinesHash::default(),
         })
     }
 
-    /// Returns the way to this moment.
-    pub(super) fn setup(&self) -> SlideClusterSetup {
+    /// Returns the initial cluster, and the run that leads from it to the current moment.
+    pub(super) fn to_slide_setup(&self) -> SlideClusterSetup {
         SlideClusterSetup {
-            start: Arc::clone(&self.start),
+            start: Arc::clone(&self.initial_state),
             run: self.rehearsal.run_after(0),
             is_story: self.is_story,
         }
     }
 }
 
-pub(super) fn compile(text: &str, name: &str, surroundings: &dyn LectureCompileHost) -> CompiledLecture {
+/// Parses and rehearses the Markdown of a lesson. Errors are returned as the lecture's findings.
+pub(super) fn compile_lecture(
+    text: &str,
+    default_title: &str,
+    host: &dyn LectureCompileHost,
+) -> CompiledLecture {
     let mut lecture = CompiledLecture {
-        title: plain(name),
+        title: sanitize_line(default_title),
         ..CompiledLecture::default()
     };
     if text.len() as u64 > LESSON_BYTES_MAX {
-        let problem = format!(
-            "A lecture can have up to {} MiB. Split it",
-            LESSON_BYTES_MAX >> 20
-        );
+        let limit_mib = LESSON_BYTES_MAX >> 20;
+        let problem = format!("A lecture can have up to {limit_mib} MiB. Split it");
         lecture.findings.push(AuthorFinding::mistake(1, problem));
         return lecture;
     }
 
-    let outline = outline(text, &|path| surroundings.picture(path));
-    lecture.is_deck = outline.is_deck;
-    lecture.findings.extend(beyond_limits(&outline));
-    if lecture.findings.is_empty() && !outline.findings.iter().any(|finding| finding.is_mistake) {
-        let mut compiler = LectureCompiler::new(lecture, surroundings);
-        if let Some(title) = outline.title {
-            compiler.name(title);
+    let markdown = parse_markdown(text, &|path| host.picture(path));
+    lecture.is_deck = markdown.is_deck;
+
+    let has_markdown_mistake = markdown.findings.iter().any(|finding| finding.is_mistake);
+    if let Some(limit_mistake) = find_exceeded_limit(&markdown) {
+        lecture.findings.push(limit_mistake);
+    } else if !has_markdown_mistake {
+        let mut compiler = LectureCompiler::new(lecture, host);
+        if let Some(title) = markdown.title {
+            compiler.set_front_matter_title(title);
         }
-        lecture = compiler.read(outline.elements);
+        lecture = compiler.compile_elements(markdown.elements);
     }
-    lecture.findings.splice(..0, outline.findings);
+
+    // The sort is stable, so within a line, the parser's findings stay first.
+    lecture.findings.splice(..0, markdown.findings);
     lecture.findings.sort_by_key(|finding| finding.line);
     lecture
 }
 
-/// Names the first element beyond a limit, before anything is played.
-fn beyond_limits(outline: &ParsedMarkdown) -> Option<AuthorFinding> {
-    let mut parts = 0;
-    let mut paragraphs = 0;
-    let mut blocks = 0;
-    let mut lines = 0;
-    let name_of_parts = if outline.is_deck { "slides" } else { "headings" };
+/// Returns a mistake at the first element that exceeds a size limit of lectures.
+fn find_exceeded_limit(markdown: &ParsedMarkdown) -> Option<AuthorFinding> {
+    let mut part_count = 0;
+    let mut paragraph_count = 0;
+    let mut block_count = 0;
+    let mut command_count = 0;
+    let parts_noun = if markdown.is_deck { "slides" } else { "headings" };
 
-    outline.elements.iter().find_map(|(line, element)| {
+    for (line, element) in &markdown.elements {
         match element {
-            MarkdownElement::Rule => parts += 1,
-            MarkdownElement::Heading(..) | MarkdownElement::Placeholder(HiddenElementKind::Heading)
-                if !outline.is_deck =>
-            {
-                parts += 1;
+            MarkdownElement::Rule => part_count += 1,
+            MarkdownElement::Commands(commands, _) => {
+                block_count += 1;
+                command_count += commands.len();
             }
-            MarkdownElement::Paragraph(_) | MarkdownElement::Placeholder(HiddenElementKind::Paragraph)
-                if !outline.is_deck =>
-            {
-                paragraphs += 1;
+            // In a deck, headings and paragraphs begin neither parts nor slides.
+            _ if markdown.is_deck => {}
+            MarkdownElement::Heading(..) | MarkdownElement::Placeholder(HiddenElementKind::Heading) => {
+                part_count += 1;
             }
-            MarkdownElement::Commands(block, _) => {
-                blocks += 1;
-                lines += block.len();
+            MarkdownElement::Paragraph(_) | MarkdownElement::Placeholder(HiddenElementKind::Paragraph) => {
+                paragraph_count += 1;
             }
             _ => {}
         }
+
         let limits = [
-            (parts, PARTS_MAX, name_of_parts),
-            (paragraphs, SLIDES_MAX, "paragraphs"),
-            (blocks, SLIDES_MAX, "blocks"),
-            (lines, LINES_MAX, "commands"),
+            (part_count, PARTS_MAX, parts_noun),
+            (paragraph_count, SLIDES_MAX, "paragraphs"),
+            (block_count, SLIDES_MAX, "blocks"),
+            (command_count, LINES_MAX, "commands"),
         ];
-        let (_, most, what) = limits.into_iter().find(|(count, most, _)| count > most)?;
-        Some(AuthorFinding::mistake(
-            *line,
-            format!("A lecture can have up to {most} {what}. Split it"),
-        ))
-    })
+        for (count, limit, noun) in limits {
+            if count > limit {
+                let problem = format!("A lecture can have up to {limit} {noun}. Split it");
+                return Some(AuthorFinding::mistake(*line, problem));
+            }
+        }
+    }
+    None
 }
 
 impl<'a> LectureCompiler<'a> {
-    fn new(lecture: CompiledLecture, surroundings: &'a dyn LectureCompileHost) -> Self {
+    /// Creates a compiler that adds to `lecture`, and starts with the default cluster.
+    fn new(lecture: CompiledLecture, host: &'a dyn LectureCompileHost) -> Self {
         let recipe = RunRecipe::default();
-        let lecture_cluster_state = recipe
+        let cluster = recipe
             .cluster()
-            .and_then(|run| LectureClusterState::new(recipe, run, EVENTS_MAX));
+            .and_then(|run| LectureClusterState::new(recipe, run, EVENTS_MAX))
+            .expect("five new servers start");
+
         Self {
-            surroundings,
-            lecture_cluster_state: lecture_cluster_state.expect("five new servers start"),
+            host,
+            cluster,
             draft: LecturePartDraft::new(lecture.title.clone()),
             lecture,
-            view: Vec::new(),
-            statuses: Vec::new(),
-            referee: None,
+            view_commands: Vec::new(),
+            status_requests: Vec::new(),
+            limit_enforcer: None,
         }
     }
 
-    fn read(mut self, elements: Vec<(usize, MarkdownElement)>) -> CompiledLecture {
+    /// Turns the elements, each with its line number, into the parts and slides of the lecture.
+    fn compile_elements(mut self, elements: Vec<(usize, MarkdownElement)>) -> CompiledLecture {
         let mut elements = elements.into_iter().peekable();
         while let Some((line, element)) = elements.next() {
             match element {
                 MarkdownElement::Rule => self.begin_part(line),
-                MarkdownElement::Settings => self.skip_number(),
-                MarkdownElement::Heading(level, text) => self.head(level, text, line),
+                MarkdownElement::Settings => self.skip_part_number(),
+                MarkdownElement::Heading(level, text) => self.add_heading(level, text, line),
                 MarkdownElement::Paragraph(text) => self.add_paragraph(text, line),
                 MarkdownElement::Content(block) => self.add_content(block, line),
-                MarkdownElement::Choices(choices) => self.ask(choices, line),
-                MarkdownElement::SpeakerNotes(notes) => self.prompt(notes),
+                MarkdownElement::Choices(choices) => self.add_choices(choices, line),
+                MarkdownElement::SpeakerNotes(notes) => self.add_speaker_notes(notes),
                 MarkdownElement::FormerQuotation(notes) => {
                     self.reserve_slide(line);
-                    self.prompt(notes);
+                    self.add_speaker_notes(notes);
                 }
-                MarkdownElement::Placeholder(kind) => self.keep_number(kind, line),
-                MarkdownElement::Commands(..) if self.gives_up() => break,
+                MarkdownElement::Placeholder(kind) => self.add_placeholder_slide(kind, line),
+                MarkdownElement::Commands(..) if self.has_too_many_mistakes() => break,
                 MarkdownElement::Commands(lines, stamp) => {
-                    let ends_part = elements.peek().is_none_or(|(_, next)| self.ends_part(next));
-                    self.play(&lines, line, ends_part);
-                    self.check_stamp(stamp);
+                    let is_last_in_part = elements
+                        .peek()
+                        .is_none_or(|(_, next)| self.is_start_of_part(next));
+                    self.compile_command_block(&lines, line, is_last_in_part);
+                    if let Some((stamp_line, recorded)) = stamp {
+                        self.check_stamp(recorded, stamp_line);
+                    }
                 }
             }
         }
 
         self.end_part();
-        if self.lecture.parts.is_empty() && self.lecture.mistakes().next().is_none() {
-            self.refuse(1, "This lecture has no slide. Write a paragraph");
+        if self.lecture.parts.is_empty() && !self.has_mistake() {
+            self.report_mistake(1, "This lecture has no slide. Write a paragraph");
         }
         self.lecture
     }
 }
 
 impl<M: Inspect + Default> LectureCompiler<'_, M> {
-    fn gives_up(&self) -> bool {
-        let is_exhausted = self.lecture_cluster_state.rehearsal.budget() == 0;
-        self.lecture.mistakes().count() >= if is_exhausted { 1 } else { MISTAKES_TOLD }
+    fn has_mistake(&self) -> bool {
+        self.lecture.mistakes().next().is_some()
     }
 
-    pub(super) fn refuse(&mut self, line: usize, problem: impl std::fmt::Display) {
+    /// True if the compiler should stop. Once the event budget is used up, one mistake is enough.
+    fn has_too_many_mistakes(&self) -> bool {
+        let is_out_of_events = self.cluster.rehearsal.budget() == 0;
+        let limit = if is_out_of_events {
+            1
+        } else {
+            REPORTED_MISTAKES_LIMIT
+        };
+        self.lecture.mistakes().count() >= limit
+    }
+
+    pub(super) fn report_mistake(&mut self, line: usize, problem: impl std::fmt::Display) {
         self.lecture.findings.push(AuthorFinding::mistake(line, problem));
     }
 
-    fn refuse_line(&mut self, line: &CommandBlockLine, problem: impl std::fmt::Display) {
-        self.refuse(line.number, format!("`{}`: {problem}", brief(&line.text)));
+    /// Reports a mistake whose text begins by quoting the command.
+    fn report_command_mistake(&mut self, line: &CommandBlockLine, problem: impl std::fmt::Display) {
+        self.report_mistake(line.number, format!("`{}`: {problem}", brief(&line.text)));
     }
 
-    fn remark(&mut self, line: usize, remark: impl std::fmt::Display) {
+    fn report_remark(&mut self, line: usize, remark: impl std::fmt::Display) {
         self.lecture.findings.push(AuthorFinding::remark(line, remark));
     }
 }
 
 impl LectureCompiler<'_> {
-    fn play(&mut self, lines: &[CommandBlockLine], line: usize, ends_part: bool) {
-        let is_unseen = self.prepare_block(line);
+    /// Plays a command block, and attaches its run to the last slide. A block at the very start
+    /// of a part runs offscreen instead, and prepares the part's cluster.
+    fn compile_command_block(
+        &mut self,
+        lines: &[CommandBlockLine],
+        first_line: usize,
+        is_last_in_part: bool,
+    ) {
+        let is_offscreen = self.is_part_empty();
+        if !is_offscreen {
+            // The slide must record the cluster as it is before the block.
+            self.ensure_open_slide(first_line);
+        }
+
         let PlayedCommandBlock {
             mut setup,
             run,
-            mut included,
-        } = self.rehearse(lines, is_unseen);
-        self.lecture_cluster_state.transcript.add(lines);
+            mut slide_source,
+        } = self.rehearse_block(lines, is_offscreen);
+        self.cluster.lines_hash.add_lines(lines);
 
-        if let Some(rule) = self.saved_story(&included).filter(|_| ends_part) {
-            self.lecture_cluster_state.is_story = true;
-            (setup, included) = (
-                Some(self.lecture_cluster_state.setup()),
-                ClusterSlideSource::Story(rule),
-            );
+        // A file from `without --save` is presented as its story, unless the author adds text.
+        if is_last_in_part && let Some(rule) = self.find_saved_story_rule(&slide_source) {
+            self.cluster.is_story = true;
+            setup = Some(self.cluster.to_slide_setup());
+            slide_source = ClusterSlideSource::Story(rule);
         }
 
-        if is_unseen {
-            self.begin_unseen();
+        if is_offscreen {
+            self.start_part_from_current_cluster();
         } else {
-            self.attach(setup, run);
+            self.attach_run_to_last_slide(setup, run);
         }
-        self.tell(included, line, ends_part);
+        self.add_included_slides(slide_source, first_line, is_last_in_part);
     }
 
-    fn check_stamp(&mut self, stamp: Option<(usize, CommandBlockChecksum)>) {
-        const SHIFTED: &str = "This block ends differently than when it was recorded. \
+    /// Adds a remark if the block that was just played has ended in another state than recorded.
+    fn check_stamp(&mut self, recorded: CommandBlockChecksum, line: usize) {
+        const REMARK: &str = "This block ends differently than when it was recorded. \
             Check the slides from here on, and then delete the lines with `# recorded`";
 
         // After a mistake, the run differs anyway.
-        let Some((line, recorded)) = stamp.filter(|_| self.lecture.mistakes().next().is_none()) else {
+        if self.has_mistake() {
             return;
-        };
-        if CommandBlockChecksum::new(
-            self.lecture_cluster_state.transcript,
-            &self.lecture_cluster_state.rehearsal.snapshot(),
-        )
-        .contradicts(recorded)
-        {
-            self.lecture.findings.push(AuthorFinding::of_loss(
-                SlideContentProblem::Shifted,
-                line,
-                SHIFTED,
-            ));
+        }
 
-            // All later blocks on this cluster differ for the same reason.
-            self.lecture_cluster_state.transcript = CommandLinesHash::default();
+        let actual = CommandBlockChecksum::new(self.cluster.lines_hash, &self.cluster.rehearsal.snapshot());
+        if actual.contradicts(recorded) {
+            let finding = AuthorFinding::of_loss(SlideContentProblem::Shifted, line, REMARK);
+            self.lecture.findings.push(finding);
+
+            // All later blocks on this cluster differ for the same reason. With a reset hash, their
+            // stamps don't apply, so they are not reported.
+            self.cluster.lines_hash = CommandLinesHash::default();
         }
     }
 
-    /// Replaces the cluster.
-    pub(super) fn begin(&mut self, recipe: RunRecipe, run: SavedRun, is_story: bool) -> Result<(), String> {
-        self.lecture_cluster_state =
-            LectureClusterState::new(recipe, run, self.lecture_cluster_state.rehearsal.budget())?;
-        self.lecture_cluster_state.is_story = is_story;
+    /// Replaces the current cluster. The new one inherits the remaining event budget.
+    pub(super) fn replace_cluster(
+        &mut self,
+        recipe: RunRecipe,
+        run: SavedRun,
+        is_story: bool,
+    ) -> Result<(), String> {
+        let remaining_budget = self.cluster.rehearsal.budget();
+        self.cluster = LectureClusterState::new(recipe, run, remaining_budget)?;
+        self.cluster.is_story = is_story;
         Ok(())
     }
 }

@@ -1,5 +1,6 @@
 //! The text of a slide. It has no markup, so every host can show it safely.
 
+use super::markdown::sanitize_line;
 use super::picture::SlidePicture;
 
 /// The gap between two choices in the text of a note.
@@ -37,7 +38,7 @@ pub enum TextBlock {
 /// An item of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListItem {
-    /// Whether its box has a cross. `None` without a box.
+    /// True for `[x]`, false for `[ ]`, and `None` without a checkbox.
     pub is_crossed: Option<bool>,
     /// Its content.
     pub blocks: Vec<TextBlock>,
@@ -74,10 +75,10 @@ pub enum ChoiceVerdict {
     Wrong,
 }
 
-/// Running text.
+/// Inline text with styles, line breaks and pictures.
 pub type RichText = Vec<TextSpan>;
 
-/// A part of running text.
+/// A piece of [`RichText`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TextSpan {
     /// Words without control characters.
@@ -98,16 +99,16 @@ pub struct TextStyle {
     pub is_italic: bool,
     /// True for code, and for the source of a formula.
     pub is_code: bool,
-    /// True if they are struck out.
+    /// True for strikethrough.
     pub is_struck: bool,
-    /// The address of a link. It is only ever shown, and never opened.
+    /// The URL of a link. It is only ever shown, and never opened.
     pub address: Option<std::sync::Arc<str>>,
     /// The mark of an answer.
     pub verdict: Option<ChoiceVerdict>,
 }
 
 impl TextSpan {
-    /// Returns words without a style.
+    /// Creates a span of unstyled text.
     pub fn plain(words: impl Into<String>) -> Self {
         Self::Words(words.into(), TextStyle::default())
     }
@@ -119,33 +120,39 @@ impl TextSpan {
 }
 
 impl TextBlock {
-    /// True for the blocks that a caption can have.
+    /// True for paragraphs and choices, which are the blocks that a caption can have.
     pub const fn is_prose(&self) -> bool {
         matches!(self, Self::Paragraph(_) | Self::Choices(_))
     }
 
-    /// Returns its words without their styles, with a line for each paragraph, item and row.
-    pub(super) fn lines(&self) -> Vec<String> {
-        let of_all = |blocks: &[Self]| blocks.iter().flat_map(Self::lines).collect::<Vec<_>>();
+    /// Returns the block's text without styles, with one line for each paragraph, item and row.
+    pub(super) fn to_plain_lines(&self) -> Vec<String> {
         match self {
-            Self::Heading(text) | Self::Paragraph(text) => vec![words_of(text)],
-            Self::List { items, .. } => items.iter().flat_map(|item| of_all(&item.blocks)).collect(),
-            Self::Table { rows, .. } => {
-                let of_row = |row: &Vec<RichText>| row.iter().map(|cell| words_of(cell)).collect::<Vec<_>>();
-                rows.iter().map(|row| of_row(row).join(" | ")).collect()
+            Self::Heading(text) | Self::Paragraph(text) => vec![to_plain_text(text)],
+            Self::List { items, .. } => {
+                let item_blocks = items.iter().flat_map(|item| &item.blocks);
+                item_blocks.flat_map(Self::to_plain_lines).collect()
             }
-            Self::Code(lines) => lines.iter().map(|line| super::markdown::plain(line)).collect(),
-            Self::Quotation(blocks) => of_all(blocks),
+            Self::Table { rows, .. } => rows.iter().map(|row| join_table_cells(row)).collect(),
+            Self::Code(lines) => lines.iter().map(|line| sanitize_line(line)).collect(),
+            Self::Quotation(blocks) => blocks.iter().flat_map(Self::to_plain_lines).collect(),
             Self::Choices(choices) => {
-                let all: Vec<String> = choices.iter().map(|choice| words_of(&choice.text)).collect();
-                vec![all.join(CHOICE_GAP)]
+                let choice_texts: Vec<String> =
+                    choices.iter().map(|choice| to_plain_text(&choice.text)).collect();
+                vec![choice_texts.join(CHOICE_GAP)]
             }
         }
     }
 }
 
-/// Returns a text as one line without styles.
-pub(super) fn words_of(text: &[TextSpan]) -> String {
+/// Returns a table row as one line, e.g. `S1 | leader`.
+fn join_table_cells(cells: &[RichText]) -> String {
+    let cell_texts: Vec<String> = cells.iter().map(|cell| to_plain_text(cell)).collect();
+    cell_texts.join(" | ")
+}
+
+/// Returns rich text as one line without styles. Pictures are replaced by their labels.
+pub(super) fn to_plain_text(text: &[TextSpan]) -> String {
     let mut line = String::new();
     for span in text {
         match span {
@@ -154,45 +161,62 @@ pub(super) fn words_of(text: &[TextSpan]) -> String {
             TextSpan::Picture(picture) => line.extend([" ", &picture.label(), " "]),
         }
     }
-    super::markdown::plain(&line)
+    sanitize_line(&line)
 }
 
-/// Returns the blocks for the text of a scene's note. Its second line can have the choices for a vote, and
-/// backticks mark keys.
+/// True if `text` has anything besides pictures, line breaks and whitespace.
+pub(super) fn has_words(text: &[TextSpan]) -> bool {
+    text.iter().any(|span| match span {
+        TextSpan::Words(words, _) => !words.trim().is_empty(),
+        TextSpan::Break | TextSpan::Picture(_) => false,
+    })
+}
+
+/// Parses the text of a scene's note into one block per line. Backticks mark keys.
+///
+/// Any line but the first can have the choices for a vote, as in `"Who wins?\nA) S1   B) S2"`.
 pub fn blocks_of_note(note: &str) -> Vec<TextBlock> {
-    let choice = |words: &str| QuestionChoice {
-        text: vec![TextSpan::plain(words.trim())],
-        is_right: false,
-        verdict: None,
-    };
-    let block = |(place, line): (usize, &str)| {
-        if place > 0 && line.contains(CHOICE_GAP) {
-            let choices = line.split(CHOICE_GAP).filter(|words| !words.trim().is_empty());
-            TextBlock::Choices(choices.map(choice).collect())
+    let mut blocks = Vec::new();
+    for (index, line) in note.lines().enumerate() {
+        if index > 0 && line.contains(CHOICE_GAP) {
+            blocks.push(TextBlock::Choices(parse_choices(line)));
         } else {
-            TextBlock::Paragraph(with_keys(line))
+            blocks.push(TextBlock::Paragraph(parse_key_spans(line)));
         }
-    };
-    note.lines().enumerate().map(block).collect()
+    }
+    blocks
 }
 
-/// Shows the words between backticks as code. A backtick without a partner stays.
-fn with_keys(mut line: &str) -> RichText {
-    let style = TextStyle {
+/// Parses a line such as `A) S1   B) S2`. A note doesn't say which choice is right.
+fn parse_choices(line: &str) -> Vec<QuestionChoice> {
+    line.split(CHOICE_GAP)
+        .map(str::trim)
+        .filter(|choice| !choice.is_empty())
+        .map(|choice| QuestionChoice {
+            text: vec![TextSpan::plain(choice)],
+            is_right: false,
+            verdict: None,
+        })
+        .collect()
+}
+
+/// Parses a line such as ``Press `Space` to go on`` into spans, with each key styled as code.
+/// An unpaired backtick stays in the text.
+fn parse_key_spans(line: &str) -> RichText {
+    let code_style = TextStyle {
         is_code: true,
         ..TextStyle::default()
     };
 
-    let mut text = Vec::new();
-    while let Some((before, rest)) = line.split_once('`')
-        && let Some((key, after)) = rest.split_once('`')
+    let mut spans = Vec::new();
+    let mut rest = line;
+    while let Some((before_key, after_backtick)) = rest.split_once('`')
+        && let Some((key, after_key)) = after_backtick.split_once('`')
     {
-        text.extend([
-            TextSpan::plain(before),
-            TextSpan::Words(key.to_owned(), style.clone()),
-        ]);
-        line = after;
+        spans.push(TextSpan::plain(before_key));
+        spans.push(TextSpan::Words(key.to_owned(), code_style.clone()));
+        rest = after_key;
     }
-    text.push(TextSpan::plain(line));
-    text
+    spans.push(TextSpan::plain(rest));
+    spans
 }

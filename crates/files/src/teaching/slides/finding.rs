@@ -13,7 +13,7 @@ pub struct AuthorFinding {
     pub is_mistake: bool,
     /// Names the problem and its remedy.
     pub text: String,
-    /// Its effect on the audience, if the lecturer must hear of it.
+    /// The effect on what the audience sees, if the lecturer must be warned of it.
     pub loss: Option<SlideContentProblem>,
 }
 
@@ -35,7 +35,7 @@ pub enum SlideContentProblem {
 }
 
 impl AuthorFinding {
-    /// Returns a mistake.
+    /// Creates a mistake, which keeps a lecture from being presented.
     pub fn mistake(line: usize, text: impl fmt::Display) -> Self {
         Self {
             line,
@@ -45,7 +45,7 @@ impl AuthorFinding {
         }
     }
 
-    /// Returns a remark.
+    /// Creates a remark, which doesn't keep a lecture from being presented.
     pub fn remark(line: usize, text: impl fmt::Display) -> Self {
         Self {
             is_mistake: false,
@@ -53,12 +53,17 @@ impl AuthorFinding {
         }
     }
 
-    /// Returns a remark that the lecturer must hear of.
-    pub fn of_loss(loss: SlideContentProblem, line: usize, text: impl fmt::Display) -> Self {
+    /// Creates a remark on a difference between a lesson and what its audience sees.
+    pub fn of_loss(problem: SlideContentProblem, line: usize, text: impl fmt::Display) -> Self {
         Self {
-            loss: Some(loss),
+            loss: Some(problem),
             ..Self::remark(line, text)
         }
+    }
+
+    /// Creates a remark on content that is left out, or appears as its source.
+    pub(super) fn unshown_content(line: usize, text: impl fmt::Display) -> Self {
+        Self::of_loss(SlideContentProblem::Unshown, line, text)
     }
 }
 
@@ -69,7 +74,7 @@ impl fmt::Display for AuthorFinding {
 }
 
 impl SlideContentProblem {
-    const ALL: [Self; 6] = [
+    const SUMMARY_ORDER: [Self; 6] = [
         Self::Shifted,
         Self::Exposed,
         Self::Unshown,
@@ -83,18 +88,30 @@ impl SlideContentProblem {
         matches!(self, Self::Unshown | Self::Exposed)
     }
 
-    /// Returns a sentence for each kind of loss among the findings, or `None` if nothing is lost.
+    /// Returns one sentence for each kind of problem among the findings, or `None` if there is none.
+    ///
+    /// Returns e.g. `1 hidden item is shown. 2 items can't be shown.`
     pub fn summary<'a>(findings: &(impl Iterator<Item = &'a AuthorFinding> + Clone)) -> Option<String> {
-        let sentence = |loss: Self| {
-            let count = findings.clone().filter(|it| it.loss == Some(loss)).count();
-            (count > 0).then(|| loss.sentence(count))
-        };
-        let sentences: Vec<String> = Self::ALL.into_iter().filter_map(sentence).collect();
-        (!sentences.is_empty()).then(|| sentences.join(" "))
+        let mut sentences = Vec::new();
+        for problem in Self::SUMMARY_ORDER {
+            let count = findings
+                .clone()
+                .filter(|finding| finding.loss == Some(problem))
+                .count();
+            if count > 0 {
+                sentences.push(problem.format_count(count));
+            }
+        }
+
+        if sentences.is_empty() {
+            return None;
+        }
+        Some(sentences.join(" "))
     }
 
-    fn sentence(self, count: usize) -> String {
-        let (one, several) = match self {
+    /// Returns e.g. `2 items can't be shown.`
+    fn format_count(self, count: usize) -> String {
+        let (singular, plural) = match self {
             Self::Unshown => ("item can't be shown", "items can't be shown"),
             Self::Exposed => ("hidden item is shown", "hidden items are shown"),
             Self::OtherFile => (
@@ -114,6 +131,7 @@ impl SlideContentProblem {
                 "recorded runs play differently now",
             ),
         };
-        format!("{count} {}.", if count == 1 { one } else { several })
+        let phrase = if count == 1 { singular } else { plural };
+        format!("{count} {phrase}.")
     }
 }

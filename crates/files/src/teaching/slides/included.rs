@@ -1,137 +1,167 @@
-//! The slides of a scene or a story that a lesson opens.
+//! Builds the slides of a scene or a story that a lesson opens.
 
 use raft_consensus::__private::AnyRule;
 
 use super::compile::{ClusterSlideSource, LectureCompiler};
 use super::content::TextSpan;
-use super::markdown::plain;
+use super::markdown::{ParsedChoice, sanitize_line};
 use super::recipe::{ClusterOrigin, RunRecipe};
 use crate::lesson::{LectureNote, Step};
+use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::teaching::course::CourseStep;
 use crate::teaching::lecture::notes_of;
 use crate::teaching::without::Harm;
 use crate::teaching::without::any::{story_in, story_of};
 use crate::teaching::without::steps::story_as_course;
 
-/// Returns the cluster of a story. Its actions are scheduled commands.
-pub(super) fn story_start(rule: AnyRule) -> Result<RunRecipe, String> {
+/// Returns the recipe for the cluster of the story about `rule`. The story's actions are scheduled
+/// commands of that cluster.
+pub(super) fn build_story_recipe(rule: AnyRule) -> Result<RunRecipe, String> {
     let save = story_of(rule).scene()?.save;
-    Ok(ClusterOrigin::File(String::new(), Box::new(save.into())).into())
+    Ok(RunRecipe::from_unnamed_save(save))
 }
 
 impl LectureCompiler<'_> {
-    /// Adds the slides that come with the cluster which has just begun. A scene shows its own notes only if
-    /// the lesson has none for it.
-    pub(super) fn tell(&mut self, included: ClusterSlideSource, line: usize, ends_part: bool) {
-        let told = match included {
-            ClusterSlideSource::Scene(notes) if ends_part => self.tell_scene(&notes, line),
-            ClusterSlideSource::Story(rule) => self.tell_story(rule, line),
+    /// Adds the slides that come with the cluster that has just started.
+    ///
+    /// A scene shows its notes only if its block is the last element of the part. Otherwise, the
+    /// lesson has its own text for the scene.
+    pub(super) fn add_included_slides(
+        &mut self,
+        source: ClusterSlideSource,
+        line: usize,
+        is_last_in_part: bool,
+    ) {
+        let result = match source {
+            ClusterSlideSource::Scene(notes) if is_last_in_part => self.add_scene_slides(&notes, line),
+            ClusterSlideSource::Story(rule) => self.add_story_slides(rule, line),
             ClusterSlideSource::Scene(_) | ClusterSlideSource::None => Ok(()),
         };
-        if let Err(problem) = told {
-            self.refuse(line, problem);
+        if let Err(problem) = result {
+            self.report_mistake(line, problem);
         }
     }
 
-    /// Returns the rule if the scene that has just begun was written by `without --save`.
-    pub(super) fn saved_story(&self, included: &ClusterSlideSource) -> Option<AnyRule> {
-        let recipe = &self.lecture_cluster_state.recipe;
-        let (ClusterSlideSource::Scene(_), ClusterOrigin::File(..)) = (included, &recipe.origin) else {
+    /// Returns the story's rule if the scene that has just started was written by `without --save`.
+    pub(super) fn find_saved_story_rule(&self, source: &ClusterSlideSource) -> Option<AnyRule> {
+        let recipe = &self.cluster.recipe;
+        let is_scene = matches!(source, ClusterSlideSource::Scene(_));
+        let is_from_file = matches!(recipe.origin, ClusterOrigin::File(..));
+        if !is_scene || !is_from_file {
             return None;
-        };
-        story_in(&recipe.cluster().ok()?.save)
+        }
+
+        let run = recipe.cluster().ok()?;
+        story_in(&run.save)
     }
 
-    fn tell_scene(&mut self, steps: &[Step], line: usize) -> Result<(), String> {
-        // A line break separates the choices, and wide gaps one choice from the next.
-        let harmless = |text: &str| text.replace('`', "");
+    /// Adds a slide for each note of a scene, and another for its answer.
+    fn add_scene_slides(&mut self, steps: &[Step], line: usize) -> Result<(), String> {
+        // `sanitize_line` would destroy the line break before the choices and the gaps between them.
+        let remove_backticks = |text: &str| text.replace('`', "");
+
         for note in notes_of(steps) {
-            self.say_note(&harmless(&note.show), line);
-            self.prompt(note.say.clone());
+            self.add_scene_note_slide(&remove_backticks(&note.show), line);
+            self.add_speaker_notes(note.say.clone());
             if note.plays() {
-                self.play_note(&note, false)?;
+                self.play_and_attach_note(&note, false)?;
             }
-            if let Some(then) = &note.then {
-                self.answer_note(&harmless(then), line);
+            if let Some(answer) = &note.then {
+                self.add_scene_answer_slide(&remove_backticks(answer), line);
             }
         }
         Ok(())
     }
 
-    /// Tells the same steps as `without` on the screen. The class votes where a learner chooses.
-    fn tell_story(&mut self, rule: AnyRule, line: usize) -> Result<(), String> {
+    /// Adds slides with the same steps as `without` on the screen. Each step at which a single
+    /// learner would choose becomes a question for the class.
+    fn add_story_slides(&mut self, rule: AnyRule, line: usize) -> Result<(), String> {
         let story = story_of(rule);
         let course = story_as_course(&story)?;
-        let [steps @ .., comparison] = &course.chapters[0].steps[..] else {
+        let [steps @ .., comparison_step] = &course.chapters[0].steps[..] else {
             unreachable!("a story has steps");
         };
 
         for step in steps {
             let note = step.note();
             if step.choices.is_empty() {
-                // Such a text tells what has happened, so it follows its action.
+                // Such a text describes what has happened, so it follows its action.
                 if note.plays() {
-                    self.play_note(&note, true)?;
+                    self.play_and_attach_note(&note, true)?;
                 }
-                self.say(&plain(&step.text), line);
+                self.add_generated_slide(&sanitize_line(&step.text), line);
             } else {
-                self.ask_of_story(step, story.harm, line)?;
+                self.add_story_question(step, story.harm, line)?;
             }
         }
 
-        self.play_note(&comparison.note(), true)?;
-        let (number, saved) = story.rescue();
-        self.say(&plain(&format!("Step {number} with the rule: {saved}")), line);
+        // The last slide shows how the rule would have prevented the harm.
+        self.play_and_attach_note(&comparison_step.note(), true)?;
+        let (step_number, outcome) = story.rescue();
+        let conclusion = format!("Step {step_number} with the rule: {outcome}");
+        self.add_generated_slide(&sanitize_line(&conclusion), line);
         Ok(())
     }
 
-    fn ask_of_story(&mut self, step: &CourseStep, harm: Harm, line: usize) -> Result<(), String> {
-        let choices = step.choices.iter();
-        let choices: Vec<_> = choices
-            .map(|it| (vec![TextSpan::plain(it.text())], it.mistake().is_none()))
+    /// Adds a slide that asks the question of a story's step, and a slide that explains the result.
+    fn add_story_question(&mut self, step: &CourseStep, harm: Harm, line: usize) -> Result<(), String> {
+        let choices: Vec<ParsedChoice> = step
+            .choices
+            .iter()
+            .map(|choice| ParsedChoice {
+                text: vec![TextSpan::plain(choice.text())],
+                is_right: choice.mistake().is_none(),
+            })
             .collect();
 
         // The first slide has named the rule, and there is no room for it beside the choices.
         let question = if step.switches {
             format!("Suppose the same happens with the rule. {}", harm.question())
         } else {
-            plain(&step.text)
+            sanitize_line(&step.text)
         };
-        self.say(&question, line);
-        self.ask(choices, line);
+        self.add_generated_slide(&question, line);
+        self.add_choices(choices, line);
 
-        self.play_note(&step.note(), true)?;
-        let texts: Vec<&str> = step.breaks.iter().chain(&step.then).map(String::as_str).collect();
-        self.say(&plain(&texts.join(" ")), line);
+        self.play_and_attach_note(&step.note(), true)?;
+        let explanation: Vec<&str> = step.breaks.iter().chain(&step.then).map(String::as_str).collect();
+        self.add_generated_slide(&sanitize_line(&explanation.join(" ")), line);
         Ok(())
     }
 
-    /// Lets the `PgDn` after the last slide play a note.
-    fn play_note(&mut self, note: &LectureNote, is_story: bool) -> Result<(), String> {
+    /// Rehearses a note, and makes `PgDn` on the last slide play it.
+    fn play_and_attach_note(&mut self, note: &LectureNote, is_story: bool) -> Result<(), String> {
+        let mut restarted_cluster = None;
         if note.again {
-            let recipe = self.lecture_cluster_state.recipe.clone();
-            self.begin(recipe.clone(), recipe.cluster()?, is_story)?;
+            let recipe = self.cluster.recipe.clone();
+            let run = recipe.cluster()?;
+            self.replace_cluster(recipe, run, is_story)?;
+            restarted_cluster = Some(self.cluster.to_slide_setup());
         }
-        let beginning = note.again.then(|| self.lecture_cluster_state.setup());
 
-        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
-        let skipped = rehearsal.commands();
-        let played = rehearsal.play_note(note, |rehearsal| {
-            note.commands
-                .iter()
-                .try_for_each(|command| rehearsal.give(command.clone()))
-        });
-        played
-            .and_then(|met| met)
+        let earlier_command_count = self.cluster.rehearsal.commands();
+        play_note_to_end(&mut self.cluster.rehearsal, note)
             .map_err(|error| format!("A note of this scene fails: {error}"))?;
 
         if is_story && note.again {
-            // The class has watched these actions before.
-            self.attach(Some(self.lecture_cluster_state.setup()), None);
+            // The class has watched these actions before, so skip to their result.
+            self.attach_run_to_last_slide(Some(self.cluster.to_slide_setup()), None);
         } else {
-            let run = self.lecture_cluster_state.rehearsal.run_after(skipped);
-            self.attach(beginning, Some(run));
+            let run = self.cluster.rehearsal.run_after(earlier_command_count);
+            self.attach_run_to_last_slide(restarted_cluster, Some(run));
         }
         Ok(())
     }
+}
+
+/// Executes a note's commands, and lets time run until its goal is reached.
+fn play_note_to_end(rehearsal: &mut Rehearsal, note: &LectureNote) -> Result<(), RehearsalError> {
+    let execute_commands = |rehearsal: &mut Rehearsal| {
+        note.commands
+            .iter()
+            .try_for_each(|command| rehearsal.give(command.clone()))
+    };
+
+    // The outer result is that of the commands, and the inner one that of the wait.
+    rehearsal.play_note(note, execute_commands)?
 }

@@ -1,25 +1,25 @@
-//! Links to slides. The share code of a lesson contains its whole text, so that each reader rehearses it
-//! again.
+//! Share codes of lessons, and links to slides. A share code contains the lesson's whole text, so
+//! the recipient's program rehearses it again.
 
 use std::fmt;
 
 use crate::save::share::{SHARE_PREFIX, ShareError, pack_as, unpack};
 
-/// Beginning of such a code. Earlier programs ask for an upgrade when they see it.
-const PREFIX: &str = "rp2.";
+/// The prefix of a lesson's share code. Earlier releases ask for an upgrade when they see it.
+const LESSON_PREFIX: &str = "rp2.";
 
-/// Returns the code for the text of a lesson.
+/// Encodes the text of a lesson as a share code.
 pub fn pack_lesson(text: &str) -> Result<String, ShareError> {
-    pack_as(PREFIX, text)
+    pack_as(LESSON_PREFIX, text)
 }
 
-/// Returns the text of the lesson in a code, or `None` if the code has something else.
+/// Decodes the text of a lesson from a share code. Returns `None` if the code is not for a lesson.
 pub fn unpack_lesson(code: &str) -> Option<Result<String, ShareError>> {
-    let is_lesson = code.contains(PREFIX) && !code.contains(SHARE_PREFIX);
-    is_lesson.then(|| unpack(PREFIX, code))
+    let is_lesson = code.contains(LESSON_PREFIX) && !code.contains(SHARE_PREFIX);
+    is_lesson.then(|| unpack(LESSON_PREFIX, code))
 }
 
-/// A moment of a lecture or a lesson, as a link names it: `3.2`, or `3.2a` after its `PgDn` has played.
+/// A position in a lecture, as a link names it: `3.2`, or `3.2a` after that slide has played.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SlideAddress {
     /// The numbers of the part and of its slide, from 1.
@@ -32,7 +32,7 @@ impl SlideAddress {
     /// The first slide.
     pub const FIRST: Self = Self::before((1, 1));
 
-    /// Returns the moment at which a slide appears.
+    /// Returns the address of a slide before it has played. `numbers` are its part and its slide.
     pub const fn before(numbers: (usize, usize)) -> Self {
         Self {
             numbers,
@@ -40,19 +40,21 @@ impl SlideAddress {
         }
     }
 
-    /// Returns the place after `&from=` in a link, or `None` if it is missing or damaged.
+    /// Parses the address in a link such as `…&from=3.2a`. Returns `None` if it is missing or invalid.
     pub fn in_link(link: &str) -> Option<Self> {
-        let (_, rest) = link.split_once("&from=")?;
-        Self::parse(rest.split('&').next()?.trim())
+        let (_, after_key) = link.split_once("&from=")?;
+        let value = after_key.split('&').next()?;
+        Self::parse(value.trim())
     }
 
     /// Parses `3.2` or `3.2a`. A single number, such as `3`, means the first slide of that part.
     pub fn parse(text: &str) -> Option<Self> {
+        let is_played = text.ends_with('a');
         let numbers = text.strip_suffix('a').unwrap_or(text);
         let (part, slide) = numbers.split_once('.').unwrap_or((numbers, "1"));
         Some(Self {
             numbers: (part.parse().ok()?, slide.parse().ok()?),
-            is_played: numbers != text,
+            is_played,
         })
     }
 }
@@ -60,10 +62,7 @@ impl SlideAddress {
 impl fmt::Display for SlideAddress {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (part, slide) = self.numbers;
-        write!(
-            formatter,
-            "{part}.{slide}{}",
-            if self.is_played { "a" } else { "" }
-        )
+        let suffix = if self.is_played { "a" } else { "" };
+        write!(formatter, "{part}.{slide}{suffix}")
     }
 }

@@ -1,13 +1,13 @@
-//! Finds the elements of a lesson in its Markdown.
+//! Parses the Markdown of a lesson into a flat list of elements.
 //!
-//! | module | its step |
+//! | module | job |
 //! |---|---|
-//! | `deck` | cuts the text at the ends of slides, as the tool of its author does |
+//! | `deck` | splits the text into slides, as its author's presentation tool does |
 //! | `divs` | finds the speaker notes of Pandoc and Quarto in the `source` |
-//! | `reader` | from each piece to headings, blocks and commands |
-//! | `inline` | from running text to spans |
-//! | `html` | the meaning of tags and comments |
-//! | `lost_text`, `marks` | remarks on text that vanishes, and on text that another tool would hide |
+//! | `reader` | parses each section into headings, text blocks and command blocks |
+//! | `inline` | collects inline text into styled spans |
+//! | `html` | interprets tags and comments |
+//! | `lost_text`, `marks` | report text that vanishes, and text that another tool would hide |
 
 mod deck;
 mod divs;
@@ -30,7 +30,7 @@ use super::picture::{PictureCache, ReadFileFn};
 use super::stamp::CommandBlockChecksum;
 use crate::save::scalar::{is_unsafe, is_variation};
 
-const OPTIONS: Options = Options::ENABLE_TASKLISTS
+const PARSER_OPTIONS: Options = Options::ENABLE_TASKLISTS
     .union(Options::ENABLE_TABLES)
     .union(Options::ENABLE_GFM)
     .union(Options::ENABLE_STRIKETHROUGH)
@@ -40,9 +40,9 @@ const OPTIONS: Options = Options::ENABLE_TASKLISTS
 /// An element at the top level of a lesson.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum MarkdownElement {
-    /// The end of a slide in a deck.
+    /// The boundary before a slide in a deck.
     Rule,
-    /// Slidev's settings of the next slide. They stand between two rules.
+    /// Slidev's settings for the next slide, which are between two rules.
     Settings,
     /// A heading with its level, from 1.
     Heading(u8, RichText),
@@ -50,18 +50,25 @@ pub(super) enum MarkdownElement {
     Paragraph(RichText),
     /// Anything else that the audience sees.
     Content(TextBlock),
-    /// Each choice, and true for a right one.
-    Choices(Vec<(RichText, bool)>),
+    /// The choices of a question: a list in which every item has a checkbox.
+    Choices(Vec<ParsedChoice>),
     SpeakerNotes(Vec<String>),
-    /// Speaker notes that 0.1.6 showed. Its links count the slides that had nothing else.
+    /// Speaker notes that release 0.1.6 showed. Its links count the slides that had nothing else.
     FormerQuotation(Vec<String>),
-    /// The place of an element that 0.1.7 showed, and that is among the speaker notes now.
+    /// Stands for an element within speaker notes that release 0.1.7 showed.
     Placeholder(HiddenElementKind),
-    /// The lines of a block marked `raft`, and its stamp with that line.
+    /// The lines of a code block marked `raft`, and its `# recorded` stamp with its line number.
     Commands(Vec<CommandBlockLine>, Option<(usize, CommandBlockChecksum)>),
 }
 
-/// The kind of an element that is no longer shown. Printed links still count the slides that it began.
+/// A choice of a question, before it gets its letter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ParsedChoice {
+    pub(super) text: RichText,
+    pub(super) is_right: bool,
+}
+
+/// The kind of a hidden element. Links from release 0.1.7 count the slides that it began there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum HiddenElementKind {
     Heading,
@@ -72,114 +79,132 @@ pub(super) enum HiddenElementKind {
 /// A command in a block, without `:` and its comment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CommandBlockLine {
-    /// From 1.
+    /// The line number, from 1.
     pub(super) number: usize,
     pub(super) text: String,
 }
 
-/// The elements with their first lines, and what is not shown.
+/// The result of parsing a lesson's Markdown.
 #[derive(Debug, Default)]
 pub(super) struct ParsedMarkdown {
     /// True if rules end the slides.
     pub(super) is_deck: bool,
     /// The title in the front matter.
     pub(super) title: Option<String>,
+    /// The elements, each with the number of its first line.
     pub(super) elements: Vec<(usize, MarkdownElement)>,
     pub(super) findings: Vec<AuthorFinding>,
 }
 
-pub(super) fn outline(text: &str, read_file: ReadFileFn<'_>) -> ParsedMarkdown {
-    let deck = SlideDeck::of(text);
+/// Parses a lesson into its elements. `read_file` loads its pictures.
+///
+/// For example, `"## Votes\n\nWho wins?"` becomes a heading in line 1 and a paragraph in line 3.
+pub(super) fn parse_markdown(text: &str, read_file: ReadFileFn<'_>) -> ParsedMarkdown {
+    let deck = SlideDeck::parse(text);
     let mut pictures = PictureCache::new(read_file);
-    let mut outline = ParsedMarkdown {
+    let mut output = ParsedMarkdown {
         is_deck: deck.has_slides,
-        title: deck.title.as_deref().map(plain),
+        title: deck.title.as_deref().map(sanitize_line),
         elements: Vec::new(),
         findings: deck.findings.clone(),
     };
 
-    // The address of a link or a picture can be defined on another slide.
-    let whole = Parser::new_ext(text, OPTIONS);
-    let define = |link: BrokenLink<'_>| {
-        let definition = whole.reference_definitions().get(&link.reference)?;
+    // Sections are parsed separately, but the URL of a link or a picture can be defined in another.
+    let whole_text_parser = Parser::new_ext(text, PARSER_OPTIONS);
+    let link_definitions = whole_text_parser.reference_definitions();
+    let resolve_link = |link: BrokenLink<'_>| {
+        let definition = link_definitions.get(&link.reference)?;
         Some((definition.dest.to_string().into(), "".into()))
     };
-
-    let definitions = lost_text::check_link_definitions(text, whole.reference_definitions());
-    outline.findings.extend(definitions);
+    output
+        .findings
+        .extend(lost_text::check_link_definitions(text, link_definitions));
 
     for section in &deck.sections {
-        if deck.has_slides && section.is_settings() {
-            outline.elements.extend([
-                (section.line, MarkdownElement::Rule),
-                (section.line, MarkdownElement::Settings),
-            ]);
-            outline.findings.extend(lost_text::check_settings(section, &deck));
+        if deck.is_settings_section(section) {
+            output.elements.push((section.first_line, MarkdownElement::Rule));
+            output
+                .elements
+                .push((section.first_line, MarkdownElement::Settings));
+            output
+                .findings
+                .extend(lost_text::check_slidev_settings(section, &deck));
             continue;
         }
-        if section.is_notes {
-            outline.findings.extend(lost_text::check_notes(section, &deck));
+        if section.is_notes
+            && let Some(remark) = lost_text::check_notes_section(section, &deck)
+        {
+            output.findings.push(remark);
         }
 
-        let parser = Parser::new_with_broken_link_callback(&section.text, OPTIONS, Some(define));
+        let parser = Parser::new_with_broken_link_callback(&section.text, PARSER_OPTIONS, Some(resolve_link));
+        let events = parser.into_offset_iter().collect();
         let inline = InlineParser::new(&section.text, &deck, &mut pictures);
-        MarkdownReader::new(section, &deck, parser.into_offset_iter().collect(), inline).read(&mut outline);
+        MarkdownReader::new(section, &deck, events, inline).read_section_into(&mut output);
     }
-    outline
+    output
 }
 
-/// Returns the commands in the content of a block. `first` is the number of its first line.
-pub(super) fn lines_of(content: &str, first: usize) -> Vec<CommandBlockLine> {
-    let lines = content
-        .lines()
-        .zip(first..)
-        .map(|(text, number)| CommandBlockLine {
-            number,
-            text: command_of(text),
-        });
-    lines.filter(|line| !line.text.is_empty()).collect()
+/// Returns the numbered commands of a block or a script, without comments and empty lines.
+///
+/// For example, `"# setup\nnodes 3"` has one command, `nodes 3`, in line `first_line + 1`.
+pub(super) fn parse_command_lines(content: &str, first_line: usize) -> Vec<CommandBlockLine> {
+    let mut commands = Vec::new();
+    for (line, number) in content.lines().zip(first_line..) {
+        let text = command_of(line);
+        if !text.is_empty() {
+            commands.push(CommandBlockLine { number, text });
+        }
+    }
+    commands
 }
 
-/// Returns a text as one line that is safe to show.
-pub(super) fn plain(text: &str) -> String {
-    // In a note, backticks mark keys, and a page makes buttons of them. A lesson must not get any.
+/// Returns `text` as one trimmed line that is safe to show, with single spaces between its words.
+pub(super) fn sanitize_line(text: &str) -> String {
+    // In a note, backticks mark keys, and the web page turns those into buttons. A lesson must not
+    // get any buttons.
     let text = text.replace('`', "'");
-    printable(&text.split_whitespace().collect::<Vec<_>>().join(" "))
+    let words: Vec<&str> = text.split_whitespace().collect();
+    sanitize_characters(&words.join(" "))
 }
 
-/// Drops the characters that only hint at a layout, and marks the other invisible ones. Joiners stay, because
-/// emoji and Persian words need them.
-fn printable(text: &str) -> String {
+/// Normalizes `text` to NFC, drops layout hints such as soft hyphens, and replaces other invisible
+/// characters with U+FFFD.
+fn sanitize_characters(text: &str) -> String {
+    // Soft hyphen, zero-width space, word joiner and byte order mark.
+    const LAYOUT_HINTS: [char; 4] = ['\u{ad}', '\u{200b}', '\u{2060}', '\u{feff}'];
+    // The zero-width non-joiner and joiner stay, because emoji and Persian words need them.
     const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
 
-    let is_hint = |letter: char| {
-        matches!(letter, '\u{ad}' | '\u{200b}' | '\u{2060}' | '\u{feff}') || is_variation(letter)
-    };
-    let shown = |letter: char| {
-        if is_unsafe(letter) && !JOINERS.contains(&letter) {
+    let is_layout_hint = |character: char| LAYOUT_HINTS.contains(&character) || is_variation(character);
+    let replace_if_unsafe = |character: char| {
+        if is_unsafe(character) && !JOINERS.contains(&character) {
             char::REPLACEMENT_CHARACTER
         } else {
-            letter
+            character
         }
     };
+
     text.chars()
-        .filter(|letter| !is_hint(*letter))
+        .filter(|character| !is_layout_hint(*character))
         .nfc()
-        .map(shown)
+        .map(replace_if_unsafe)
         .collect()
 }
 
-/// Returns a line without its comment, and without a colon at its beginning.
+/// Returns the command in a line, without a leading colon and without a comment.
+///
+/// For example, `:crash S1 # the leader` becomes `crash S1`. A comment line becomes empty.
 pub fn command_of(line: &str) -> String {
-    let line = line.replace(|letter: char| letter.is_whitespace(), " ");
+    let line = line.replace(char::is_whitespace, " ");
     let line = line.trim();
     if line.starts_with('#') || line.starts_with("//") {
         return String::new();
     }
 
-    // A released spelling has quotation marks, between which ` # ` is text.
+    // A command in RON syntax can have quoted strings, in which ` # ` starts no comment.
     let command = match line.split_once(" # ") {
-        Some((command, _)) if !command.contains('"') => command,
+        Some((command, _comment)) if !command.contains('"') => command,
         Some(_) | None => line,
     };
     command.strip_prefix(':').unwrap_or(command).trim().to_owned()

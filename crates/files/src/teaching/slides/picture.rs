@@ -1,4 +1,5 @@
-//! The pictures of a lesson. A lesson is untrusted, so they come only from its own text and its folder.
+//! Loads the pictures of a lesson. A lesson is untrusted, so its pictures come only from its text
+//! and its folder.
 
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
@@ -32,7 +33,7 @@ pub struct PictureData {
 /// Why a picture can't be shown.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PictureError {
-    /// It has an address on the web.
+    /// Its URL points to the web.
     #[error("a lecture fetches nothing from the web. Put the file beside the lecture")]
     Remote,
     /// Its path leaves the folder of the lesson.
@@ -60,13 +61,14 @@ pub(super) type ReadFileFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureErr
 
 /// Loads each picture of a lesson once.
 pub(super) struct PictureCache<'a> {
-    read: ReadFileFn<'a>,
-    known: BTreeMap<String, Result<Arc<PictureData>, PictureError>>,
-    bytes: usize,
+    read_file: ReadFileFn<'a>,
+    results_by_url: BTreeMap<String, Result<Arc<PictureData>, PictureError>>,
+    /// The total size of the pictures so far, with each use of a picture counted.
+    used_bytes: usize,
 }
 
 impl SlidePicture {
-    /// Returns the text that takes its place.
+    /// Returns the text that stands in for the picture, e.g. `[picture: Figure 8]`.
     pub fn label(&self) -> String {
         match self.description.as_str() {
             "" => "[picture]".to_owned(),
@@ -76,22 +78,24 @@ impl SlidePicture {
 }
 
 impl PictureData {
-    /// Returns its size.
+    /// Returns the size of the picture's file, in bytes.
     pub const fn bytes(&self) -> usize {
         self.bytes.len()
     }
 
-    /// Returns an address that contains the whole picture. In an `img`, even an SVG can't run or fetch
-    /// anything.
+    /// Returns a `data:` URL that contains the whole picture. In an `img` element, even an SVG
+    /// can't run or fetch anything.
     pub fn address(&self) -> String {
         format!("data:{};base64,{}", self.media_type, STANDARD.encode(&self.bytes))
     }
 
-    /// The content decides the type, so that the name of a file can't copy a secret into a page.
-    fn of(bytes: Vec<u8>) -> Result<Self, PictureError> {
-        const HEAD: usize = 4096;
+    /// Detects the picture's format from its first bytes.
+    ///
+    /// The file's name is ignored, so that a lesson can't copy a secret file into a page.
+    fn from_bytes(bytes: Vec<u8>) -> Result<Self, PictureError> {
+        const SVG_SEARCH_BYTES: usize = 4096;
 
-        let head = String::from_utf8_lossy(&bytes[..bytes.len().min(HEAD)]);
+        let head = String::from_utf8_lossy(&bytes[..bytes.len().min(SVG_SEARCH_BYTES)]);
         let is_xml = head.trim_start_matches('\u{feff}').trim_start().starts_with('<');
         let media_type = match bytes.as_slice() {
             [0x89, b'P', b'N', b'G', ..] => "image/png",
@@ -106,54 +110,58 @@ impl PictureData {
 }
 
 impl<'a> PictureCache<'a> {
-    pub(super) fn new(read: ReadFileFn<'a>) -> Self {
+    pub(super) fn new(read_file: ReadFileFn<'a>) -> Self {
         Self {
-            read,
-            known: BTreeMap::new(),
-            bytes: 0,
+            read_file,
+            results_by_url: BTreeMap::new(),
+            used_bytes: 0,
         }
     }
 
-    /// Returns the picture at an address in the Markdown.
-    pub(super) fn load(&mut self, source: &str) -> Result<Arc<PictureData>, PictureError> {
-        if self.bytes > ALL_BYTES_MAX {
+    /// Returns the picture at `url`, and counts it towards the lesson's size limit.
+    pub(super) fn load_picture(&mut self, url: &str) -> Result<Arc<PictureData>, PictureError> {
+        if self.used_bytes > ALL_BYTES_MAX {
             return Err(PictureError::TooMany);
         }
-        if !self.known.contains_key(source) {
-            let file = self.bytes_of(source).and_then(PictureData::of);
-            self.known.insert(source.to_owned(), file.map(Arc::new));
+
+        if !self.results_by_url.contains_key(url) {
+            let result = self.read_bytes(url).and_then(PictureData::from_bytes);
+            self.results_by_url.insert(url.to_owned(), result.map(Arc::new));
         }
+        let picture = self.results_by_url[url].clone()?;
 
         // A picture counts each time that it is used, because the printable page repeats it.
-        let file = self.known[source].clone()?;
-        self.bytes += file.bytes.len();
-        if self.bytes > ALL_BYTES_MAX {
+        self.used_bytes += picture.bytes.len();
+        if self.used_bytes > ALL_BYTES_MAX {
             return Err(PictureError::TooMany);
         }
-        Ok(file)
+        Ok(picture)
     }
 
-    fn bytes_of(&self, source: &str) -> Result<Vec<u8>, PictureError> {
-        if source.starts_with("data:") {
-            return data_in(source);
+    /// Reads the content of a `data:` URL, or of a file in the lesson's folder.
+    fn read_bytes(&self, url: &str) -> Result<Vec<u8>, PictureError> {
+        if url.starts_with("data:") {
+            return data_in(url);
         }
-        if source.contains("://") || source.starts_with("//") {
+        if url.contains("://") || url.starts_with("//") {
             return Err(PictureError::Remote);
         }
 
-        let path = source.split(['?', '#']).next().unwrap_or_default();
-        let path = within_folder(&percent_decode_str(path).decode_utf8_lossy());
-        (self.read)(&path.ok_or(PictureError::Outside)?)
+        // Drop the query and the fragment.
+        let encoded_path = url.split(['?', '#']).next().unwrap_or_default();
+        let decoded_path = percent_decode_str(encoded_path).decode_utf8_lossy();
+        let path = within_folder(&decoded_path).ok_or(PictureError::Outside)?;
+        (self.read_file)(&path)
     }
 }
 
-/// Returns the content of an address that begins with `data:`.
-pub fn data_in(address: &str) -> Result<Vec<u8>, PictureError> {
-    let (head, data) = address.split_once(',').ok_or(PictureError::Format)?;
-    let bytes = if head.ends_with(";base64") {
-        STANDARD.decode(data).map_err(|_| PictureError::Format)?
+/// Decodes the content of a `data:` URL, such as `data:image/gif;base64,R0lGODlh`.
+pub fn data_in(url: &str) -> Result<Vec<u8>, PictureError> {
+    let (header, payload) = url.split_once(',').ok_or(PictureError::Format)?;
+    let bytes = if header.ends_with(";base64") {
+        STANDARD.decode(payload).map_err(|_| PictureError::Format)?
     } else {
-        percent_decode_str(data).collect()
+        percent_decode_str(payload).collect()
     };
 
     if bytes.len() as u64 > PICTURE_BYTES_MAX {
@@ -162,15 +170,15 @@ pub fn data_in(address: &str) -> Result<Vec<u8>, PictureError> {
     Ok(bytes)
 }
 
-/// Returns a path of a lesson, or `None` if it can leave the lesson's folder. The answer is the same on every
-/// system.
+/// Parses a relative path such as `img/log.png`. Returns `None` if it can leave the lesson's
+/// folder, as `../log.png` does. The result is the same on every operating system.
 pub fn within_folder(path: &str) -> Option<PathBuf> {
     let path = PathBuf::from(path.replace('\\', "/"));
-    let is_inside = |part: Component<'_>| match part {
+    let stays_inside = path.components().all(|component| match component {
         // On Windows, a colon names a drive.
         Component::Normal(name) => !name.to_string_lossy().ends_with(':'),
         Component::CurDir => true,
         Component::ParentDir | Component::RootDir | Component::Prefix(_) => false,
-    };
-    path.components().all(is_inside).then_some(path)
+    });
+    stays_inside.then_some(path)
 }

@@ -1,8 +1,8 @@
-//! The lines that begin a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
+//! The lines that start a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
 
 use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+use raft_simulator::playground::{ClusterView, HostKind, Settings, World, WorldOptions};
 
 use crate::language::typed_logs::LogTableLabels;
 use crate::rehearsal::Rehearsal;
@@ -11,10 +11,10 @@ use crate::teaching::possible;
 use crate::teaching::possible::State;
 use crate::teaching::possible::typed::{for_screen, labels_of, with_labels};
 
-/// The seed of `nodes`, unless a lesson chooses another one. It must never change, or lessons would.
-const USUAL_SEED: u64 = 1;
-/// The number of servers if a lesson does not begin a cluster.
-const USUAL_NODES: u64 = 5;
+/// The default seed of `nodes`. It must never change, or existing lessons would play differently.
+const DEFAULT_SEED: u64 = 1;
+/// The number of servers if a lesson does not start a cluster.
+const DEFAULT_NODE_COUNT: u64 = 5;
 
 /// The origin of a cluster.
 #[derive(Clone, Debug)]
@@ -42,7 +42,7 @@ pub struct RunRecipe {
 
 impl Default for RunRecipe {
     fn default() -> Self {
-        ClusterOrigin::Nodes(USUAL_NODES).into()
+        ClusterOrigin::Nodes(DEFAULT_NODE_COUNT).into()
     }
 }
 
@@ -57,86 +57,129 @@ impl From<ClusterOrigin> for RunRecipe {
 }
 
 impl RunRecipe {
-    /// Returns the cluster, with the notes of its scene.
+    /// Returns a recipe that starts from `save`, which has no file.
+    pub(super) fn from_unnamed_save(save: Save) -> Self {
+        Self::from(ClusterOrigin::File(String::new(), Box::new(save.into())))
+    }
+
+    /// Builds the initial cluster, with the notes of its scene.
     pub fn cluster(&self) -> Result<SavedRun, String> {
         let mut run = match &self.origin {
-            ClusterOrigin::Nodes(nodes) => fresh(*nodes, self.seed.unwrap_or(USUAL_SEED))?.into(),
-            ClusterOrigin::Logs(state) => {
-                state
-                    .servers
-                    .iter()
-                    .find_map(possible::wrong_alone)
-                    .map_or(Ok(()), Err)?;
-                let save = for_screen(state).save_with_seed(self.seed.unwrap_or_default());
-                let mut run = SavedRun::from(save.map_err(|error| error.to_string())?);
-                run.labels = Some(labels_of(state));
-                run
+            ClusterOrigin::Nodes(node_count) => {
+                let seed = self.seed.unwrap_or(DEFAULT_SEED);
+                SavedRun::from(build_fresh_cluster(*node_count, seed)?)
             }
-            ClusterOrigin::Scene(name) => {
-                let text = save::shipped_text(name).ok_or_else(|| format!("There is no scene `{name}`"))?;
-                let save = Template::parse(text, name).and_then(|scene| match self.seed {
-                    Some(seed) => scene.with_seed(seed),
-                    None => scene.save(),
-                });
-                save.map_err(|error| error.to_string())?.into()
-            }
-            ClusterOrigin::File(_, run) => {
-                let mut run = SavedRun::clone(run);
-                run.save.image.seed = self.seed.unwrap_or(run.save.image.seed);
+            ClusterOrigin::Logs(state) => build_cluster_from_logs(state, self.seed.unwrap_or_default())?,
+            ClusterOrigin::Scene(name) => SavedRun::from(load_included_scene(name, self.seed)?),
+            ClusterOrigin::File(_, saved_run) => {
+                let mut run = SavedRun::clone(saved_run);
+                if let Some(seed) = self.seed {
+                    run.save.image.seed = seed;
+                }
                 run
             }
         };
 
-        if let Some(is_plain) = self.is_figure_2 {
+        if let Some(is_figure_2) = self.is_figure_2 {
             let rules = &mut run.save.image.settings.rules;
-            *rules = with_plain_figure_2(*rules, is_plain);
+            *rules = with_plain_figure_2(*rules, is_figure_2);
         }
         Ok(run)
     }
 
-    /// Returns the `nodes` or the `logs` that give exactly this cluster, or `None` if there are none.
-    pub(super) fn of(save: &Save, labels: Option<&LogTableLabels>) -> Option<Self> {
+    /// Returns a `nodes` or `logs` recipe that reproduces `save` exactly, if there is one.
+    pub(super) fn infer_from_save(save: &Save, labels: Option<&LogTableLabels>) -> Option<Self> {
+        // A recipe can't express scheduled commands.
+        if !save.then.is_empty() {
+            return None;
+        }
         let cluster = Rehearsal::of(save).ok()?.snapshot();
-        let typed = possible::plain_state(&cluster).ok().and_then(|state| {
-            let state = with_labels(state, labels.cloned().unwrap_or_default());
-            format!("{state:#}").parse().ok().map(ClusterOrigin::Logs)
-        });
-        let fresh = labels
-            .is_none()
-            .then_some(ClusterOrigin::Nodes(cluster.nodes.len() as u64));
 
-        let recipe = |origin: ClusterOrigin| {
-            let is_fresh = matches!(origin, ClusterOrigin::Nodes(_));
-            let usual_seed = if is_fresh { USUAL_SEED } else { 0 };
-            Self {
-                origin,
-                seed: Some(cluster.seed).filter(|seed| *seed != usual_seed),
-                // Typed logs contain this setting.
-                is_figure_2: (is_fresh && is_plain_figure_2(cluster.settings.rules)).then_some(true),
+        // Try `nodes` first. It can't express labels.
+        let mut origins = Vec::new();
+        if labels.is_none() {
+            origins.push(ClusterOrigin::Nodes(cluster.nodes.len() as u64));
+        }
+        if let Ok(state) = possible::plain_state(&cluster) {
+            // Print and parse the logs, to keep only what a `logs` line can express.
+            let state = with_labels(state, labels.cloned().unwrap_or_default());
+            if let Ok(reparsed_state) = format!("{state:#}").parse() {
+                origins.push(ClusterOrigin::Logs(reparsed_state));
             }
-        };
-        let is_exact = |recipe: &Self| recipe.cluster().is_ok_and(|run| run.save.image == save.image);
-        let mut recipes = fresh.into_iter().chain(typed).map(recipe);
-        recipes.find(is_exact).filter(|_| save.then.is_empty())
+        }
+
+        origins
+            .into_iter()
+            .map(|origin| Self::with_settings_from(origin, &cluster))
+            .find(|recipe| recipe.cluster().is_ok_and(|run| run.save.image == save.image))
     }
 
-    /// Returns its lines in a block.
-    pub(super) fn lines(&self) -> Vec<String> {
-        let first = match &self.origin {
-            ClusterOrigin::Nodes(nodes) => format!("nodes {nodes}"),
+    /// Returns a recipe with the seed and the `figure-2` setting of `cluster`, where those differ
+    /// from the defaults of `origin`.
+    fn with_settings_from(origin: ClusterOrigin, cluster: &ClusterView) -> Self {
+        let is_fresh = matches!(origin, ClusterOrigin::Nodes(_));
+        let mut recipe = Self::from(origin);
+
+        let default_seed = if is_fresh { DEFAULT_SEED } else { 0 };
+        if cluster.seed != default_seed {
+            recipe.seed = Some(cluster.seed);
+        }
+        // Typed logs already contain this setting.
+        if is_fresh && is_plain_figure_2(cluster.settings.rules) {
+            recipe.is_figure_2 = Some(true);
+        }
+        recipe
+    }
+
+    /// Returns the recipe as the first lines of a command block, e.g. `nodes 3` and `seed 7`.
+    pub(super) fn to_command_lines(&self) -> Vec<String> {
+        let origin_line = match &self.origin {
+            ClusterOrigin::Nodes(node_count) => format!("nodes {node_count}"),
             ClusterOrigin::Logs(state) => format!("logs {state:#}"),
             ClusterOrigin::Scene(name) | ClusterOrigin::File(name, _) => format!("open {name}"),
         };
-        let seed = self.seed.map(|seed| format!("seed {seed}"));
-        let figure_2 = (self.is_figure_2 == Some(true)).then(|| "figure-2".to_owned());
-        [first].into_iter().chain(seed).chain(figure_2).collect()
+
+        let mut lines = vec![origin_line];
+        if let Some(seed) = self.seed {
+            lines.push(format!("seed {seed}"));
+        }
+        if self.is_figure_2 == Some(true) {
+            lines.push("figure-2".to_owned());
+        }
+        lines
     }
 }
 
-/// Returns a new cluster as a save, so that the programs of a student never run in a lesson.
-pub(super) fn fresh(nodes: u64, seed: u64) -> Result<Save, String> {
+/// Builds a cluster from typed logs. Fails if any server's state is invalid by itself.
+fn build_cluster_from_logs(state: &State, seed: u64) -> Result<SavedRun, String> {
+    if let Some(problem) = state.servers.iter().find_map(possible::wrong_alone) {
+        return Err(problem);
+    }
+
+    let save = for_screen(state)
+        .save_with_seed(seed)
+        .map_err(|error| error.to_string())?;
+    let mut run = SavedRun::from(save);
+    run.labels = Some(labels_of(state));
+    Ok(run)
+}
+
+/// Loads an included scene by its name. Without `seed`, the scene keeps its seed.
+fn load_included_scene(name: &str, seed: Option<u64>) -> Result<Save, String> {
+    let text = save::shipped_text(name).ok_or_else(|| format!("There is no scene `{name}`"))?;
+    let template = Template::parse(text, name).map_err(|error| error.to_string())?;
+
+    let save = match seed {
+        Some(seed) => template.with_seed(seed),
+        None => template.save(),
+    };
+    save.map_err(|error| error.to_string())
+}
+
+/// Builds a new cluster. It is returned as a save, so that a lesson never runs a student's programs.
+pub(super) fn build_fresh_cluster(node_count: u64, seed: u64) -> Result<Save, String> {
     let options = WorldOptions {
-        nodes,
+        nodes: node_count,
         seed,
         settings: Settings::default(),
         host: HostKind::Inline,
@@ -152,19 +195,21 @@ pub(super) fn fresh(nodes: u64, seed: u64) -> Result<Save, String> {
     })
 }
 
-/// Returns the start of a run with another seed, as `seed` in a lesson gives it. `scene` names an included
-/// one.
+/// Rebuilds the initial cluster of a run with another seed, as `seed` in a lesson does.
+///
+/// `scene_name` is the included scene that the run has started from, if any.
 pub fn reseeded(
     start: Save,
     labels: Option<&LogTableLabels>,
-    scene: Option<String>,
+    scene_name: Option<String>,
     seed: u64,
 ) -> Result<Save, String> {
-    let known = scene
-        .map(|name| ClusterOrigin::Scene(name).into())
-        .or_else(|| RunRecipe::of(&start, labels));
-    let mut recipe =
-        known.unwrap_or_else(|| ClusterOrigin::File(String::new(), Box::new(start.into())).into());
+    let mut recipe = match scene_name {
+        Some(name) => RunRecipe::from(ClusterOrigin::Scene(name)),
+        None => {
+            RunRecipe::infer_from_save(&start, labels).unwrap_or_else(|| RunRecipe::from_unnamed_save(start))
+        }
+    };
     recipe.seed = Some(seed);
     Ok(recipe.cluster()?.save)
 }

@@ -1,9 +1,10 @@
-//! The slides that the player of lectures shows.
+//! The slides that the lecture player shows.
 
 use std::ops::Range;
 use std::sync::Arc;
 
-use super::content::{QuestionChoice, RichText, TextBlock, TextSpan, words_of};
+use super::content::{QuestionChoice, TextBlock, TextSpan, to_plain_text};
+use super::markdown::ParsedChoice;
 use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::RunSegment;
@@ -14,7 +15,8 @@ use crate::save::Save;
 pub struct LecturePart {
     /// The title.
     pub title: String,
-    /// The heading that the audience sees. The title of a scene could give an answer away, so it has none.
+    /// The heading that the audience sees. A scene has none, because its title could give an
+    /// answer away.
     pub heading: Option<PartHeading>,
     /// The text of all its slides, in a lesson.
     pub blocks: Vec<TextBlock>,
@@ -22,8 +24,8 @@ pub struct LecturePart {
     pub slides: Vec<LectureSlide>,
     /// The cluster at the first slide. `None` if the lecture or the course opens it.
     pub setup: Option<SlideClusterSetup>,
-    /// The count of earlier numbers that no part has. 0.1.6 showed Slidev's settings as slides, and its links
-    /// count them.
+    /// How many part numbers before this part are skipped. Release 0.1.6 showed Slidev's settings
+    /// as slides, and its links count them.
     pub unused_numbers: usize,
 }
 
@@ -64,36 +66,39 @@ pub struct SlideClusterSetup {
     pub start: Arc<InitialClusterState>,
     /// The run from there.
     pub run: RunSegment,
-    /// True in a story. It names its harm itself, so the checker's message is not shown.
+    /// True for a `without` story. It describes the violation itself, so the checker's message is
+    /// not shown.
     pub is_story: bool,
 }
 
 /// A text for the audience, and what `PgDn` does after it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LectureSlide {
-    /// The texts. Its commands and its goal are played if there is no `run`.
+    /// The plain text and the speaker notes. Without a `run`, the note's commands are played.
     pub note: LectureNote,
     /// The cluster that `PgDn` opens. If there is one, `note.again` is true.
     pub setup: Option<SlideClusterSetup>,
     /// The run that `PgDn` plays.
     pub run: Option<RunSegment>,
-    /// The next text, if it answers this one.
+    /// The text of the next slide, if it answers this slide's question.
     pub answer: Option<String>,
-    /// The commands for the view that are in force, since the beginning of the part.
+    /// The view commands that apply to this slide, such as `speed 2`.
     pub view: Vec<String>,
     /// The line of its text in a lesson, from 1.
     pub line: usize,
-    /// The cluster that goes with its text in a lesson, in a few words.
+    /// In a lesson, a short description of the cluster when the slide appears.
     pub state: String,
-    /// The same after its block.
+    /// A short description of the cluster after the slide's command block.
     pub ending: Option<String>,
-    /// Its text among the blocks of its part. `None` for the note of a scene, which has only `note`.
+    /// The indexes of its text in the part's `blocks`. `None` for a scene's note, which has only
+    /// `note`.
     pub blocks: Option<Range<usize>>,
-    /// The right choice of the question before it. Its text begins with this.
+    /// The right choice of the previous slide's question. This slide's text begins with it.
     pub solution: Option<String>,
-    /// Its need of the cluster.
+    /// Whether the slide shows the cluster.
     pub visibility: ClusterVisibility,
-    /// True if an author has written its text. Ours can refer to the counts of copies, so those stay visible.
+    /// True if an author has written the text. Built-in texts can refer to the counts of copies,
+    /// so those counts stay visible on their slides.
     pub is_authored: bool,
 }
 
@@ -107,7 +112,7 @@ impl From<LectureNote> for LectureSlide {
 }
 
 impl LecturePart {
-    /// Returns a part whose cluster the lecture or the course opens.
+    /// Creates a part with one slide per note. The lecture or the course opens its cluster.
     pub fn of(title: String, notes: impl IntoIterator<Item = LectureNote>) -> Self {
         Self {
             title,
@@ -119,17 +124,17 @@ impl LecturePart {
         }
     }
 
-    /// Returns its number in links, if it is at this position from 1.
+    /// Returns the part's number in links, given its 1-based position in the lecture.
     pub const fn number_at(&self, position: usize) -> usize {
         position + self.unused_numbers
     }
 
-    /// Returns the cluster as it last began within the first `played` slides.
-    pub fn beginning_after(&self, played: usize) -> Option<&SlideClusterSetup> {
-        let mut slides = self.slides.iter().take(played).rev();
-        slides
-            .find_map(|slide| slide.setup.as_ref())
-            .or(self.setup.as_ref())
+    /// Returns the last cluster that the first `played_count` slides have opened, or else the
+    /// part's initial cluster.
+    pub fn beginning_after(&self, played_count: usize) -> Option<&SlideClusterSetup> {
+        let played_slides = self.slides.iter().take(played_count);
+        let latest_setup = played_slides.rev().find_map(|slide| slide.setup.as_ref());
+        latest_setup.or(self.setup.as_ref())
     }
 }
 
@@ -139,43 +144,49 @@ impl LectureSlide {
         self.run.is_some() || self.note.plays()
     }
 
-    /// Returns the slide as the audience sees it.
+    /// Converts the slide to the step that the audience sees.
     pub fn step(&self) -> Step {
         let step = self.note.step();
         Step {
             answer: step.answer.or_else(|| self.answer.clone()),
-            // If a block plays the answer, that lies in the future, so the present can be shown whole. The
-            // note of a scene hides it, as it does everywhere else.
+            // If a command block plays the answer, the current commits can't give it away. A
+            // scene's note (which has no `blocks`) hides them, as it does everywhere else.
             shows_commits: self.blocks.is_some() && self.plays(),
             ..step
         }
     }
 }
 
-/// Returns the choices of a question with their letters, and the right ones as a sentence.
-pub(super) fn lettered(choices: Vec<(RichText, bool)>) -> (TextBlock, Option<String>) {
-    let with_letter = |((mut text, is_right), letter): ((RichText, bool), char)| {
+/// Prefixes the choices of a question with `A) `, `B) ` and so on.
+pub(super) fn add_choice_letters(choices: Vec<ParsedChoice>) -> Vec<QuestionChoice> {
+    let letters = ('A'..='Z').cycle();
+
+    let mut lettered_choices = Vec::new();
+    for (ParsedChoice { mut text, is_right }, letter) in choices.into_iter().zip(letters) {
         text.insert(0, TextSpan::plain(format!("{letter}) ")));
-        QuestionChoice {
+        lettered_choices.push(QuestionChoice {
             text,
             is_right,
             verdict: None,
-        }
-    };
-    let choices: Vec<QuestionChoice> = choices
-        .into_iter()
-        .zip(('A'..='Z').cycle())
-        .map(with_letter)
+        });
+    }
+    lettered_choices
+}
+
+/// Returns the right choices as a sentence, e.g. `A) S1, C) S3.`, or `None` if no choice is right.
+pub(super) fn format_right_choices(choices: &[QuestionChoice]) -> Option<String> {
+    let right_choices: Vec<String> = choices
+        .iter()
+        .filter(|choice| choice.is_right)
+        .map(|choice| to_plain_text(&choice.text))
         .collect();
 
-    let right = choices.iter().filter(|choice| choice.is_right);
-    let right = right
-        .map(|choice| words_of(&choice.text))
-        .collect::<Vec<_>>()
-        .join(", ");
-    let stop = if right.ends_with(['.', '!', '?']) { "" } else { "." };
-    (
-        TextBlock::Choices(choices),
-        (!right.is_empty()).then(|| right + stop),
-    )
+    let mut sentence = right_choices.join(", ");
+    if sentence.is_empty() {
+        return None;
+    }
+    if !sentence.ends_with(['.', '!', '?']) {
+        sentence.push('.');
+    }
+    Some(sentence)
 }

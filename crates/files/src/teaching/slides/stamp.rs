@@ -1,8 +1,8 @@
-//! The comment by which a recorded block notices that a later release plays it differently.
+//! The `# recorded` comment, or stamp, which detects that a later release plays a block differently.
 //!
-//! A condition such as `until S2 leads` keeps its meaning if the simulator changes, but a time does not. So a
-//! block that waits for a time names the state that it must reach. An author who edits the commands wants
-//! another state, so the stamp is valid only for the recorded ones.
+//! A condition such as `until S2 leads` keeps its meaning if the simulator changes, but a time does
+//! not. So a block that waits for a time records the state that it must reach. An author who edits
+//! the commands wants another state, so the stamp is valid only for the recorded commands.
 
 use std::fmt;
 
@@ -11,52 +11,60 @@ use raft_simulator::playground::ClusterView;
 use super::markdown::CommandBlockLine;
 use crate::save::Fingerprint;
 
-const PREFIX: &str = "# recorded ";
+const STAMP_PREFIX: &str = "# recorded ";
 
-/// A hash of all lines since a cluster began.
+/// A running hash of all command lines since a cluster started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct CommandLinesHash(u64);
 
-/// The commands up to the end of a block, and their result.
+/// The content of a stamp: hashes of the commands up to the end of a block, and of their result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CommandBlockChecksum {
-    transcript: CommandLinesHash,
-    state: u64,
+    lines_hash: CommandLinesHash,
+    state_hash: u64,
 }
 
 impl CommandLinesHash {
-    pub(super) fn add(&mut self, lines: &[CommandBlockLine]) {
+    /// Mixes the text of each line into the hash.
+    pub(super) fn add_lines(&mut self, lines: &[CommandBlockLine]) {
         for line in lines {
-            self.0 = Fingerprint::of_text(&format!("{} {}", self.0, line.text)).number();
+            let hash_and_line = format!("{} {}", self.0, line.text);
+            self.0 = Fingerprint::of_text(&hash_and_line).number();
         }
     }
 }
 
 impl CommandBlockChecksum {
-    pub(super) fn new(transcript: CommandLinesHash, cluster: &ClusterView) -> Self {
+    pub(super) fn new(lines_hash: CommandLinesHash, cluster: &ClusterView) -> Self {
         Self {
-            transcript,
-            state: Fingerprint::of(cluster).number(),
+            lines_hash,
+            state_hash: Fingerprint::of(cluster).number(),
         }
     }
 
-    /// Returns `None` for any other line.
-    pub(super) fn in_line(line: &str) -> Option<Self> {
-        let (transcript, state) = line.trim().strip_prefix(PREFIX)?.split_once('-')?;
+    /// Parses a line such as `# recorded 1a2b3c4d-5e6f7a8b`. Returns `None` for any other line.
+    pub(super) fn parse(line: &str) -> Option<Self> {
+        let hashes = line.trim().strip_prefix(STAMP_PREFIX)?;
+        let (lines_hex, state_hex) = hashes.split_once('-')?;
         Some(Self {
-            transcript: CommandLinesHash(u64::from_str_radix(transcript, 16).ok()?),
-            state: u64::from_str_radix(state, 16).ok()?,
+            lines_hash: CommandLinesHash(u64::from_str_radix(lines_hex, 16).ok()?),
+            state_hash: u64::from_str_radix(state_hex, 16).ok()?,
         })
     }
 
-    /// True if the same commands have led to another state.
+    /// True if the same commands have led to a different state.
     pub(super) fn contradicts(self, other: Self) -> bool {
-        self.transcript == other.transcript && self.state != other.state
+        self.lines_hash == other.lines_hash && self.state_hash != other.state_hash
     }
 }
 
 impl fmt::Display for CommandBlockChecksum {
+    /// Writes e.g. `# recorded 1a2b3c4d-5e6f7a8b`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{PREFIX}{:08x}-{:08x}", self.transcript.0, self.state)
+        write!(
+            formatter,
+            "{STAMP_PREFIX}{:08x}-{:08x}",
+            self.lines_hash.0, self.state_hash
+        )
     }
 }

@@ -1,16 +1,17 @@
-//! Writes a run as a lesson. Its bookmarks are the slides.
+//! Exports a run as a lesson. Each bookmark of the run becomes a slide.
 
 mod outcome;
 
 use std::path::Path;
 use std::time::Duration;
 
-use raft_simulator::playground::{Moment, TimedCommand};
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::{Command, Moment, TimedCommand};
 
 use super::content::TextSpan;
-use super::markdown::{MarkdownElement, lines_of, outline, plain};
+use super::markdown::{MarkdownElement, parse_command_lines, parse_markdown, sanitize_line};
 use super::picture::PictureError;
-use super::recipe::{ClusterOrigin, RunRecipe, fresh};
+use super::recipe::{ClusterOrigin, RunRecipe, build_fresh_cluster};
 use super::stamp::{CommandBlockChecksum, CommandLinesHash};
 use crate::language::WaitCommand;
 use crate::language::typed_logs::LogTableLabels;
@@ -20,14 +21,15 @@ use crate::save::past::{Begun, Position};
 use crate::save::{Past, SavedRun};
 
 /// Keeps a block from waiting for the effect of a command.
-const AT_ONCE: WaitCommand = WaitCommand::For(Duration::ZERO);
+const ZERO_WAIT: WaitCommand = WaitCommand::For(Duration::ZERO);
 
-/// The text of a lesson.
+/// A run that was exported as a lesson.
 #[derive(Clone, Debug)]
 pub struct ExportedLecture {
     /// The Markdown.
     pub text: String,
-    /// The name and the content of a save that must lie beside it, if no line can describe the start.
+    /// The file name and the content of a save that must be stored next to the lesson. `None` if
+    /// the lesson's commands can describe the initial cluster.
     pub start: Option<(String, SavedRun)>,
 }
 
@@ -58,125 +60,153 @@ impl From<RehearsalError> for LectureExportError {
     }
 }
 
-/// The shown branch of a past, from its start.
+/// A bookmark of the exported run.
+struct ExportedBookmark {
+    text: String,
+    moment: Moment,
+}
+
+/// The branch of a run's history that is on the screen, from the start of the run.
 struct ExportedRunBranch {
     commands: Vec<TimedCommand>,
-    /// The bookmarks, in order.
-    marks: Vec<(String, Moment)>,
+    /// Sorted by moment.
+    bookmarks: Vec<ExportedBookmark>,
+    /// The moment at which the lesson ends.
     end: Moment,
 }
 
 impl ExportedRunBranch {
-    fn of(past: &Past) -> Self {
-        // An undone command is no longer part of the run.
-        let whole = Position {
-            moment: if past.is_undone {
-                past.shown.moment
-            } else {
-                past.branches[past.shown.branch].end
-            },
+    fn from_past(past: &Past) -> Self {
+        // An undone command is not part of the run.
+        let tip_moment = if past.is_undone {
+            past.shown.moment
+        } else {
+            past.branches[past.shown.branch].end
+        };
+        let tip = Position {
+            moment: tip_moment,
             ..past.shown
         };
-        let lineage: Vec<Position> =
-            std::iter::successors(Some(whole), |position| past.branches[position.branch].from).collect();
-        let is_on_it = |mark: &Position| {
-            let mut earliest = whole.moment;
-            lineage.iter().any(|left| {
-                earliest = earliest.min(left.moment);
-                left.branch == mark.branch && mark.moment <= earliest
-            })
-        };
 
-        let marks = past.bookmarks.iter().filter(|(_, position)| is_on_it(position));
-        let mut marks: Vec<_> = marks
-            .map(|(text, position)| (plain(text), position.moment))
-            .collect();
-        marks.sort_by_key(|(_, moment)| *moment);
-
-        let script = Past {
-            shown: whole,
+        let bookmarks = collect_bookmarks_up_to(past, tip);
+        let past_at_tip = Past {
+            shown: tip,
             ..past.clone()
-        }
-        .script();
-
-        // After the last command and the last bookmark, only what the user has on the screen counts.
-        let wanted = marks
-            .last()
-            .map_or(past.shown.moment, |(_, last)| past.shown.moment.max(*last));
-        let end = if wanted.commands < script.commands.len() {
-            whole.moment
-        } else {
-            wanted
         };
+        let commands = past_at_tip.script().commands;
+
+        // End at the moment on the screen, or at the last bookmark if that is later. If commands
+        // follow even that, include the whole branch.
+        let mut end = past.shown.moment;
+        if let Some(last_bookmark) = bookmarks.last() {
+            end = end.max(last_bookmark.moment);
+        }
+        if end.commands < commands.len() {
+            end = tip.moment;
+        }
+
         Self {
-            commands: script.commands,
-            marks,
+            commands,
+            bookmarks,
             end,
         }
     }
 }
 
-/// True if the shown branch of a past has a bookmark.
-pub fn has_marks(past: &Past) -> bool {
-    !past.bookmarks.is_empty() && past.start.is_some() && !ExportedRunBranch::of(past).marks.is_empty()
+/// Returns the bookmarks on the path from the start of the run to `tip`, sorted by moment.
+fn collect_bookmarks_up_to(past: &Past, tip: Position) -> Vec<ExportedBookmark> {
+    let mut bookmarks = Vec::new();
+    for (text, position) in &past.bookmarks {
+        if is_on_path_to(past, *position, tip) {
+            bookmarks.push(ExportedBookmark {
+                text: sanitize_line(text),
+                moment: position.moment,
+            });
+        }
+    }
+    bookmarks.sort_by_key(|bookmark| bookmark.moment);
+    bookmarks
 }
 
-/// Returns the lesson that plays the shown branch of a past. `name` is that of its file.
+/// True if the run passes through `position` on its way from the start to `tip`.
+fn is_on_path_to(past: &Past, position: Position, tip: Position) -> bool {
+    // Walk back from the tip through the fork points. Each ancestor branch is on the path only up
+    // to the earliest fork so far.
+    let mut cutoff = tip.moment;
+    for fork in std::iter::successors(Some(tip), |fork| past.branches[fork.branch].from) {
+        cutoff = cutoff.min(fork.moment);
+        if fork.branch == position.branch && position.moment <= cutoff {
+            return true;
+        }
+    }
+    false
+}
+
+/// True if the run has a known start, and the branch on the screen has a bookmark.
+pub fn has_marks(past: &Past) -> bool {
+    if past.bookmarks.is_empty() || past.start.is_none() {
+        return false;
+    }
+    !ExportedRunBranch::from_past(past).bookmarks.is_empty()
+}
+
+/// Returns a lesson that replays the branch on the screen, with one slide per bookmark.
+///
+/// The stem of `file_name` becomes the lesson's title.
 pub fn write_lesson(
     past: &Past,
     labels: Option<&LogTableLabels>,
-    name: &str,
-    first: FirstSlideMoment,
+    file_name: &str,
+    first_slide: FirstSlideMoment,
 ) -> Result<ExportedLecture, LectureExportError> {
-    let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
-    let recipe = recipe_of(past, labels, &stem)?;
-    let start = recipe.cluster().map_err(LectureExportError::Unrepeatable)?;
-
-    let rehearsal =
-        Rehearsal::of(&start.save).map_err(|error| LectureExportError::Unrepeatable(error.to_string()))?;
-    let mut rehearsal = rehearsal.named(start.labels.clone().unwrap_or_default().names);
+    let file_stem = Path::new(file_name)
+        .file_stem()
+        .unwrap_or_default()
+        .to_string_lossy();
+    let title = sanitize_line(&file_stem);
+    let recipe = choose_start_recipe(past, labels, &file_stem)?;
+    let rehearsal = start_rehearsal(&recipe).map_err(LectureExportError::Unrepeatable)?;
     let ExportedRunBranch {
         commands,
-        mut marks,
+        mut bookmarks,
         end,
-    } = ExportedRunBranch::of(past);
+    } = ExportedRunBranch::from_past(past);
 
-    let title = plain(&stem);
+    // Add a slide with the title if the lesson must begin before its first bookmark, or has none.
     let (at, after) = rehearsal.moment();
-    let beginning = Moment {
+    let start_moment = Moment {
         at,
         after,
         commands: 0,
     };
-    let begins_later = marks
-        .first()
-        .is_none_or(|(_, moment)| first == FirstSlideMoment::Start && *moment > beginning);
-    if begins_later {
-        marks.insert(0, (title.clone(), beginning));
+    let needs_title_slide = match bookmarks.first() {
+        Some(bookmark) => first_slide == FirstSlideMoment::Start && bookmark.moment > start_moment,
+        None => true,
+    };
+    if needs_title_slide {
+        let title_slide = ExportedBookmark {
+            text: title.clone(),
+            moment: start_moment,
+        };
+        bookmarks.insert(0, title_slide);
     }
 
-    let mut sections = vec![format!("# {}", escaped(&title))];
-    let mut lines = recipe.lines();
-    let mut transcript = CommandLinesHash::default();
-    let mut done = 0;
-    let stops = marks.into_iter().map(|(text, moment)| (Some(text), moment));
-    for (text, moment) in stops.chain([(None, end)]) {
-        let due = commands.get(done..moment.commands).unwrap_or_default();
-        let is_timed = write_up_to(&mut rehearsal, due, moment, &mut lines)?;
-        done = done.max(moment.commands);
-
-        transcript.add(&lines_of(&lines.join("\n"), 1));
-        if is_timed {
-            lines.push(CommandBlockChecksum::new(transcript, &rehearsal.snapshot()).to_string());
-        }
-        if !lines.is_empty() {
-            sections.push(format!("```raft\n{}\n```", std::mem::take(&mut lines).join("\n")));
-        }
-        sections.extend(text.map(|text| escaped(&text)));
+    // Alternate between the commands that lead to a bookmark, and the bookmark's text.
+    let mut writer = LessonWriter {
+        rehearsal,
+        sections: vec![format!("# {}", escape_markdown(&title))],
+        block_lines: recipe.to_command_lines(),
+        lines_hash: CommandLinesHash::default(),
+        written_command_count: 0,
+    };
+    for bookmark in bookmarks {
+        writer.write_block_up_to(bookmark.moment, &commands)?;
+        writer.sections.push(escape_markdown(&bookmark.text));
     }
+    writer.write_block_up_to(end, &commands)?;
 
     Ok(ExportedLecture {
-        text: sections.join("\n\n") + "\n",
+        text: writer.sections.join("\n\n") + "\n",
         start: match recipe.origin {
             ClusterOrigin::File(name, run) => Some((name, *run)),
             ClusterOrigin::Nodes(_) | ClusterOrigin::Logs(_) | ClusterOrigin::Scene(_) => None,
@@ -184,72 +214,145 @@ pub fn write_lesson(
     })
 }
 
-fn recipe_of(
+/// Returns the recipe for the run's initial cluster. If no scene, `nodes` or `logs` line can
+/// describe that cluster, the recipe opens a separate save, named `<file_stem>-start.ron`.
+fn choose_start_recipe(
     past: &Past,
     labels: Option<&LogTableLabels>,
-    stem: &str,
+    file_stem: &str,
 ) -> Result<RunRecipe, LectureExportError> {
-    let save = match past.start.as_ref().ok_or(LectureExportError::NoStart)? {
+    let start = past.start.as_ref().ok_or(LectureExportError::NoStart)?;
+    let save = match start {
         Begun::Shipped(name) => return Ok(ClusterOrigin::Scene(name.clone()).into()),
-        &Begun::Fresh { nodes, seed } => fresh(nodes, seed).map_err(LectureExportError::Unrepeatable)?,
+        &Begun::Fresh { nodes, seed } => {
+            build_fresh_cluster(nodes, seed).map_err(LectureExportError::Unrepeatable)?
+        }
         Begun::Save(save) => (**save).clone(),
     };
-
-    Ok(RunRecipe::of(&save, labels).unwrap_or_else(|| {
-        let mut start = SavedRun::new(save, None);
-        start.labels = labels.cloned();
-        ClusterOrigin::File(format!("{stem}-start.ron"), Box::new(start)).into()
-    }))
-}
-
-/// Plays commands, and on to a moment. Adds the lines that do the same. Returns true if one waits for a time.
-fn write_up_to(
-    rehearsal: &mut Rehearsal,
-    commands: &[TimedCommand],
-    end: Moment,
-    lines: &mut Vec<String>,
-) -> Result<bool, RehearsalError> {
-    let mut is_timed = false;
-    let mut wait = |rehearsal: &mut Rehearsal, at, after, would_run_on: bool| {
-        let waits = outcome::wait_until(rehearsal, at, after)?;
-        is_timed |= waits
-            .iter()
-            .any(|(_, wait)| !matches!(wait, WaitCommand::Until(_)));
-
-        let mut lines: Vec<String> = waits.into_iter().map(|(line, _)| line).collect();
-        if lines.is_empty() && would_run_on {
-            lines.push(AT_ONCE.to_string());
-        }
-        Ok::<_, RehearsalError>(lines)
-    };
-
-    let mut previous = None;
-    for timed in commands {
-        let kind = CommandKind::of(&timed.command);
-        let last = previous.replace(&timed.command);
-        let would_wait = last.is_some_and(|last| comes_first(last, kind));
-        lines.extend(wait(rehearsal, timed.at, timed.after, would_wait)?);
-
-        lines.push(rehearsal.spell(&timed.command));
-        rehearsal.give(timed.command.clone())?;
+    if let Some(recipe) = RunRecipe::infer_from_save(&save, labels) {
+        return Ok(recipe);
     }
 
-    // A block runs on until its commands have had their effect.
-    lines.extend(wait(rehearsal, end.at, end.after, !commands.is_empty())?);
-    Ok(is_timed)
+    let mut run = SavedRun::new(save, None);
+    run.labels = labels.cloned();
+    Ok(ClusterOrigin::File(format!("{file_stem}-start.ron"), Box::new(run)).into())
 }
 
-/// Returns Markdown that shows exactly this text.
-fn escaped(text: &str) -> String {
-    let outline = outline(text, &|_| Err(PictureError::Missing));
-    if outline.elements == [(1, MarkdownElement::Paragraph(vec![TextSpan::plain(text)]))] {
+/// Starts a rehearsal of the recipe's cluster, with the names of its servers.
+fn start_rehearsal(recipe: &RunRecipe) -> Result<Rehearsal, String> {
+    let run = recipe.cluster()?;
+    let rehearsal = Rehearsal::of(&run.save).map_err(|error| error.to_string())?;
+    let server_names = run.labels.unwrap_or_default().names;
+    Ok(rehearsal.named(server_names))
+}
+
+/// Replays a run, and writes the command blocks that reproduce it.
+struct LessonWriter {
+    rehearsal: Rehearsal,
+    /// The title, and the command blocks and paragraphs so far, in Markdown.
+    sections: Vec<String>,
+    /// The lines of the command block that is being written.
+    block_lines: Vec<String>,
+    lines_hash: CommandLinesHash,
+    written_command_count: usize,
+}
+
+impl LessonWriter {
+    /// Writes the command block that leads to `end`, unless that block would be empty.
+    fn write_block_up_to(
+        &mut self,
+        end: Moment,
+        all_commands: &[TimedCommand],
+    ) -> Result<(), RehearsalError> {
+        let commands = all_commands
+            .get(self.written_command_count..end.commands)
+            .unwrap_or_default();
+        let has_timed_wait = self.write_command_lines(commands, end)?;
+        self.written_command_count = self.written_command_count.max(end.commands);
+
+        // Hash the lines as the compiler will see them after parsing.
+        let parsed_lines = parse_command_lines(&self.block_lines.join("\n"), 1);
+        self.lines_hash.add_lines(&parsed_lines);
+        if has_timed_wait {
+            let stamp = CommandBlockChecksum::new(self.lines_hash, &self.rehearsal.snapshot());
+            self.block_lines.push(stamp.to_string());
+        }
+
+        if !self.block_lines.is_empty() {
+            self.sections
+                .push(format!("```raft\n{}\n```", self.block_lines.join("\n")));
+            self.block_lines.clear();
+        }
+        Ok(())
+    }
+
+    /// Replays `commands`, runs on to `end`, and writes the lines that do the same.
+    ///
+    /// Returns true if any of those lines waits for a time or a number of events.
+    fn write_command_lines(
+        &mut self,
+        commands: &[TimedCommand],
+        end: Moment,
+    ) -> Result<bool, RehearsalError> {
+        let mut has_timed_wait = false;
+        let mut previous_command: Option<&Command> = None;
+
+        for timed in commands {
+            // A lesson would let the previous command take effect first, if this one builds on it.
+            let kind = CommandKind::of(&timed.command);
+            let would_settle = previous_command.is_some_and(|previous| comes_first(previous, kind));
+            has_timed_wait |= self.write_wait_lines(timed.at, timed.after, would_settle)?;
+
+            self.block_lines.push(self.rehearsal.spell(&timed.command));
+            self.rehearsal.give(timed.command.clone())?;
+            previous_command = Some(&timed.command);
+        }
+
+        // At the end of a block, a lesson would let all its commands take effect.
+        let would_settle = !commands.is_empty();
+        has_timed_wait |= self.write_wait_lines(end.at, end.after, would_settle)?;
+        Ok(has_timed_wait)
+    }
+
+    /// Runs up to `time` and the first `events_at_time` events there, and writes the lines that do
+    /// the same. `would_settle` says that a lesson would let time run here by itself.
+    ///
+    /// Returns true if the lines wait for a time or a number of events, and not for a condition.
+    fn write_wait_lines(
+        &mut self,
+        time: VirtualTime,
+        events_at_time: u32,
+        would_settle: bool,
+    ) -> Result<bool, RehearsalError> {
+        let wait_lines = outcome::run_and_describe_wait(&mut self.rehearsal, time, events_at_time)?;
+        if wait_lines.is_empty() && would_settle {
+            self.block_lines.push(ZERO_WAIT.to_string());
+        }
+
+        let has_timed_wait = wait_lines
+            .iter()
+            .any(|line| !matches!(line.command, WaitCommand::Until(_)));
+        self.block_lines
+            .extend(wait_lines.into_iter().map(|line| line.text));
+        Ok(has_timed_wait)
+    }
+}
+
+/// Returns Markdown that shows exactly `text`, e.g. `\# 1` for `# 1`.
+fn escape_markdown(text: &str) -> String {
+    // Keep the source readable if the text already parses as one unstyled paragraph.
+    let parsed = parse_markdown(text, &|_| Err(PictureError::Missing));
+    let plain_paragraph = MarkdownElement::Paragraph(vec![TextSpan::plain(text)]);
+    if parsed.elements == [(1, plain_paragraph)] {
         return text.to_owned();
     }
 
     let mut markdown = String::new();
-    for letter in text.chars() {
-        markdown.extend(letter.is_ascii_punctuation().then_some('\\'));
-        markdown.push(letter);
+    for character in text.chars() {
+        if character.is_ascii_punctuation() {
+            markdown.push('\\');
+        }
+        markdown.push(character);
     }
     markdown
 }

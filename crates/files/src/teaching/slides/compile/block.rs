@@ -1,4 +1,4 @@
-//! Reads the lines of a block, and begins its cluster.
+//! Parses the lines of a command block, and starts the cluster that its first lines describe.
 
 use raft_consensus::__private::AnyRule;
 use raft_simulator::playground::{Command, NODES_MAX};
@@ -14,182 +14,217 @@ use crate::save::{self, ron_options};
 use crate::teaching::possible;
 use crate::teaching::possible::State;
 use crate::teaching::possible::typed::remarks_on;
-use crate::teaching::slides::included::story_start;
+use crate::teaching::slides::included::build_story_recipe;
 use crate::teaching::slides::markdown::CommandBlockLine;
 use crate::teaching::slides::recipe::{ClusterOrigin, RunRecipe};
 use crate::teaching::slides::slide::SlideClusterSetup;
 use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
-/// The result of a block.
+/// The result of playing a command block.
 pub(super) struct PlayedCommandBlock {
-    /// The new cluster, if the block begins one.
+    /// The new cluster, if the block starts one.
     pub(super) setup: Option<SlideClusterSetup>,
-    /// `None` if it has no command and lets no time run.
+    /// `None` if the block has no command and lets no time run.
     pub(super) run: Option<RunSegment>,
-    pub(super) included: ClusterSlideSource,
+    pub(super) slide_source: ClusterSlideSource,
 }
 
-/// Slides that come with a new cluster.
+/// The source of the slides that come with a new cluster.
 pub(in crate::teaching::slides) enum ClusterSlideSource {
     None,
+    /// The notes of a scene.
     Scene(Vec<Step>),
+    /// The story of what happens without this rule.
     Story(AnyRule),
 }
 
-/// The meaning of a line.
+/// A parsed line of a command block or a script.
 pub(super) enum ScriptStatement {
+    /// `nodes`, `logs` or `open`.
     Origin(ClusterOrigin),
     Seed(u64),
     Figure2(bool),
+    /// `without` and a rule.
     Story(AnyRule),
     Wait(WaitCommand),
-    /// The text after `until`. Its names belong to the cluster of its moment, so it is read then.
+    /// The text after `until`. It is parsed when it is executed, because its server names refer to
+    /// the cluster at that moment.
     Until(String),
-    /// A command for the cluster, with its arguments.
+    /// A cluster command in typed form, such as `crash S1`, with its unparsed arguments.
     Typed(&'static ClusterCommandSpec, String),
-    Released(Command),
+    /// A cluster command in the RON syntax of saves.
+    Ron(Command),
+    /// A command that changes only the view, such as `speed 2`.
     View(String),
 }
 
-/// Lines with their meanings.
-type ScriptStatements<'a> = Vec<(&'a CommandBlockLine, ScriptStatement)>;
+impl ScriptStatement {
+    /// True if the statement describes a new cluster.
+    const fn is_cluster_setup(&self) -> bool {
+        matches!(
+            self,
+            Self::Origin(_) | Self::Seed(_) | Self::Figure2(_) | Self::Story(_)
+        )
+    }
+}
+
+/// Statements, each with its source line.
+pub(super) type ScriptStatements<'a> = Vec<(&'a CommandBlockLine, ScriptStatement)>;
+
+/// The valid statements of a command block.
+pub(super) struct ParsedCommandBlock<'a> {
+    /// The leading statements that describe a new cluster. Empty if the block keeps the current one.
+    pub(super) header: ScriptStatements<'a>,
+    /// The remaining statements.
+    pub(super) body: ScriptStatements<'a>,
+}
 
 /// The cluster that the first lines of a block describe.
 #[derive(Debug, Default)]
 pub struct ClusterSetup {
-    /// The meaning of `nodes`, `logs` or `open`.
+    /// The value of `nodes`, `logs` or `open`.
     pub origin: Option<ClusterOrigin>,
-    /// The meaning of `seed`.
+    /// The value of `seed`.
     pub seed: Option<u64>,
-    /// The meaning of `figure-2`.
+    /// The value of `figure-2`.
     pub is_figure_2: Option<bool>,
 }
 
 impl LectureCompiler<'_> {
-    /// Returns the lines that begin a cluster, and the others.
-    pub(super) fn read_block<'a>(
-        &mut self,
-        lines: &'a [CommandBlockLine],
-    ) -> (ScriptStatements<'a>, ScriptStatements<'a>) {
+    /// Parses the lines of a block. Reports and skips the invalid ones.
+    ///
+    /// For `nodes 3`, `seed 7` and `write x=1`, the first two are the header and the last the body.
+    pub(super) fn parse_block<'a>(&mut self, lines: &'a [CommandBlockLine]) -> ParsedCommandBlock<'a> {
         let mut statements = Vec::new();
         for line in lines {
-            match self.meaning_of(line) {
+            match self.parse_statement(line) {
                 Ok(statement) => statements.push((line, statement)),
-                Err(problem) => self.refuse_line(line, problem),
+                Err(problem) => self.report_command_mistake(line, problem),
             }
         }
 
-        let is_start = |statement: &ScriptStatement| {
-            matches!(
-                statement,
-                ScriptStatement::Origin(_)
-                    | ScriptStatement::Seed(_)
-                    | ScriptStatement::Figure2(_)
-                    | ScriptStatement::Story(_)
-            )
-        };
-        let head = statements
+        let header_len = statements
             .iter()
-            .take_while(|(_, statement)| is_start(statement))
+            .take_while(|(_, statement)| statement.is_cluster_setup())
             .count();
-        let rest = statements.split_off(head);
+        let body = statements.split_off(header_len);
+        let header = statements;
 
-        if let ([(_, ScriptStatement::Story(rule))], Some((line, _))) = (&statements[..], rest.first()) {
+        if let [(_, ScriptStatement::Story(rule))] = &header[..]
+            && let Some((line, _)) = body.first()
+        {
             let problem =
                 format!("Nothing can follow `without` in its block. `break {rule}` acts on your own cluster");
-            self.refuse_line(line, problem);
+            self.report_command_mistake(line, problem);
         }
-        (statements, rest)
+        ParsedCommandBlock { header, body }
     }
 
-    pub(super) fn rehearse(&mut self, lines: &[CommandBlockLine], is_unseen: bool) -> PlayedCommandBlock {
-        let (head, rest) = self.read_block(lines);
-        let begins = !head.is_empty();
-        let mut included = self.start(head);
-        let setup = begins.then(|| self.lecture_cluster_state.setup());
+    /// Parses a block, starts its cluster if it describes one, and executes its commands.
+    pub(super) fn rehearse_block(
+        &mut self,
+        lines: &[CommandBlockLine],
+        is_offscreen: bool,
+    ) -> PlayedCommandBlock {
+        let ParsedCommandBlock { header, body } = self.parse_block(lines);
+        let starts_cluster = !header.is_empty();
+        let slide_source = self.start_cluster_from_header(header);
+        let setup = starts_cluster.then(|| self.cluster.to_slide_setup());
 
-        let before = self
-            .lecture_cluster_state
-            .rehearsal
-            .run_after(self.lecture_cluster_state.rehearsal.commands());
-        let skipped = self.lecture_cluster_state.rehearsal.commands();
-        let decider = self.perform(rest, is_unseen);
-        let run = Some(self.lecture_cluster_state.rehearsal.run_after(skipped))
-            .filter(|run| *run != before)
-            .map(|run| RunSegment { decider, ..run });
-        if run.is_some() {
-            // The notes of a scene are about its beginning.
-            included = ClusterSlideSource::None;
+        // Compare the run before and after the body, to find out whether anything has happened.
+        let earlier_command_count = self.cluster.rehearsal.commands();
+        let empty_run = self.cluster.rehearsal.run_after(earlier_command_count);
+        let decider = self.execute_statements(body, is_offscreen);
+        let run = self.cluster.rehearsal.run_after(earlier_command_count);
+        if run == empty_run {
+            return PlayedCommandBlock {
+                setup,
+                run: None,
+                slide_source,
+            };
         }
-        PlayedCommandBlock { setup, run, included }
+
+        PlayedCommandBlock {
+            setup,
+            run: Some(RunSegment { decider, ..run }),
+            // The notes of a scene describe its initial state, which the block has changed.
+            slide_source: ClusterSlideSource::None,
+        }
     }
 
-    fn meaning_of(&mut self, line: &CommandBlockLine) -> Result<ScriptStatement, String> {
+    /// Parses one line, such as `nodes 5`, `write x=1` or `until S2 leads`.
+    fn parse_statement(&mut self, line: &CommandBlockLine) -> Result<ScriptStatement, String> {
+        const LOGS_KEYWORDS: [&str; 3] = ["term", "commit", "index"];
+
         if line.text.contains(is_unsafe) {
             return Err("This line has an invisible or control character. Delete it".to_owned());
         }
         if let Ok(command) = ron_options().from_str(&line.text) {
-            return Ok(ScriptStatement::Released(command));
+            return Ok(ScriptStatement::Ron(command));
         }
 
-        let (typed, _) = command_in(&line.text);
-        if ["term", "commit", "index"].contains(&typed.trim_end_matches(':')) {
+        let (first_word, _) = command_in(&line.text);
+        if LOGS_KEYWORDS.contains(&first_word.trim_end_matches(':')) {
             return Err(
                 "This belongs in the line of `logs`, as in: logs index: 4 5 / 1 2 term 3 commit 4 / 1"
                     .to_owned(),
             );
         }
 
-        let ours = self.surroundings.line_of(&line.text)?;
-        let (name, text) = (ours.name, ours.arguments.as_str());
-        Ok(match name {
+        let canonical = self.host.line_of(&line.text)?;
+        let arguments = canonical.arguments.as_str();
+        Ok(match canonical.name {
             "nodes" => {
-                let most = u32::try_from(NODES_MAX).unwrap_or(u32::MAX);
-                ScriptStatement::Origin(ClusterOrigin::Nodes(count(text, most)?.into()))
+                let max_nodes = u32::try_from(NODES_MAX).unwrap_or(u32::MAX);
+                let node_count = count(arguments, max_nodes)?;
+                ScriptStatement::Origin(ClusterOrigin::Nodes(node_count.into()))
             }
             "logs" => {
-                let logs =
-                    required(text).map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
+                let logs = required(arguments)
+                    .map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
                 ScriptStatement::Origin(ClusterOrigin::Logs(logs.parse::<State>()?))
             }
-            "open" => ScriptStatement::Origin(self.origin_named(required(text)?, line.number)?),
-            "without" => ScriptStatement::Story(any_rule_named(required(text)?)?),
-            "seed" => ScriptStatement::Seed(seed(text)?),
-            "figure-2" => ScriptStatement::Figure2(text.is_empty() || switch(text)?.is_on()),
-            "until" => ScriptStatement::Until(text.to_owned()),
-            "wait" => ScriptStatement::Wait(WaitCommand::time(text)?),
-            _ => match verb_called(name) {
-                Some(verb) => ScriptStatement::Typed(verb, text.to_owned()),
-                None => ScriptStatement::View(format!("{name} {text}").trim_end().to_owned()),
+            "open" => ScriptStatement::Origin(self.open_scene_or_file(required(arguments)?, line.number)?),
+            "without" => ScriptStatement::Story(any_rule_named(required(arguments)?)?),
+            "seed" => ScriptStatement::Seed(seed(arguments)?),
+            "figure-2" => ScriptStatement::Figure2(arguments.is_empty() || switch(arguments)?.is_on()),
+            "until" => ScriptStatement::Until(arguments.to_owned()),
+            "wait" => ScriptStatement::Wait(WaitCommand::time(arguments)?),
+            name => match verb_called(name) {
+                Some(verb) => ScriptStatement::Typed(verb, arguments.to_owned()),
+                None => ScriptStatement::View(format!("{name} {arguments}").trim_end().to_owned()),
             },
         })
     }
 
-    fn origin_named(&mut self, name: &str, line: usize) -> Result<ClusterOrigin, String> {
-        if save::shipped_text(name).is_some() {
+    /// Resolves the argument of `open`. An included scene takes precedence over the author's save.
+    fn open_scene_or_file(&mut self, name: &str, line: usize) -> Result<ClusterOrigin, String> {
+        let is_included_scene = save::shipped_text(name).is_some();
+        if is_included_scene {
             return Ok(ClusterOrigin::Scene(name.to_owned()));
         }
 
         self.lecture.opens_file.get_or_insert(line);
-        let run = self.surroundings.load(name)?;
-        if let Some(warning) = self.surroundings.warning_about_save(name) {
+        let run = self.host.load(name)?;
+        if let Some(warning) = self.host.warning_about_save(name) {
             let finding = AuthorFinding::of_loss(SlideContentProblem::OtherFile, line, warning);
             self.lecture.findings.push(finding);
         }
         Ok(ClusterOrigin::File(name.to_owned(), Box::new(run)))
     }
 
-    pub(super) fn head_of(&mut self, lines: ScriptStatements<'_>) -> ClusterSetup {
+    /// Merges the statements of a header into one setup, and reports those that conflict.
+    pub(super) fn collect_cluster_setup(&mut self, header: ScriptStatements<'_>) -> ClusterSetup {
         let mut setup = ClusterSetup::default();
-        for (line, statement) in lines {
+        for (line, statement) in header {
             match statement {
                 ScriptStatement::Story(_) => {
-                    self.refuse_line(line, "`without` has its own cluster. Give it its own block");
+                    self.report_command_mistake(line, "`without` has its own cluster. Give it its own block");
                 }
                 ScriptStatement::Origin(origin) if setup.origin.is_none() => setup.origin = Some(origin),
-                ScriptStatement::Seed(own) => setup.seed = Some(own),
-                ScriptStatement::Figure2(own) => setup.is_figure_2 = Some(own),
-                _ => self.refuse_line(
+                ScriptStatement::Seed(seed) => setup.seed = Some(seed),
+                ScriptStatement::Figure2(is_on) => setup.is_figure_2 = Some(is_on),
+                _ => self.report_command_mistake(
                     line,
                     "This block has begun a cluster already. Keep only one of the two lines",
                 ),
@@ -198,51 +233,64 @@ impl LectureCompiler<'_> {
         setup
     }
 
-    /// Begins the cluster that the first lines of a block describe.
-    fn start(&mut self, head: ScriptStatements<'_>) -> ClusterSlideSource {
-        let first = match head[..] {
+    /// Starts the cluster that a header describes, and returns the source of its slides.
+    fn start_cluster_from_header(&mut self, header: ScriptStatements<'_>) -> ClusterSlideSource {
+        let first_line = match header[..] {
             [] => return ClusterSlideSource::None,
-            [(line, ScriptStatement::Story(rule))] => return self.start_story(rule, line),
-            [(first, _), ..] => first,
+            [(line, ScriptStatement::Story(rule))] => return self.start_story_cluster(rule, line),
+            [(line, _), ..] => line,
         };
-        let ClusterSetup {
-            origin,
-            seed,
-            is_figure_2,
-        } = self.head_of(head);
+        let setup = self.collect_cluster_setup(header);
 
-        // As on the screen, `seed` alone begins the current cluster again.
-        let mut recipe = origin.map_or_else(|| self.lecture_cluster_state.recipe.clone(), RunRecipe::from);
-        recipe.seed = seed.or(recipe.seed);
-        recipe.is_figure_2 = is_figure_2.or(recipe.is_figure_2);
+        let mut recipe = match setup.origin {
+            Some(origin) => RunRecipe::from(origin),
+            // As on the screen, `seed` alone restarts the current cluster.
+            None => self.cluster.recipe.clone(),
+        };
+        recipe.seed = setup.seed.or(recipe.seed);
+        recipe.is_figure_2 = setup.is_figure_2.or(recipe.is_figure_2);
+
         if let ClusterOrigin::Logs(state) = &recipe.origin {
             for remark in remarks_on(state) {
-                self.remark(first.number, remark);
+                self.report_remark(first_line.number, remark);
             }
         }
 
-        let begun = recipe.cluster().and_then(|run| {
-            let notes = run.save.notes.clone();
-            self.begin(recipe, run, false).map(|()| notes)
-        });
-        let notes = begun.unwrap_or_else(|problem| {
-            self.refuse_line(first, problem);
-            Vec::new()
-        });
+        let scene_notes = match self.start_cluster_from_recipe(recipe) {
+            Ok(notes) => notes,
+            Err(problem) => {
+                self.report_command_mistake(first_line, problem);
+                Vec::new()
+            }
+        };
 
-        if matches!(self.lecture_cluster_state.recipe.origin, ClusterOrigin::Logs(_))
-            && let Some(warning) = possible::warning(&self.lecture_cluster_state.rehearsal.snapshot())
+        if matches!(self.cluster.recipe.origin, ClusterOrigin::Logs(_))
+            && let Some(warning) = possible::warning(&self.cluster.rehearsal.snapshot())
         {
-            self.remark(first.number, warning);
+            self.report_remark(first_line.number, warning);
         }
-        ClusterSlideSource::Scene(notes)
+        ClusterSlideSource::Scene(scene_notes)
     }
 
-    fn start_story(&mut self, rule: AnyRule, line: &CommandBlockLine) -> ClusterSlideSource {
-        match story_start(rule).and_then(|recipe| self.begin(recipe.clone(), recipe.cluster()?, true)) {
+    /// Replaces the current cluster with that of `recipe`, and returns the notes of its scene.
+    fn start_cluster_from_recipe(&mut self, recipe: RunRecipe) -> Result<Vec<Step>, String> {
+        let run = recipe.cluster()?;
+        let scene_notes = run.save.notes.clone();
+        self.replace_cluster(recipe, run, false)?;
+        Ok(scene_notes)
+    }
+
+    /// Starts the cluster of the story about `rule`. Reports a failure as a mistake in `line`.
+    fn start_story_cluster(&mut self, rule: AnyRule, line: &CommandBlockLine) -> ClusterSlideSource {
+        let result = build_story_recipe(rule).and_then(|recipe| {
+            let run = recipe.cluster()?;
+            self.replace_cluster(recipe, run, true)
+        });
+
+        match result {
             Ok(()) => ClusterSlideSource::Story(rule),
             Err(problem) => {
-                self.refuse_line(line, problem);
+                self.report_command_mistake(line, problem);
                 ClusterSlideSource::None
             }
         }

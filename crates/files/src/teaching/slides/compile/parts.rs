@@ -1,148 +1,157 @@
 //! Decides where parts and slides begin.
 //!
-//! In lecture notes, each heading begins a part, and each paragraph a slide. In a deck, each rule begins a
-//! part, which the audience sees as one slide. Text after a block is a further step of it, so that it can't
-//! give the block's result away.
+//! In lecture notes, each heading begins a part, and each paragraph a slide. In a deck, each rule
+//! begins a part, which the audience sees as one slide. Text after a command block is a further
+//! step of that slide, so that it can't give the block's result away.
+//!
+//! The last slide is *open* until a command block is attached to it. An open slide takes more text.
 
 use super::LectureCompiler;
 use crate::rehearsal::RunSegment;
-use crate::teaching::slides::content::{RichText, TextBlock, TextSpan, words_of};
-use crate::teaching::slides::markdown::{HiddenElementKind, MarkdownElement};
+use crate::teaching::slides::content::{RichText, TextBlock, TextSpan, has_words, to_plain_text};
+use crate::teaching::slides::markdown::{HiddenElementKind, MarkdownElement, ParsedChoice};
 use crate::teaching::slides::slide::{
-    ClusterVisibility, LecturePart, LectureSlide, PartHeading, SlideClusterSetup, lettered,
+    ClusterVisibility, LecturePart, LectureSlide, PartHeading, SlideClusterSetup, add_choice_letters,
+    format_right_choices,
 };
 
-/// The lowest level of a heading that begins a section. A section has its own view, and no cluster at first.
-pub(in crate::teaching::slides) const SECTION: u8 = 2;
+/// Headings up to this level (`#` and `##`) begin a section. A section resets the view commands,
+/// and has no cluster at first.
+pub(in crate::teaching::slides) const DEEPEST_SECTION_LEVEL: u8 = 2;
 
-/// The part that is being written.
+/// The part that is being built.
 pub(super) struct LecturePartDraft {
     part: LecturePart,
-    /// The line at which it begins.
-    line: usize,
-    /// True if a heading has begun it. Then it has a slide even without a text.
-    is_headed: bool,
-    /// True once the lesson has a title of its own.
-    is_named: bool,
-    /// The right choice, until the next slide shows it.
-    answer: Option<String>,
+    first_line: usize,
+    /// True if a heading has begun the part. Then it has a slide even without any text.
+    has_heading: bool,
+    /// True once the lecture's title is settled, so that a later `#` heading can't replace it.
+    has_lecture_title: bool,
+    /// The right choice of the last question, until the next slide shows it.
+    pending_solution: Option<String>,
     /// Speaker notes for the next slide.
-    notes: Vec<String>,
+    pending_notes: Vec<String>,
     /// The line of a slide that must come next, even if no text does.
-    reserved: Option<usize>,
+    reserved_slide_line: Option<usize>,
     last_block: CommandBlockRecency,
 }
 
-/// The distance from the last block of commands.
+/// How long ago the last command block was. It decides whether a new slide shows the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum CommandBlockRecency {
-    /// No block has come yet, or the lesson has moved on from its cluster.
+    /// No block has come yet.
     None,
     InEarlierSection,
     InSection,
-    /// It has prepared this part, which has no slide yet.
-    Unseen,
-    /// It belongs to the last slide, even if it has played nothing.
-    Spent,
+    /// The block has prepared this part offscreen, and the part has no slide yet.
+    BeforeFirstSlide,
+    /// The block is attached to the last slide, even if it has played nothing.
+    OnLastSlide,
 }
 
 impl LecturePartDraft {
     pub(super) fn new(title: String) -> Self {
         Self {
             part: LecturePart::of(title, []),
-            line: 1,
-            is_headed: false,
-            is_named: false,
-            answer: None,
-            notes: Vec::new(),
-            reserved: None,
+            first_line: 1,
+            has_heading: false,
+            has_lecture_title: false,
+            pending_solution: None,
+            pending_notes: Vec::new(),
+            reserved_slide_line: None,
             last_block: CommandBlockRecency::None,
         }
     }
 
-    /// True if the last slide can take more text, and a block.
-    fn is_open(&self) -> bool {
-        !self.part.slides.is_empty() && self.last_block != CommandBlockRecency::Spent
+    /// True if the last slide can take more text, and a command block.
+    fn has_open_slide(&self) -> bool {
+        !self.part.slides.is_empty() && self.last_block != CommandBlockRecency::OnLastSlide
     }
 
-    fn last(&mut self) -> &mut LectureSlide {
+    fn last_slide_mut(&mut self) -> &mut LectureSlide {
         self.part.slides.last_mut().expect("a slide was added before")
     }
 
-    /// Adds a block to the last slide.
-    fn extend(&mut self, block: TextBlock) {
-        let end = self.part.blocks.len() + 1;
-        let slide = self.last();
-        for line in block.lines() {
-            slide
-                .note
-                .show
-                .extend((!slide.note.show.is_empty()).then_some('\n'));
-            slide.note.show.push_str(&line);
+    /// Adds `block` to the part, and to both the plain text and the block range of the last slide.
+    fn append_to_last_slide(&mut self, block: TextBlock) {
+        let new_block_count = self.part.blocks.len() + 1;
+        let slide = self.last_slide_mut();
+
+        let slide_text = &mut slide.note.show;
+        for line in block.to_plain_lines() {
+            if !slide_text.is_empty() {
+                slide_text.push('\n');
+            }
+            slide_text.push_str(&line);
         }
-        if let Some(range) = &mut slide.blocks {
-            range.end = end;
+
+        if let Some(block_range) = &mut slide.blocks {
+            block_range.end = new_block_count;
         }
         self.part.blocks.push(block);
     }
 }
 
 impl LectureCompiler<'_> {
-    /// Takes the title from the front matter. In lecture notes, the first `#` can still replace it.
-    pub(super) fn name(&mut self, title: String) {
+    /// Sets the lecture's title. In lecture notes, the first `#` heading can still replace it.
+    pub(super) fn set_front_matter_title(&mut self, title: String) {
         self.draft.part.title.clone_from(&title);
-        self.draft.is_named = self.lecture.is_deck;
+        self.draft.has_lecture_title = self.lecture.is_deck;
         self.lecture.title = title;
     }
 
-    /// True if an element begins the next part.
-    pub(super) fn ends_part(&self, next: &MarkdownElement) -> bool {
-        match next {
+    /// True if `element` begins a new part.
+    pub(super) fn is_start_of_part(&self, element: &MarkdownElement) -> bool {
+        match element {
             MarkdownElement::Rule => true,
             MarkdownElement::Heading(level, _) => {
-                !self.lecture.is_deck && (*level > 1 || self.draft.is_named)
+                let is_lecture_title = *level <= 1 && !self.draft.has_lecture_title;
+                !self.lecture.is_deck && !is_lecture_title
             }
             _ => false,
         }
     }
 
+    /// Ends the current part, and begins the next one at `line`.
     pub(super) fn begin_part(&mut self, line: usize) {
         self.end_part();
-        self.draft.line = line;
+        self.draft.first_line = line;
     }
 
-    pub(super) const fn skip_number(&mut self) {
+    /// Leaves one part number unused, so that later parts keep their numbers in existing links.
+    pub(super) const fn skip_part_number(&mut self) {
         self.draft.part.unused_numbers += 1;
     }
 
-    pub(super) fn head(&mut self, level: u8, text: RichText, line: usize) {
-        // A picture before the heading is usually a background.
-        let is_picture =
-            |block: &TextBlock| matches!(block, TextBlock::Paragraph(text) if text.iter().all(is_wordless));
-        let is_below_title = self.draft.is_headed || !self.draft.part.blocks.iter().all(is_picture);
-        let is_title = level == 1 && !self.draft.is_named;
-
+    /// Uses a heading as the lecture's title, as the heading of a part, or as text on a slide.
+    pub(super) fn add_heading(&mut self, level: u8, text: RichText, line: usize) {
         let (pictures, words): (RichText, RichText) = text.into_iter().partition(TextSpan::is_picture);
-        let title = words_of(&words);
+        let title = to_plain_text(&words);
+
+        // In a deck, only a heading on the first slide can name the lecture.
+        let is_title = level == 1 && !self.draft.has_lecture_title;
         if is_title && (!self.lecture.is_deck || self.lecture.parts.is_empty()) {
             self.lecture.title.clone_from(&title);
-            self.draft.is_named = true;
+            self.draft.has_lecture_title = true;
         }
 
-        match (self.lecture.is_deck, is_title) {
-            (true, _) if is_below_title => self.add_content(TextBlock::Heading(words), line),
-            (true, _) => self.entitle(level, title, line),
-            // A slide for the title would change the numbers in released links. The last row of each slide
-            // shows it instead.
-            (false, true) if self.draft.is_headed => {}
-            (false, true) => {
-                self.entitle(level, title, line);
-                self.draft.is_headed = false;
+        if self.lecture.is_deck {
+            // A picture before the heading is usually a background, so it doesn't count as content.
+            let has_only_pictures = self.draft.part.blocks.iter().all(is_picture_paragraph);
+            let is_top_of_slide = !self.draft.has_heading && has_only_pictures;
+            if is_top_of_slide {
+                self.set_part_heading(level, title, line);
+            } else {
+                self.add_content(TextBlock::Heading(words), line);
             }
-            (false, false) => {
-                self.begin_part(line);
-                self.entitle(level, title, line);
-            }
+        } else if !is_title {
+            self.begin_part(line);
+            self.set_part_heading(level, title, line);
+        } else if !self.draft.has_heading {
+            // The lecture's title gets no slide, because that would change the numbers in existing
+            // links. The last row of each slide shows it instead.
+            self.set_part_heading(level, title, line);
+            self.draft.has_heading = false;
         }
 
         if !pictures.is_empty() {
@@ -150,10 +159,12 @@ impl LectureCompiler<'_> {
         }
     }
 
-    fn entitle(&mut self, level: u8, text: String, line: usize) {
+    /// Sets the heading and the title of the current part. A `#` or `##` can also begin a section.
+    fn set_part_heading(&mut self, level: u8, text: String, line: usize) {
         let draft = &mut self.draft;
-        if level <= SECTION && draft.part.setup.is_none() {
-            self.view.clear();
+        let begins_section = level <= DEEPEST_SECTION_LEVEL && draft.part.setup.is_none();
+        if begins_section {
+            self.view_commands.clear();
             if draft.last_block != CommandBlockRecency::None {
                 draft.last_block = CommandBlockRecency::InEarlierSection;
             }
@@ -161,77 +172,90 @@ impl LectureCompiler<'_> {
 
         draft.part.title.clone_from(&text);
         draft.part.heading = Some(PartHeading { level, text });
-        draft.is_headed = true;
-        draft.line = line;
+        draft.has_heading = true;
+        draft.first_line = line;
     }
 
+    /// Adds a paragraph. In lecture notes, it always begins a new slide.
     pub(super) fn add_paragraph(&mut self, text: RichText, line: usize) {
         if self.lecture.is_deck {
             self.add_content(TextBlock::Paragraph(text), line);
         } else {
-            self.begin_with(TextBlock::Paragraph(text), line);
+            self.begin_slide_with(TextBlock::Paragraph(text), line);
         }
     }
 
+    /// Adds `block` to the open slide, or to a new slide if none is open.
     pub(super) fn add_content(&mut self, block: TextBlock, line: usize) {
-        // A short text can be about the cluster of an earlier section, but a list or a table hardly is.
-        let needs_room = !block.is_prose() && self.draft.last_block == CommandBlockRecency::InEarlierSection;
+        // A short text can be about the cluster of an earlier section, but a list or a table rarely is.
+        let hides_cluster =
+            !block.is_prose() && self.draft.last_block == CommandBlockRecency::InEarlierSection;
 
-        if self.draft.is_open() {
-            self.draft.extend(block);
+        if self.draft.has_open_slide() {
+            self.draft.append_to_last_slide(block);
         } else if self.lecture.is_deck {
-            self.add_step(block, line);
+            self.add_deck_step(block, line);
         } else {
-            self.begin_with(block, line);
+            self.begin_slide_with(block, line);
         }
-        if needs_room {
-            self.draft.last().visibility = ClusterVisibility::Hidden;
+
+        if hides_cluster {
+            self.draft.last_slide_mut().visibility = ClusterVisibility::Hidden;
         }
     }
 
-    /// Adds a slide that keeps the text of the last one.
-    fn add_step(&mut self, block: TextBlock, line: usize) {
-        let first = self.draft.part.slides.last().and_then(|last| last.blocks.clone());
-        self.begin_with(block, line);
+    /// Adds a slide that shows the text of the previous slide, followed by `block`.
+    fn add_deck_step(&mut self, block: TextBlock, line: usize) {
+        let previous_range = self
+            .draft
+            .part
+            .slides
+            .last()
+            .and_then(|slide| slide.blocks.clone());
+        self.begin_slide_with(block, line);
 
-        // The right choice is marked among the others.
-        let slide = self.draft.last();
-        if let Some((blocks, first)) = slide.blocks.as_mut().zip(first) {
-            blocks.start = first.start;
+        let slide = self.draft.last_slide_mut();
+        if let Some(previous_range) = previous_range
+            && let Some(block_range) = &mut slide.blocks
+        {
+            block_range.start = previous_range.start;
+            // The choices stay visible, so the right one is marked there instead of being repeated.
             slide.solution = None;
         }
     }
 
-    /// Adds a slide. It begins with the answer to the question before it.
-    fn begin_with(&mut self, block: TextBlock, line: usize) {
-        let solution = self.draft.answer.take();
-        let words = block.lines().join("\n");
-        let show = match &solution {
-            Some(solution) => format!("{solution} {words}"),
-            None => words,
+    /// Adds a slide with `block`. After a question, the slide's text begins with the right choice.
+    fn begin_slide_with(&mut self, block: TextBlock, line: usize) {
+        let solution = self.draft.pending_solution.take();
+        let block_text = block.to_plain_lines().join("\n");
+        let slide_text = match &solution {
+            Some(solution) => format!("{solution} {block_text}"),
+            None => block_text,
         };
 
-        let place = self.draft.part.blocks.len();
+        let block_index = self.draft.part.blocks.len();
         self.draft.part.blocks.push(block);
-        let slide = self.add_slide(show, line);
-        slide.blocks = Some(place..place + 1);
+
+        let slide = self.push_slide(slide_text, line);
+        slide.blocks = Some(block_index..block_index + 1);
         slide.solution = solution;
     }
 
-    /// Adds a slide of a story.
-    pub(in crate::teaching::slides) fn say(&mut self, text: &str, line: usize) {
-        self.begin_with(TextBlock::Paragraph(vec![TextSpan::plain(text)]), line);
+    /// Adds a slide that shows the cluster, and a text that the lesson's author has not written.
+    pub(in crate::teaching::slides) fn add_generated_slide(&mut self, text: &str, line: usize) {
+        self.begin_slide_with(TextBlock::Paragraph(vec![TextSpan::plain(text)]), line);
 
-        let slide = self.draft.last();
+        let slide = self.draft.last_slide_mut();
         slide.visibility = ClusterVisibility::Shown;
         slide.is_authored = false;
     }
 
-    /// Adds the note of a scene, whose text can have choices.
-    pub(in crate::teaching::slides) fn say_note(&mut self, text: &str, line: usize) {
-        self.say(text, line);
+    /// Adds a slide for the note of a scene.
+    pub(in crate::teaching::slides) fn add_scene_note_slide(&mut self, text: &str, line: usize) {
+        self.add_generated_slide(text, line);
 
-        let slide = self.draft.last();
+        // Keep the note's raw text instead of a block, because its second line can have choices.
+        let slide = self.draft.last_slide_mut();
         slide.blocks = None;
         slide.note.show = match slide.solution.take() {
             Some(solution) => format!("{solution} {text}"),
@@ -239,201 +263,223 @@ impl LectureCompiler<'_> {
         };
     }
 
-    /// Adds the answer to the last note of a scene, which makes that note a question.
-    pub(in crate::teaching::slides) fn answer_note(&mut self, text: &str, line: usize) {
-        self.draft.last().answer = Some(text.to_owned());
-        self.say_note(text, line);
+    /// Adds a slide with the answer to the last note of a scene, which makes that note a question.
+    pub(in crate::teaching::slides) fn add_scene_answer_slide(&mut self, text: &str, line: usize) {
+        self.draft.last_slide_mut().answer = Some(text.to_owned());
+        self.add_scene_note_slide(text, line);
     }
 
-    fn add_slide(&mut self, show: String, line: usize) -> &mut LectureSlide {
+    /// Appends a slide with this plain text, the current cluster and the pending speaker notes.
+    /// Its block range is empty.
+    fn push_slide(&mut self, text: String, line: usize) -> &mut LectureSlide {
         let draft = &mut self.draft;
-        draft.reserved = None;
+        draft.reserved_slide_line = None;
         if draft.part.setup.is_none() {
-            draft.part.setup = Some(self.lecture_cluster_state.setup());
-        }
-        if let Some(last) = draft.part.slides.last_mut()
-            && (last.answer.is_some() || last.plays() && last.note.show.contains('?'))
-        {
-            last.answer = Some(show.clone());
+            draft.part.setup = Some(self.cluster.to_slide_setup());
         }
 
+        // If the previous slide asks a question, this slide answers it.
+        if let Some(previous) = draft.part.slides.last_mut() {
+            let asks_about_run = previous.plays() && previous.note.show.contains('?');
+            if previous.answer.is_some() || asks_about_run {
+                previous.answer = Some(text.clone());
+            }
+        }
+
+        // The more recent the last command block, the more the slide needs the cluster.
         let visibility = match draft.last_block {
             CommandBlockRecency::None => ClusterVisibility::Hidden,
             CommandBlockRecency::InEarlierSection if self.lecture.is_deck => ClusterVisibility::Hidden,
             CommandBlockRecency::InEarlierSection | CommandBlockRecency::InSection => {
                 ClusterVisibility::IfRoom
             }
-            CommandBlockRecency::Unseen | CommandBlockRecency::Spent => {
+            CommandBlockRecency::BeforeFirstSlide | CommandBlockRecency::OnLastSlide => {
                 draft.last_block = CommandBlockRecency::InSection;
                 ClusterVisibility::Shown
             }
         };
-        let place = draft.part.blocks.len();
+
+        let block_count = draft.part.blocks.len();
         let mut slide = LectureSlide {
-            view: self.view.clone(),
+            view: self.view_commands.clone(),
             line,
-            state: self.lecture_cluster_state.rehearsal.summary(),
-            blocks: Some(place..place),
+            state: self.cluster.rehearsal.summary(),
+            blocks: Some(block_count..block_count),
             visibility,
             is_authored: true,
             ..LectureSlide::default()
         };
-        slide.note.show = show;
-        slide.note.say = std::mem::take(&mut draft.notes);
+        slide.note.show = text;
+        slide.note.say = std::mem::take(&mut draft.pending_notes);
 
         draft.part.slides.push(slide);
-        draft.last()
+        draft.last_slide_mut()
     }
 
-    /// Makes sure that the last slide is open. If it is not, its text gets a second slide.
-    fn open_slide(&mut self, line: usize) {
-        if !self.draft.is_open() {
-            self.repeat_slide(line);
+    /// Makes sure that a slide is open, by repeating the last slide if necessary.
+    pub(super) fn ensure_open_slide(&mut self, line: usize) {
+        if !self.draft.has_open_slide() {
+            self.repeat_last_slide(line);
         }
     }
 
     /// Adds a slide with the text of the last one, or with the title if the part has no slide yet.
-    fn repeat_slide(&mut self, line: usize) {
-        let Some(last) = self.draft.part.slides.last().cloned() else {
-            self.add_slide(self.draft.part.title.clone(), line);
+    fn repeat_last_slide(&mut self, line: usize) {
+        let Some(previous) = self.draft.part.slides.last().cloned() else {
+            self.push_slide(self.draft.part.title.clone(), line);
             return;
         };
 
-        let slide = self.add_slide(last.note.show, line);
-        slide.blocks = last.blocks;
-        slide.solution = last.solution;
+        let slide = self.push_slide(previous.note.show, line);
+        slide.blocks = previous.blocks;
+        slide.solution = previous.solution;
     }
 
-    /// Makes sure that a slide is open before the next block, or before the part ends.
+    /// Makes sure that a slide is open before the next command block, or before the part ends.
     pub(super) fn reserve_slide(&mut self, line: usize) {
-        if !self.draft.is_open() {
-            self.draft.reserved = Some(line);
+        if !self.draft.has_open_slide() {
+            self.draft.reserved_slide_line = Some(line);
         }
     }
 
-    /// Adds the slide that an element began before it became a speaker note, so that no later number changes.
-    pub(super) fn keep_number(&mut self, kind: HiddenElementKind, line: usize) {
+    /// Adds the slide that a hidden element would begin if it were shown, so that later slides keep
+    /// their numbers in existing links.
+    pub(super) fn add_placeholder_slide(&mut self, kind: HiddenElementKind, line: usize) {
         if self.lecture.is_deck {
-            return self.reserve_slide(line);
+            self.reserve_slide(line);
+            return;
         }
 
         match kind {
             HiddenElementKind::Heading => {
                 self.begin_part(line);
-                self.draft.is_headed = true;
+                self.draft.has_heading = true;
             }
-            HiddenElementKind::Content if self.draft.is_open() => {}
+            // Such content would have joined the open slide.
+            HiddenElementKind::Content if self.draft.has_open_slide() => {}
             // The next slide after a question shows its answer.
-            _ if self.draft.answer.is_some() => self.begin_with(TextBlock::Paragraph(Vec::new()), line),
-            HiddenElementKind::Paragraph | HiddenElementKind::Content => self.repeat_slide(line),
+            _ if self.draft.pending_solution.is_some() => {
+                self.begin_slide_with(TextBlock::Paragraph(Vec::new()), line);
+            }
+            HiddenElementKind::Paragraph | HiddenElementKind::Content => self.repeat_last_slide(line),
         }
     }
 
-    /// Adds choices to the last slide.
-    pub(in crate::teaching::slides) fn ask(&mut self, choices: Vec<(RichText, bool)>, line: usize) {
-        // A deck can have several lists with boxes on one slide.
-        if self.draft.answer.is_some() && !self.lecture.is_deck {
-            return self.refuse(
+    /// Adds the choices of a question to the last slide, and keeps the solution for the next slide.
+    pub(in crate::teaching::slides) fn add_choices(&mut self, choices: Vec<ParsedChoice>, line: usize) {
+        // Only a deck can have several lists of choices on one slide.
+        if self.draft.pending_solution.is_some() && !self.lecture.is_deck {
+            self.report_mistake(
                 line,
                 "These choices have no question. Write a paragraph before them",
             );
+            return;
         }
 
-        let (block, right) = lettered(choices);
-        self.open_slide(line);
-        self.draft.extend(block);
-        self.draft.last().answer.clone_from(&right);
-        self.draft.answer = right;
+        let choices = add_choice_letters(choices);
+        let solution = format_right_choices(&choices);
+
+        self.ensure_open_slide(line);
+        self.draft.append_to_last_slide(TextBlock::Choices(choices));
+        self.draft.last_slide_mut().answer.clone_from(&solution);
+        self.draft.pending_solution = solution;
     }
 
-    /// Adds speaker notes. After a block, they are about its result.
-    pub(in crate::teaching::slides) fn prompt(&mut self, notes: Vec<String>) {
-        if self.draft.is_open() {
-            self.draft.last().note.say.extend(notes);
+    /// Adds speaker notes to the open slide. Notes after a command block are about its result, so
+    /// they wait for the next slide.
+    pub(in crate::teaching::slides) fn add_speaker_notes(&mut self, notes: Vec<String>) {
+        if self.draft.has_open_slide() {
+            self.draft.last_slide_mut().note.say.extend(notes);
         } else {
-            self.draft.notes.extend(notes);
+            self.draft.pending_notes.extend(notes);
         }
     }
 
-    /// Must be called before a block is played. Returns true if it prepares its part unseen.
-    pub(super) fn prepare_block(&mut self, line: usize) -> bool {
-        let is_unseen = self.draft.part.setup.is_none() && self.draft.reserved.is_none();
-        if !is_unseen {
-            // The slide must note the cluster as it is before the block.
-            self.open_slide(line);
-        }
-        is_unseen
+    /// True if the current part has no slide, no reserved slide and no command block yet.
+    pub(super) const fn is_part_empty(&self) -> bool {
+        // The first slide or block of a part sets its `setup`.
+        self.draft.part.setup.is_none() && self.draft.reserved_slide_line.is_none()
     }
 
-    /// Lets the part begin at this moment.
-    pub(super) fn begin_unseen(&mut self) {
-        self.draft.part.setup = Some(self.lecture_cluster_state.setup());
-        self.draft.last_block = CommandBlockRecency::Unseen;
+    /// Makes the cluster's current state the initial state of the part, after an offscreen block.
+    pub(super) fn start_part_from_current_cluster(&mut self) {
+        self.draft.part.setup = Some(self.cluster.to_slide_setup());
+        self.draft.last_block = CommandBlockRecency::BeforeFirstSlide;
     }
 
-    /// Says what the `PgDn` after the last slide does.
-    pub(in crate::teaching::slides) fn attach(
+    /// Sets what `PgDn` does on the last slide: open `new_cluster`, and play `run`.
+    /// This closes the slide.
+    pub(in crate::teaching::slides) fn attach_run_to_last_slide(
         &mut self,
-        setup: Option<SlideClusterSetup>,
+        new_cluster: Option<SlideClusterSetup>,
         run: Option<RunSegment>,
     ) {
-        let is_prose = self.draft.part.blocks.last().is_none_or(TextBlock::is_prose);
-        let slide = self.draft.last();
-        match (&setup, slide.visibility) {
-            (None, _) => slide.visibility = ClusterVisibility::Shown,
-            // Such a text introduces the new cluster, so the old one would mislead.
-            (Some(_), ClusterVisibility::IfRoom) if !is_prose => slide.visibility = ClusterVisibility::Hidden,
-            (Some(_), _) => {}
+        let ends_with_prose = self.draft.part.blocks.last().is_none_or(TextBlock::is_prose);
+        let slide = self.draft.last_slide_mut();
+        if new_cluster.is_none() {
+            slide.visibility = ClusterVisibility::Shown;
+        } else if slide.visibility == ClusterVisibility::IfRoom && !ends_with_prose {
+            // Such a text introduces the new cluster, so showing the old one would mislead.
+            slide.visibility = ClusterVisibility::Hidden;
         }
-        slide.note.again = setup.is_some();
-        slide.setup = setup;
+
+        slide.note.again = new_cluster.is_some();
+        slide.setup = new_cluster;
         slide.run = run;
-        slide.ending = Some(self.lecture_cluster_state.rehearsal.summary());
-        self.draft.last_block = CommandBlockRecency::Spent;
+        slide.ending = Some(self.cluster.rehearsal.summary());
+        self.draft.last_block = CommandBlockRecency::OnLastSlide;
     }
 
+    /// Moves the current part into the lecture, unless it has no slide, and begins an empty one.
     pub(super) fn end_part(&mut self) {
-        if let Some(line) = self.draft.reserved {
-            self.open_slide(line);
+        if let Some(line) = self.draft.reserved_slide_line {
+            self.ensure_open_slide(line);
         }
         if self.draft.part.slides.is_empty() {
-            // Before the first `##`, there may be nothing, or only a block that prepares the cluster. A slide
-            // of a deck can have only a cluster.
-            let shows_cluster = self.lecture.is_deck && self.draft.part.setup.is_some();
-            if self.draft.is_headed || shows_cluster {
-                let slide = self.add_slide(self.draft.part.title.clone(), self.draft.line);
-                if slide.visibility == ClusterVisibility::IfRoom {
-                    slide.visibility = ClusterVisibility::Hidden;
-                }
-            }
+            self.add_title_slide_if_needed();
         }
 
+        // Reset the draft for the next part.
         let draft = &mut self.draft;
         if matches!(
             draft.last_block,
-            CommandBlockRecency::Unseen | CommandBlockRecency::Spent
+            CommandBlockRecency::BeforeFirstSlide | CommandBlockRecency::OnLastSlide
         ) {
             draft.last_block = CommandBlockRecency::InSection;
         }
-        draft.is_headed = false;
-
-        let next = LecturePart {
+        draft.has_heading = false;
+        let next_part = LecturePart {
             unused_numbers: draft.part.unused_numbers,
             ..LecturePart::of(self.lecture.title.clone(), [])
         };
-        let mut part = std::mem::replace(&mut draft.part, next);
-        if let Some(last) = part.slides.last_mut() {
-            last.note.say.append(&mut draft.notes);
-            last.note.then = draft.answer.take();
-            last.answer = None;
-            self.lecture.parts.push(part);
+        let mut finished_part = std::mem::replace(&mut draft.part, next_part);
+
+        // No slide follows in this part, so its last slide takes the pending notes and solution.
+        if let Some(last_slide) = finished_part.slides.last_mut() {
+            last_slide.note.say.append(&mut draft.pending_notes);
+            last_slide.note.then = draft.pending_solution.take();
+            last_slide.answer = None;
+            self.lecture.parts.push(finished_part);
+        }
+    }
+
+    /// Gives a part without any text a slide with its title, if the part has something to show.
+    fn add_title_slide_if_needed(&mut self) {
+        // Before the first `##`, there may be nothing, or only a block that prepares the cluster.
+        // That needs no slide. But a slide of a deck can consist of only a cluster.
+        let shows_cluster = self.lecture.is_deck && self.draft.part.setup.is_some();
+        if !self.draft.has_heading && !shows_cluster {
+            return;
+        }
+
+        let slide = self.push_slide(self.draft.part.title.clone(), self.draft.first_line);
+        if slide.visibility == ClusterVisibility::IfRoom {
+            slide.visibility = ClusterVisibility::Hidden;
         }
     }
 }
 
-fn is_wordless(span: &TextSpan) -> bool {
-    match span {
-        TextSpan::Words(words, _) => words.trim().is_empty(),
-        TextSpan::Break | TextSpan::Picture(_) => true,
-    }
+/// True if `block` is a paragraph with nothing but pictures and whitespace.
+fn is_picture_paragraph(block: &TextBlock) -> bool {
+    matches!(block, TextBlock::Paragraph(text) if !has_words(text))
 }

@@ -1,14 +1,16 @@
-//! Gives the commands of a block, and decides when time runs.
+//! Executes the commands of a block, and decides when time runs.
+//!
+//! To *settle* is to let time run until the commands so far have had their effect.
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::{Inspect, KeyValueCommand};
 use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
-use super::block::ScriptStatement;
+use super::block::{ScriptStatement, ScriptStatements};
 use super::script::{ScriptStatusRequest, StatusOutputFormat};
 use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, decider_of};
-use crate::lesson::CommandKind;
+use crate::lesson::{CommandKind, Condition};
 use crate::player::PlayableCluster as _;
 use crate::rehearsal::{
     CommandPrerequisite, RehearsalError, RunSegment, awaits_elections, comes_first, takes_time,
@@ -17,103 +19,120 @@ use crate::save::scalar::brief;
 use crate::teaching::homework::permit::AttemptedCommands;
 use crate::teaching::slides::markdown::CommandBlockLine;
 
-/// The commands since time last ran.
-struct PendingCommands {
-    line: usize,
+/// The commands that were executed since time last ran.
+struct UnsettledCommands {
+    first_line: usize,
     commands: Vec<Command>,
-    /// True if a server led before them.
-    was_led: bool,
+    /// True if the cluster had a leader before these commands.
+    had_leader: bool,
 }
 
 /// The state of a block between two lines.
 #[derive(Default)]
 struct CommandBlockState {
-    pending: Option<PendingCommands>,
+    unsettled: Option<UnsettledCommands>,
     /// The server whose answer the last line has waited for.
     decider: Option<NodeId>,
-    /// The `status` lines since the last command. They show its effect, if time runs for that.
-    statuses: Vec<StatusOutputFormat>,
+    /// The `status` lines since the last command. They get their moment only after the command has
+    /// settled, so that they show its effect.
+    pending_statuses: Vec<StatusOutputFormat>,
 }
 
 impl<M: Inspect + Default> LectureCompiler<'_, M> {
-    /// Returns the server whose answer ends the block.
-    pub(super) fn perform(
+    /// Executes the body of a block, and reports its mistakes.
+    ///
+    /// Returns the server whose answer the last line has waited for, if any.
+    pub(super) fn execute_statements(
         &mut self,
-        lines: Vec<(&CommandBlockLine, ScriptStatement)>,
-        is_unseen: bool,
+        statements: ScriptStatements<'_>,
+        is_offscreen: bool,
     ) -> Option<NodeId> {
-        self.lecture_cluster_state.rehearsal.begin_block();
+        self.cluster.rehearsal.begin_block();
         let mut state = CommandBlockState::default();
-        for (line, statement) in lines {
-            if self.gives_up() || self.lecture_cluster_state.is_derailed {
+
+        for (line, statement) in statements {
+            if self.has_too_many_mistakes() || self.cluster.has_failed_wait {
                 return None;
             }
-            if let Err(error) = self.perform_line(line, statement, &mut state) {
-                self.lecture_cluster_state.is_derailed = matches!(error, RehearsalError::Unmet { .. });
-                self.refuse_line(line, error);
+            if let Err(error) = self.execute_statement(line, statement, &mut state) {
+                self.cluster.has_failed_wait = matches!(error, RehearsalError::Unmet { .. });
+                self.report_command_mistake(line, error);
             }
         }
 
-        // The answer to a question must not happen unseen, so a fault that prepares a part lets no time run.
-        let is_due = |pending: &PendingCommands| !is_unseen || pending.commands.iter().any(takes_time);
-        if let Some(PendingCommands {
-            line,
-            commands,
-            was_led,
-        }) = state.pending.take().filter(is_due)
-        {
-            let may_elect = was_led && !is_unseen && awaits_elections(commands.iter());
-            if let Err(error) = self.lecture_cluster_state.rehearsal.settle(may_elect) {
-                self.refuse(line, error);
-            }
+        if let Some(unsettled) = &state.unsettled {
+            self.settle_at_end_of_block(unsettled, is_offscreen);
         }
-        self.place_statuses(&mut state);
+        self.flush_status_requests(&mut state);
         state.decider
     }
 
-    /// Gives the `status` lines since the last command the current moment.
-    fn place_statuses(&mut self, state: &mut CommandBlockState) {
-        let rehearsal = &self.lecture_cluster_state.rehearsal;
-        let commands = rehearsal.commands();
-        let RunSegment { until, events, .. } = rehearsal.run_after(commands);
-        let placed = state.statuses.drain(..).map(|form| ScriptStatusRequest {
-            form,
-            at: until,
-            events,
-            commands,
-        });
-        self.statuses.extend(placed);
+    /// Lets time run until the last commands of a block have had their effect.
+    fn settle_at_end_of_block(&mut self, unsettled: &UnsettledCommands, is_offscreen: bool) {
+        // The answer to a question must not happen offscreen, so a fault that prepares a part lets
+        // no time run.
+        if is_offscreen && !unsettled.commands.iter().any(takes_time) {
+            return;
+        }
+
+        let may_elect = unsettled.had_leader && !is_offscreen && awaits_elections(unsettled.commands.iter());
+        if let Err(error) = self.cluster.rehearsal.settle(may_elect) {
+            self.report_mistake(unsettled.first_line, error);
+        }
     }
 
-    fn perform_line(
+    /// Turns the pending `status` lines into requests for the current moment.
+    fn flush_status_requests(&mut self, state: &mut CommandBlockState) {
+        let rehearsal = &self.cluster.rehearsal;
+        let command_count = rehearsal.commands();
+        let RunSegment {
+            until: now, events, ..
+        } = rehearsal.run_after(command_count);
+
+        for format in state.pending_statuses.drain(..) {
+            self.status_requests.push(ScriptStatusRequest {
+                form: format,
+                at: now,
+                events,
+                commands: command_count,
+            });
+        }
+    }
+
+    fn execute_statement(
         &mut self,
         line: &CommandBlockLine,
         statement: ScriptStatement,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
+        let rehearsal = &mut self.cluster.rehearsal;
         match statement {
             ScriptStatement::Typed(verb, arguments) => {
-                self.pause_before(verb.kind, state)?;
-                self.give_typed(line, verb, &arguments, state)
+                self.settle_before_command(verb.kind, state)?;
+                self.execute_typed_command(line, verb, &arguments, state)
             }
-            ScriptStatement::Released(command) => {
-                self.pause_before(CommandKind::of(&command), state)?;
-                self.give(line, None, vec![command], state)
+            ScriptStatement::Ron(command) => {
+                self.settle_before_command(CommandKind::of(&command), state)?;
+                self.execute_commands(line, None, vec![command], state)
             }
-            ScriptStatement::Until(text) => {
-                let wait = rehearsal.with_cluster(|context| WaitCommand::until(&text, context));
-                let wait = wait.map_err(RehearsalError::Unreadable)?;
-                self.wait(&wait, line, state)
+            ScriptStatement::Until(condition_text) => {
+                let wait = rehearsal
+                    .with_cluster(|context| WaitCommand::until(&condition_text, context))
+                    .map_err(RehearsalError::Unreadable)?;
+                self.execute_wait(&wait, line, state)
             }
-            ScriptStatement::Wait(wait) => self.wait(&wait, line, state),
-            ScriptStatement::View(text) => {
-                let text = rehearsal.with_cluster(|context| with_usual_server(text, context));
-                let checked = self.surroundings.check_view(&text, &rehearsal.snapshot());
-                checked.map_err(RehearsalError::Unreadable)?;
+            ScriptStatement::Wait(wait) => self.execute_wait(&wait, line, state),
+            ScriptStatement::View(view_command) => {
+                let view_command =
+                    rehearsal.with_cluster(|context| replace_server_name_with_id(view_command, context));
+                self.host
+                    .check_view(&view_command, &rehearsal.snapshot())
+                    .map_err(RehearsalError::Unreadable)?;
 
-                state.statuses.extend(StatusOutputFormat::of(&text));
-                self.view.push(text);
+                if let Some(format) = StatusOutputFormat::from_view_command(&view_command) {
+                    state.pending_statuses.push(format);
+                }
+                self.view_commands.push(view_command);
                 Ok(())
             }
             ScriptStatement::Origin(_)
@@ -126,91 +145,98 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         }
     }
 
-    /// Lets the last command have its effect, if the next one builds on it.
-    fn pause_before(
+    /// Lets the previous command have its effect, if a command of `next_kind` builds on it.
+    fn settle_before_command(
         &mut self,
-        next: CommandKind,
+        next_kind: CommandKind,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        let last = state.pending.as_ref().and_then(|pending| pending.commands.last());
-        if last.is_some_and(|last| comes_first(last, next)) {
-            state.pending = None;
-            self.lecture_cluster_state.rehearsal.settle(false)?;
+        if let Some(unsettled) = &state.unsettled
+            && let Some(previous) = unsettled.commands.last()
+            && comes_first(previous, next_kind)
+        {
+            state.unsettled = None;
+            self.cluster.rehearsal.settle(false)?;
         }
-        self.place_statuses(state);
+
+        self.flush_status_requests(state);
         Ok(())
     }
 
-    /// Gives a command. If its leader or its message is not there yet, waits for that first.
-    fn give_typed(
+    /// Executes a command such as `write x=1`. If it needs a leader or a message that doesn't exist
+    /// yet, waits for that first.
+    fn execute_typed_command(
         &mut self,
         line: &CommandBlockLine,
         verb: &ClusterCommandSpec,
         arguments: &str,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
-        let prerequisite =
-            rehearsal.with_cluster(|context| CommandPrerequisite::message(verb, arguments, context));
-        if let Some(prerequisite @ CommandPrerequisite::Message(from, to)) = prerequisite {
-            let names = rehearsal.shown_names();
-            rehearsal
-                .wait(&prerequisite.wait())
-                .map_err(|error| match error {
-                    RehearsalError::TooLong => error,
-                    _ => RehearsalError::Unreadable(format!(
-                        "No message is on its way from {} to {}, and none follows",
-                        names.of(from),
-                        names.of(to)
-                    )),
-                })?;
-        }
+        self.wait_for_required_message(verb, arguments)?;
 
-        let text = format!("{} {arguments}", verb.name);
-        let mut attempt = |this: &mut Self| {
-            let commands = this.lecture_cluster_state.rehearsal.read(text.trim_end())?;
-            this.give(line, Some(verb.name), commands, state)
+        let command_text = format!("{} {arguments}", verb.name);
+        let mut parse_and_execute = |compiler: &mut Self| {
+            let commands = compiler.cluster.rehearsal.read(command_text.trim_end())?;
+            compiler.execute_commands(line, Some(verb.name), commands, state)
         };
-        match attempt(self) {
+
+        match parse_and_execute(self) {
             Err(RehearsalError::NoLeader) => {
-                self.lecture_cluster_state
-                    .rehearsal
-                    .wait(&CommandPrerequisite::Leader.wait())
-                    .map_err(|error| match error {
-                        RehearsalError::Unmet { instead } => {
-                            RehearsalError::Unreadable(format!("This needs a leader, but {instead}"))
-                        }
-                        error => error,
-                    })?;
-                attempt(self)
+                self.wait_for_leader()?;
+                parse_and_execute(self)
             }
-            given => given,
+            result => result,
         }
     }
 
-    fn give(
+    /// If a command such as `drop` is about a link without a message, waits until one is sent.
+    fn wait_for_required_message(
+        &mut self,
+        verb: &ClusterCommandSpec,
+        arguments: &str,
+    ) -> Result<(), RehearsalError> {
+        let rehearsal = &mut self.cluster.rehearsal;
+        let prerequisite =
+            rehearsal.with_cluster(|context| CommandPrerequisite::message(verb, arguments, context));
+        let Some(prerequisite @ CommandPrerequisite::Message(sender, receiver)) = prerequisite else {
+            return Ok(());
+        };
+
+        let names = rehearsal.shown_names();
+        match rehearsal.wait(&prerequisite.wait()) {
+            Ok(()) => Ok(()),
+            Err(RehearsalError::TooLong) => Err(RehearsalError::TooLong),
+            Err(_) => Err(RehearsalError::Unreadable(format!(
+                "No message is on its way from {} to {}, and none follows",
+                names.of(sender),
+                names.of(receiver)
+            ))),
+        }
+    }
+
+    /// Lets time run until the cluster has a leader.
+    fn wait_for_leader(&mut self) -> Result<(), RehearsalError> {
+        match self.cluster.rehearsal.wait(&CommandPrerequisite::Leader.wait()) {
+            Err(RehearsalError::Unmet { instead }) => Err(RehearsalError::Unreadable(format!(
+                "This needs a leader, but {instead}"
+            ))),
+            result => result,
+        }
+    }
+
+    /// Executes the cluster commands that one line stands for, without letting time run.
+    /// `verb` is `None` for a line in RON syntax.
+    fn execute_commands(
         &mut self,
         line: &CommandBlockLine,
         verb: Option<&str>,
         commands: Vec<Command>,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        if let Some(referee) = &self.referee {
-            let (given, (now, _)) = (
-                self.lecture_cluster_state.rehearsal.commands(),
-                self.lecture_cluster_state.rehearsal.moment(),
-            );
-            let attempt = AttemptedCommands {
-                verb,
-                commands: &commands,
-            };
-            if let Some(refusal) = referee.refusal(attempt, given, now) {
-                return Err(RehearsalError::Refused(refusal));
-            }
-        }
+        self.check_task_limits(verb, &commands)?;
 
-        let was_led = !self
-            .lecture_cluster_state
+        let had_leader = !self
+            .cluster
             .rehearsal
             .view_without_contents()
             .leaders()
@@ -218,86 +244,123 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         state.decider = None;
 
         for command in commands {
-            self.lecture_cluster_state.rehearsal.give(command.clone())?;
+            self.cluster.rehearsal.give(command.clone())?;
+            self.report_command_remarks(line, &command);
 
-            // A slide can be about a refusal, so it is no mistake.
-            if let Some(refusal) = self.lecture_cluster_state.rehearsal.refusal() {
-                self.remark(line.number, format!("`{}`: {refusal}", brief(&line.text)));
-            }
-            if let Command::Propose { command, .. } = &command
-                && let Some(doubt) = doubt_about(command)
-                && !self
-                    .lecture_cluster_state
-                    .rehearsal
-                    .with_cluster(|context| context.machine_vtable.is_custom_machine())
-            {
-                self.remark(line.number, doubt);
-            }
-
-            let pending = state.pending.get_or_insert_with(|| PendingCommands {
-                line: line.number,
+            let unsettled = state.unsettled.get_or_insert_with(|| UnsettledCommands {
+                first_line: line.number,
                 commands: Vec::new(),
-                was_led,
+                had_leader,
             });
-            pending.commands.push(command);
+            unsettled.commands.push(command);
         }
         Ok(())
     }
 
-    fn wait(
+    /// Returns an error if the script belongs to a task that forbids these commands at this moment.
+    fn check_task_limits(&self, verb: Option<&str>, commands: &[Command]) -> Result<(), RehearsalError> {
+        let Some(enforcer) = &self.limit_enforcer else {
+            return Ok(());
+        };
+
+        let earlier_command_count = self.cluster.rehearsal.commands();
+        let (now, _) = self.cluster.rehearsal.moment();
+        match enforcer.refusal(AttemptedCommands { verb, commands }, earlier_command_count, now) {
+            Some(refusal) => Err(RehearsalError::Refused(refusal)),
+            None => Ok(()),
+        }
+    }
+
+    /// Adds remarks if the command that was just executed was refused, or is a suspicious write.
+    fn report_command_remarks(&mut self, line: &CommandBlockLine, command: &Command) {
+        // A slide can be about a refusal, so it is no mistake.
+        if let Some(refusal) = self.cluster.rehearsal.refusal() {
+            self.report_remark(line.number, format!("`{}`: {refusal}", brief(&line.text)));
+        }
+
+        if let Command::Propose { command: write, .. } = command
+            && let Some(warning) = describe_suspicious_write(write)
+        {
+            // The warning is about the key-value store, so it doesn't apply to other state machines.
+            let rehearsal = &mut self.cluster.rehearsal;
+            let is_custom_machine =
+                rehearsal.with_cluster(|context| context.machine_vtable.is_custom_machine());
+            if !is_custom_machine {
+                self.report_remark(line.number, warning);
+            }
+        }
+    }
+
+    /// Executes a `wait` or an `until` line. It takes the place of settling the earlier commands.
+    fn execute_wait(
         &mut self,
         wait: &WaitCommand,
         line: &CommandBlockLine,
         state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        self.place_statuses(state);
-        let follows_command = state.pending.take().is_some();
-        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
+        self.flush_status_requests(state);
+        let follows_command = state.unsettled.is_some();
+        state.unsettled = None;
+
         let WaitCommand::Until(condition) = wait else {
             state.decider = None;
-            return rehearsal.wait(wait);
+            return self.cluster.rehearsal.wait(wait);
         };
+        self.check_condition_is_possible(condition)?;
 
-        // A server that has asked to join exists only later.
-        let servers = rehearsal.snapshot().nodes.len() as u64;
-        let most = if rehearsal.has_given(CommandKind::Join) {
-            NODES_MAX
-        } else {
-            servers
-        };
-        if let Some(problem) = condition.impossible_with(&(servers..=most)) {
-            return Err(RehearsalError::Unreadable(
-                rehearsal.shown_names().replace_usual_names(&problem),
-            ));
-        }
-
-        let before = rehearsal.moment();
-        rehearsal.wait(wait)?;
+        let moment_before = self.cluster.rehearsal.moment();
+        self.cluster.rehearsal.wait(wait)?;
         state.decider = decider_of(condition);
 
-        // After a partition, the old leader still leads. Authors expect a new one.
-        if follows_command && rehearsal.moment() == before {
+        // Warn if the condition was already true. For example, the old leader still leads after a
+        // partition, but authors expect a new one.
+        if follows_command && self.cluster.rehearsal.moment() == moment_before {
             let remark = format!(
                 "`{}` is true at once, so no time runs. `wait 0ms` says that",
                 brief(&line.text)
             );
-            self.remark(line.number, remark);
+            self.report_remark(line.number, remark);
         }
         Ok(())
     }
+
+    /// Returns an error if `condition` can never be met with this number of servers.
+    fn check_condition_is_possible(&mut self, condition: &Condition) -> Result<(), RehearsalError> {
+        let rehearsal = &mut self.cluster.rehearsal;
+        let server_count = rehearsal.snapshot().nodes.len() as u64;
+        // A server that has asked to join exists only later.
+        let max_server_count = if rehearsal.has_given(CommandKind::Join) {
+            NODES_MAX
+        } else {
+            server_count
+        };
+
+        match condition.impossible_with(&(server_count..=max_server_count)) {
+            Some(problem) => Err(RehearsalError::Unreadable(
+                rehearsal.shown_names().replace_usual_names(&problem),
+            )),
+            None => Ok(()),
+        }
+    }
 }
 
-/// Returns a line about the view for a player that knows no names. Only `node` has a server.
-fn with_usual_server(line: String, context: &ParseContext<'_>) -> String {
-    let server = line
-        .strip_prefix("node ")
-        .filter(|word| context.node_called(word).is_some() || context.node(word).is_err())
-        .and_then(|word| context.server(word).ok());
-    server.map_or(line, |id| format!("node {id}"))
+/// Rewrites `node <name>` as e.g. `node S2`, because the lecture player knows no custom names.
+/// No other view command names a server, so those are returned unchanged.
+fn replace_server_name_with_id(view_command: String, context: &ParseContext<'_>) -> String {
+    let Some(argument) = view_command.strip_prefix("node ") else {
+        return view_command;
+    };
+
+    let needs_lookup = context.node_called(argument).is_some() || context.node(argument).is_err();
+    if needs_lookup && let Ok(id) = context.server(argument) {
+        return format!("node {id}");
+    }
+    view_command
 }
 
-/// Says so if the key-value store does not read a write as its author may think.
-fn doubt_about(write: &str) -> Option<String> {
+/// Returns a warning if the key-value store rejects a write, or reads it differently than its
+/// author may expect. For example, `x+=1` sets the key `x+`.
+fn describe_suspicious_write(write: &str) -> Option<String> {
     match KeyValueCommand::parse(write.as_bytes()) {
         Ok(KeyValueCommand::Set(key, _)) if key.ends_with(['+', '-', '*', '/']) => Some(format!(
             "The store can't calculate, so this sets the key `{}`",

@@ -1,30 +1,31 @@
-//! Plain scripts: files with the lines of one block.
+//! Plain scripts: files that contain the lines of one command block.
 //!
-//! The command line can add to their first lines, and their cluster can have any state machine. So the caller
-//! begins the cluster, between reading and playing.
+//! Command-line options can add to a script's header, and its cluster can have any state machine.
+//! So the caller starts the cluster, between parsing and playing.
 
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
-use super::block::{ClusterSetup, ScriptStatement};
+use super::block::{ClusterSetup, ParsedCommandBlock, ScriptStatement, ScriptStatements};
 use super::{LectureClusterState, LectureCompiler};
 use crate::rehearsal::{Rehearsal, RunSegment};
 use crate::teaching::homework::referee::TaskLimitEnforcer;
-use crate::teaching::slides::included::story_start;
-use crate::teaching::slides::markdown::{CommandBlockLine, lines_of};
+use crate::teaching::slides::included::build_story_recipe;
+use crate::teaching::slides::markdown::{CommandBlockLine, parse_command_lines};
 use crate::teaching::slides::{AuthorFinding, CompiledLecture, LINES_MAX, LectureCompileHost};
 
-/// A script that has been read, but not played.
+/// A script that has been parsed, but not played.
 #[derive(Default)]
 pub struct ParsedCommandScript {
     /// The cluster that its first lines describe.
     pub setup: ClusterSetup,
-    /// The lines that can't be read.
+    /// The problems that were found while parsing.
     pub findings: Vec<AuthorFinding>,
-    /// The task that limits its commands.
+    /// Enforces a task's limits on the script's commands.
     pub referee: Option<Box<TaskLimitEnforcer>>,
-    lines: Vec<(CommandBlockLine, ScriptStatement)>,
+    /// The statements after the header, each with its source line.
+    body: Vec<(CommandBlockLine, ScriptStatement)>,
 }
 
 /// The result of playing a script.
@@ -32,9 +33,9 @@ pub struct ParsedCommandScript {
 pub struct PlayedScript {
     /// Its run, with the scheduled commands of the cluster that were executed.
     pub run: RunSegment,
-    /// The other scheduled commands.
+    /// The scheduled commands that are still to come.
     pub scheduled: Vec<TimedCommand>,
-    /// The commands for the view.
+    /// Its view commands, such as `speed 2`.
     pub view: Vec<String>,
     /// Its `status` lines.
     pub statuses: Vec<ScriptStatusRequest>,
@@ -45,17 +46,17 @@ pub struct PlayedScript {
 /// A moment at which a script prints the cluster.
 #[derive(Clone, Copy, Debug)]
 pub struct ScriptStatusRequest {
-    /// The form of the output.
+    /// The output format.
     pub form: StatusOutputFormat,
     /// The time.
     pub at: VirtualTime,
     /// Number of events that are executed at that time.
     pub events: u32,
-    /// Number of commands before it.
+    /// Number of commands that are executed before it.
     pub commands: usize,
 }
 
-/// The output of a `status` line.
+/// The output format of a `status` line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusOutputFormat {
     /// A row for each server.
@@ -65,9 +66,9 @@ pub enum StatusOutputFormat {
 }
 
 impl StatusOutputFormat {
-    /// Returns `None` for any other line about the view.
-    pub(super) fn of(line: &str) -> Option<Self> {
-        match line.to_lowercase().as_str() {
+    /// Parses `status` or `status json`. Returns `None` for any other view command.
+    pub(super) fn from_view_command(view_command: &str) -> Option<Self> {
+        match view_command.to_lowercase().as_str() {
             "status" => Some(Self::Table),
             "status json" => Some(Self::Json),
             _ => None,
@@ -76,145 +77,157 @@ impl StatusOutputFormat {
 }
 
 impl ParsedCommandScript {
-    /// The number of each line that is from the command line, and not from the file.
+    /// The line number of every command that comes from the command line, and not from the file.
     pub const ADDED_LINE: usize = 0;
 
-    /// Puts these lines before its own commands.
-    pub fn begin_with(&mut self, text: &str, surroundings: &dyn LectureCompileHost) {
-        let mut lines = lines_of(text, 1);
+    /// Parses commands from the command line, and inserts them before those of the script.
+    pub fn begin_with(&mut self, text: &str, host: &dyn LectureCompileHost) {
+        let mut lines = parse_command_lines(text, 1);
         for line in &mut lines {
             line.number = Self::ADDED_LINE;
         }
 
-        let mut compiler = compiler(std::mem::take(&mut self.findings), surroundings);
-        let (head, rest) = compiler.read_block(&lines);
-        for (line, _) in head {
-            compiler.refuse_line(
+        let mut compiler = new_script_compiler(std::mem::take(&mut self.findings), host);
+        let ParsedCommandBlock { header, body } = compiler.parse_block(&lines);
+        for (line, _) in header {
+            compiler.report_command_mistake(
                 line,
                 "This begins a new cluster. Use an option for that, such as --nodes or --seed",
             );
         }
 
         self.findings = compiler.lecture.findings;
-        self.lines.splice(
-            ..0,
-            rest.into_iter()
-                .map(|(line, statement)| (line.clone(), statement)),
-        );
+        self.body.splice(..0, clone_source_lines(body));
     }
 
-    /// Reads a text.
-    pub fn read(text: &str, surroundings: &dyn LectureCompileHost) -> Self {
-        let mut compiler = compiler(Vec::new(), surroundings);
-        let mut lines = lines_of(text, 1);
-        if let Some(line) = lines.get(LINES_MAX) {
-            compiler.refuse(line.number, format!("A script can have up to {LINES_MAX} lines"));
+    /// Parses a script with one command per line, such as `nodes 3` and then `write x=1`.
+    /// Errors are returned in `findings`.
+    pub fn read(text: &str, host: &dyn LectureCompileHost) -> Self {
+        let mut compiler = new_script_compiler(Vec::new(), host);
+        let mut lines = parse_command_lines(text, 1);
+        if let Some(first_excess_line) = lines.get(LINES_MAX) {
+            let problem = format!("A script can have up to {LINES_MAX} lines");
+            compiler.report_mistake(first_excess_line.number, problem);
             lines.clear();
         } else if lines.is_empty() {
-            compiler.refuse(
+            compiler.report_mistake(
                 1,
                 "This script has no command. Write one in each line, as in: write x=1",
             );
         }
 
-        let (head, rest) = compiler.read_block(&lines);
-        let setup = if let [(line, ScriptStatement::Story(rule))] = head[..] {
-            let recipe = story_start(rule).map_err(|problem| compiler.refuse_line(line, problem));
-            ClusterSetup {
-                origin: recipe.ok().map(|recipe| recipe.origin),
-                ..ClusterSetup::default()
+        let ParsedCommandBlock { header, body } = compiler.parse_block(&lines);
+        let mut setup = ClusterSetup::default();
+        if let [(line, ScriptStatement::Story(rule))] = header[..] {
+            // A script has no slides, so `without` only provides the story's cluster.
+            match build_story_recipe(rule) {
+                Ok(recipe) => setup.origin = Some(recipe.origin),
+                Err(problem) => compiler.report_command_mistake(line, problem),
             }
         } else {
-            compiler.head_of(head)
-        };
+            setup = compiler.collect_cluster_setup(header);
+        }
 
         Self {
             setup,
             findings: compiler.lecture.findings,
             referee: None,
-            lines: rest
-                .into_iter()
-                .map(|(line, statement)| (line.clone(), statement))
-                .collect(),
+            body: clone_source_lines(body),
         }
     }
 
-    /// True if a line of a text begins or changes a cluster, or lets time run.
-    pub fn has_command(text: &str, surroundings: &dyn LectureCompileHost) -> bool {
+    /// True if any line of `text` starts or changes a cluster, or lets time run.
+    pub fn has_command(text: &str, host: &dyn LectureCompileHost) -> bool {
         // The row `d 1 1 2` of typed logs must not count as an abbreviated command.
-        const SHORTEST_NAME: usize = 3;
+        const MIN_COMMAND_NAME_LEN: usize = 3;
 
-        let mut lines = lines_of(text, 1);
+        let mut lines = parse_command_lines(text, 1);
         lines.truncate(LINES_MAX);
-        lines.retain(|line| line.text.find(' ').is_none_or(|end| end >= SHORTEST_NAME));
+        lines.retain(|line| match line.text.split_once(' ') {
+            Some((first_word, _)) => first_word.len() >= MIN_COMMAND_NAME_LEN,
+            None => true,
+        });
 
-        let (head, rest) = compiler(Vec::new(), surroundings).read_block(&lines);
-        !head.is_empty()
-            || rest
-                .iter()
-                .any(|(_, statement)| !matches!(statement, ScriptStatement::View(_)))
+        let ParsedCommandBlock { header, body } = new_script_compiler(Vec::new(), host).parse_block(&lines);
+        let has_only_view_commands = body
+            .iter()
+            .all(|(_, statement)| matches!(statement, ScriptStatement::View(_)));
+        !header.is_empty() || !has_only_view_commands
     }
 
-    /// True if all of its commands are from the command line.
+    /// True if all of the script's commands come from the command line.
     pub fn is_only_added(&self) -> bool {
-        self.lines.iter().all(|(line, _)| line.number == Self::ADDED_LINE)
+        self.body.iter().all(|(line, _)| line.number == Self::ADDED_LINE)
     }
 
-    /// True if it only begins a cluster.
+    /// True if the script only starts a cluster, and has no findings.
     pub fn is_only_start(&self) -> bool {
-        self.lines.is_empty() && self.findings.is_empty()
+        self.body.is_empty() && self.findings.is_empty()
     }
 
-    /// Plays the lines after the head, as a block between two slides.
+    /// Plays the lines after the header on `rehearsal`, like a command block between two slides.
     pub fn play<M: Inspect + Default>(
         self,
         rehearsal: Rehearsal<M>,
-        surroundings: &dyn LectureCompileHost,
+        host: &dyn LectureCompileHost,
     ) -> PlayedScript {
+        let mut compiler = new_script_compiler(self.findings, host).with_rehearsal(rehearsal);
+        compiler.limit_enforcer = self.referee;
+
+        // The compiler borrows the source lines, but consumes the statements.
         let (lines, statements): (Vec<CommandBlockLine>, Vec<ScriptStatement>) =
-            self.lines.into_iter().unzip();
-        let mut compiler = compiler(self.findings, surroundings).on(rehearsal);
-        compiler.referee = self.referee;
-        compiler.perform(lines.iter().zip(statements).collect(), false);
+            self.body.into_iter().unzip();
+        let is_offscreen = false;
+        compiler.execute_statements(lines.iter().zip(statements).collect(), is_offscreen);
 
         let mut findings = compiler.lecture.findings;
         findings.sort_by_key(|finding| finding.line);
         PlayedScript {
-            run: compiler.lecture_cluster_state.rehearsal.run_after(0),
-            scheduled: compiler.lecture_cluster_state.rehearsal.scheduled_commands(),
-            view: compiler.view,
-            statuses: compiler.statuses,
+            run: compiler.cluster.rehearsal.run_after(0),
+            scheduled: compiler.cluster.rehearsal.scheduled_commands(),
+            view: compiler.view_commands,
+            statuses: compiler.status_requests,
             findings,
         }
     }
 }
 
-fn compiler(findings: Vec<AuthorFinding>, surroundings: &dyn LectureCompileHost) -> LectureCompiler<'_> {
+/// Gives each statement a copy of its source line, so that the statements can be stored.
+fn clone_source_lines(statements: ScriptStatements<'_>) -> Vec<(CommandBlockLine, ScriptStatement)> {
+    statements
+        .into_iter()
+        .map(|(line, statement)| (line.clone(), statement))
+        .collect()
+}
+
+/// Creates a compiler for a script. Its lecture is empty, and only collects further findings.
+fn new_script_compiler(findings: Vec<AuthorFinding>, host: &dyn LectureCompileHost) -> LectureCompiler<'_> {
     let lecture = CompiledLecture {
         findings,
         ..CompiledLecture::default()
     };
-    LectureCompiler::new(lecture, surroundings)
+    LectureCompiler::new(lecture, host)
 }
 
 impl<'a> LectureCompiler<'a> {
-    /// Gives its commands to another cluster. It can't make slides any more.
-    fn on<M>(self, rehearsal: Rehearsal<M>) -> LectureCompiler<'a, M> {
+    /// Returns a compiler that executes its commands on `rehearsal`, which can have any state
+    /// machine. It can't build slides.
+    fn with_rehearsal<M>(self, rehearsal: Rehearsal<M>) -> LectureCompiler<'a, M> {
         LectureCompiler {
-            lecture_cluster_state: LectureClusterState {
+            cluster: LectureClusterState {
                 rehearsal,
-                recipe: self.lecture_cluster_state.recipe,
-                start: self.lecture_cluster_state.start,
-                is_story: self.lecture_cluster_state.is_story,
-                is_derailed: self.lecture_cluster_state.is_derailed,
-                transcript: self.lecture_cluster_state.transcript,
+                recipe: self.cluster.recipe,
+                initial_state: self.cluster.initial_state,
+                is_story: self.cluster.is_story,
+                has_failed_wait: self.cluster.has_failed_wait,
+                lines_hash: self.cluster.lines_hash,
             },
-            surroundings: self.surroundings,
+            host: self.host,
             lecture: self.lecture,
             draft: self.draft,
-            view: self.view,
-            statuses: self.statuses,
-            referee: self.referee,
+            view_commands: self.view_commands,
+            status_requests: self.status_requests,
+            limit_enforcer: self.limit_enforcer,
         }
     }
 }

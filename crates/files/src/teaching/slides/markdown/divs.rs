@@ -1,17 +1,17 @@
-//! Finds the speaker notes of Pandoc and Quarto, which stand between `::: notes` and `:::`.
+//! Finds the speaker notes of Pandoc and Quarto, which are between `::: notes` and `:::`.
 //!
-//! The parser of Markdown knows no such fences, so one paragraph can contain both a note and text for the
-//! audience. Therefore this module marks lines, and not blocks.
+//! The Markdown parser doesn't know these fences, so one paragraph can contain both a note and text
+//! for the audience. Therefore this module classifies lines, and not blocks.
 
 use std::collections::BTreeMap;
 
 use super::source::MarkdownSource;
-use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
+use crate::teaching::slides::AuthorFinding;
 
 /// The classes of a div that the audience never sees.
 const HIDDEN_CLASSES: [&str; 3] = ["notes", "hidden", "content-hidden"];
 
-/// The use of a line.
+/// What a line belongs to.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum NoteDivLineRole {
     Slide,
@@ -23,112 +23,137 @@ pub(super) enum NoteDivLineRole {
 /// The lines of all divs with speaker notes.
 #[derive(Default)]
 pub(super) struct SpeakerNoteDivs {
-    /// By the number of the line. The lines of the slides are left out.
-    roles: BTreeMap<usize, NoteDivLineRole>,
+    /// Lines with the role `Slide` are left out.
+    roles_by_line: BTreeMap<usize, NoteDivLineRole>,
     /// True if the text has a div of any class, so it was written for Pandoc or Quarto.
-    pub(super) has_div: bool,
+    pub(super) has_any_div: bool,
 }
 
 /// A line such as `::: {.notes}` or `:::`.
 enum DivFence<'a> {
-    /// The attributes, without braces.
-    Opens(&'a str),
-    Closes,
+    /// Has the div's attributes, without braces.
+    Opening(&'a str),
+    Closing,
 }
 
 impl SpeakerNoteDivs {
-    /// Finds the divs, and adds a remark for each one with a mistake.
-    pub(super) fn find(source: &MarkdownSource<'_>, findings: &mut Vec<AuthorFinding>) -> Self {
-        const UNCLOSED: &str = "These speaker notes have no end, so the rest of the slide is hidden. \
+    /// Finds the divs with speaker notes. Adds a remark to `findings` for each that isn't closed.
+    pub(super) fn scan(source: &MarkdownSource<'_>, findings: &mut Vec<AuthorFinding>) -> Self {
+        const UNCLOSED_REMARK: &str = "These speaker notes have no end, so the rest of the slide is hidden. \
             Write `:::` in a line below them";
 
         let lines = source.prose_lines();
-        let last_line = source.line_at(source.text.len());
-        let closers = match_fences(&lines);
+        let last_line_of_text = source.line_number_at(source.text.len());
+        let closing_lines = pair_fences(&lines);
         let mut divs = Self::default();
 
-        for (index, &(first, text)) in lines.iter().enumerate() {
-            let Some(DivFence::Opens(attributes)) = parse_fence(text) else {
+        for (index, &(opening_line, text)) in lines.iter().enumerate() {
+            let Some(DivFence::Opening(attributes)) = parse_fence(text) else {
                 continue;
             };
-            divs.has_div = true;
-            if !hides_content(attributes) || divs.role_of(first) != NoteDivLineRole::Slide {
+            divs.has_any_div = true;
+
+            // A div inside speaker notes was already marked with them.
+            if !has_hiding_attributes(attributes) || divs.is_line_hidden(opening_line) {
                 continue;
             }
 
-            let below = &lines[index + 1..];
-            let last = closers.get(&first).copied().unwrap_or_else(|| {
-                findings.push(AuthorFinding::of_loss(
-                    SlideContentProblem::Unshown,
-                    first,
-                    UNCLOSED,
-                ));
-                let next_slide = below.iter().find(|(_, text)| begins_slide(text));
-                next_slide.map_or(last_line, |(number, _)| number - 1)
-            });
+            let last_line = if let Some(&closing_line) = closing_lines.get(&opening_line) {
+                closing_line
+            } else {
+                // An unclosed div extends to the end of its slide.
+                findings.push(AuthorFinding::unshown_content(opening_line, UNCLOSED_REMARK));
+                let next_slide = lines[index + 1..]
+                    .iter()
+                    .find(|(_, text)| is_rule_or_heading(text));
+                next_slide.map_or(last_line_of_text, |(line_number, _)| line_number - 1)
+            };
 
-            divs.roles
-                .extend((first..=last).map(|number| (number, NoteDivLineRole::Note)));
-            for (number, text) in lines[index..].iter().take_while(|(number, _)| *number <= last) {
+            // Mark all lines as notes, and then the fences among them.
+            for line_number in opening_line..=last_line {
+                divs.roles_by_line.insert(line_number, NoteDivLineRole::Note);
+            }
+            let div_lines = lines[index..]
+                .iter()
+                .take_while(|(line_number, _)| *line_number <= last_line);
+            for &(line_number, text) in div_lines {
                 if parse_fence(text).is_some() {
-                    divs.roles.insert(*number, NoteDivLineRole::Fence);
+                    divs.roles_by_line.insert(line_number, NoteDivLineRole::Fence);
                 }
             }
         }
         divs
     }
 
-    pub(super) fn role_of(&self, line: usize) -> NoteDivLineRole {
-        self.roles.get(&line).copied().unwrap_or(NoteDivLineRole::Slide)
+    pub(super) fn role_of_line(&self, line: usize) -> NoteDivLineRole {
+        self.roles_by_line
+            .get(&line)
+            .copied()
+            .unwrap_or(NoteDivLineRole::Slide)
     }
 
-    /// True if the audience sees nothing of this line.
-    pub(super) fn hides(&self, line: usize) -> bool {
-        self.role_of(line) != NoteDivLineRole::Slide
+    /// True if the line is a speaker note or a fence of one, so that the audience doesn't see it.
+    pub(super) fn is_line_hidden(&self, line: usize) -> bool {
+        self.role_of_line(line) != NoteDivLineRole::Slide
     }
 }
 
-/// Returns the closing line of each div that has one, by its opening line.
-fn match_fences(lines: &[(usize, &str)]) -> BTreeMap<usize, usize> {
-    let mut open = Vec::new();
-    let mut closers = BTreeMap::new();
-    for &(number, text) in lines {
+/// Maps the line number of each opening fence to that of its closing fence, if it has one.
+fn pair_fences(numbered_lines: &[(usize, &str)]) -> BTreeMap<usize, usize> {
+    let mut unclosed_lines = Vec::new();
+    let mut closing_lines = BTreeMap::new();
+    for &(line_number, text) in numbered_lines {
         match parse_fence(text) {
-            Some(DivFence::Opens(_)) => open.push(number),
-            Some(DivFence::Closes) => closers.extend(open.pop().map(|opener| (opener, number))),
+            Some(DivFence::Opening(_)) => unclosed_lines.push(line_number),
+            Some(DivFence::Closing) => {
+                if let Some(opening_line) = unclosed_lines.pop() {
+                    closing_lines.insert(opening_line, line_number);
+                }
+            }
             None => {}
         }
     }
-    closers
+    closing_lines
 }
 
+/// Parses `::: notes`, `::: {.notes .small}` or `:::`. Returns `None` for any other line.
 fn parse_fence(line: &str) -> Option<DivFence<'_>> {
-    let rest = line.strip_prefix(":::")?.trim_matches(':').trim();
-    if rest.is_empty() {
-        return Some(DivFence::Closes);
+    let label = line.strip_prefix(":::")?.trim_matches(':').trim();
+    if label.is_empty() {
+        return Some(DivFence::Closing);
+    }
+
+    if let Some(after_brace) = label.strip_prefix('{')
+        && let Some(attributes) = after_brace.strip_suffix('}')
+    {
+        return Some(DivFence::Opening(attributes));
     }
 
     // Without braces, Pandoc takes only a single class.
-    match rest.strip_prefix('{').and_then(|rest| rest.strip_suffix('}')) {
-        Some(attributes) => Some(DivFence::Opens(attributes)),
-        None => (!rest.contains(char::is_whitespace)).then_some(DivFence::Opens(rest)),
+    if label.contains(char::is_whitespace) {
+        return None;
     }
+    Some(DivFence::Opening(label))
 }
 
-/// True for `notes` and `.notes .small`. A condition such as `when-format="pdf"` may leave a div visible.
-fn hides_content(attributes: &str) -> bool {
-    let has_condition = attributes.contains("when-") || attributes.contains("unless-");
-    let mut classes = attributes
-        .split_whitespace()
-        .map(|word| word.trim_start_matches('.'));
-    !has_condition
-        && classes.any(|class| {
-            HIDDEN_CLASSES
-                .iter()
-                .any(|hidden| class.eq_ignore_ascii_case(hidden))
-        })
+/// True if a div's attributes always hide it from the audience, as `notes` and `.notes .small` do.
+fn has_hiding_attributes(attributes: &str) -> bool {
+    // A condition such as `when-format="pdf"` may leave the div visible.
+    if attributes.contains("when-") || attributes.contains("unless-") {
+        return false;
+    }
+
+    attributes.split_whitespace().any(|word| {
+        let class = word.trim_start_matches('.');
+        HIDDEN_CLASSES
+            .iter()
+            .any(|hidden_class| class.eq_ignore_ascii_case(hidden_class))
+    })
 }
 
-fn begins_slide(line: &str) -> bool {
-    line.starts_with("---") || line.starts_with('#') && line.trim_start_matches('#').starts_with(' ')
+/// True for a line that begins a slide, such as `---` or `## Elections`.
+fn is_rule_or_heading(line: &str) -> bool {
+    let is_rule = line.starts_with("---");
+    let is_heading = line.starts_with('#') && line.trim_start_matches('#').starts_with(' ');
+    is_rule || is_heading
 }

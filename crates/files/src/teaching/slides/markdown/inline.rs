@@ -1,4 +1,4 @@
-//! Collects running text, with its styles and its pictures.
+//! Collects inline text, with its styles and its pictures, from the events of the Markdown parser.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,8 +7,8 @@ use pulldown_cmark::{Event, Tag, TagEnd};
 
 use super::deck::SlideDeck;
 use super::divs::{NoteDivLineRole, SpeakerNoteDivs};
-use super::html::{self, HtmlTagEffect};
-use super::{HiddenElementKind, plain, printable};
+use super::html::{self, HtmlTag, HtmlTagEffect};
+use super::{HiddenElementKind, sanitize_characters, sanitize_line};
 use crate::save::scalar::brief;
 use crate::teaching::slides::content::{RichText, TextSpan, TextStyle};
 use crate::teaching::slides::picture::{PictureCache, SlidePicture};
@@ -17,29 +17,32 @@ use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 /// Takes the place of a line break within HTML. Markdown reads it as a space.
 pub(super) const HTML_BREAK: char = '\u{c}';
 
-/// The state of a piece of Markdown between two events.
+/// Builds rich text and speaker notes from the inline events of one section.
 pub(super) struct InlineParser<'a, 'p> {
     pictures: &'a mut PictureCache<'p>,
-    /// True if the end of a line is a line break, as it is in Marp and presenterm.
-    keeps_lines: bool,
-    /// The names of all tags that are closed somewhere. Any other one is no element, as in "the `<script>`
-    /// tag" without its backticks.
-    closed: BTreeSet<String>,
-    text: RichText,
+    /// True if the end of a source line is a line break, as it is in Marp and presenterm.
+    keeps_line_breaks: bool,
+    /// The names of all tags that are closed somewhere in the section. Other tags can be mere text,
+    /// as in "the `<script>` tag" without its backticks.
+    closed_tags: BTreeSet<String>,
+    /// The text of the current block so far.
+    spans: RichText,
     /// The number of open tags for each style.
-    styles: BTreeMap<InlineStyle, usize>,
-    address: Option<Arc<str>>,
-    diversion: Option<OffSlideText>,
+    style_depths: BTreeMap<InlineStyle, usize>,
+    link_url: Option<Arc<str>>,
+    /// While this is set, text goes there instead of onto the slide.
+    off_slide: Option<OffSlideText>,
     note_divs: &'a SpeakerNoteDivs,
-    /// The words from a div with speaker notes since the last block.
-    div_words: String,
-    /// Set if a part of the current element has gone to the speaker notes, although 0.1.7 showed it.
-    pub(super) moved: Option<HiddenElementKind>,
+    /// The text of the current block that is in a `::: notes` div.
+    div_note: String,
+    /// Set if a part of the current element has gone to the speaker notes, although release 0.1.7
+    /// showed it.
+    pub(super) moved_to_notes: Option<HiddenElementKind>,
     /// The line of the current event.
     pub(super) line: usize,
-    /// The box at the beginning of the current item of a list.
-    pub(super) is_crossed: Option<bool>,
-    pub(super) notes: Vec<String>,
+    /// The checkbox at the beginning of the current list item: true for `[x]`.
+    pub(super) checkbox: Option<bool>,
+    pub(super) speaker_notes: Vec<String>,
     pub(super) findings: Vec<AuthorFinding>,
 }
 
@@ -48,350 +51,447 @@ enum InlineStyle {
     Bold,
     Italic,
     Code,
-    Struck,
+    Strikethrough,
 }
 
-/// Text that is not for the slide itself.
+/// An open element whose text is not for the slide itself.
 enum OffSlideText {
-    /// The description of the picture at an address.
-    Description { source: String, words: String },
-    /// Speaker notes, up to the end of their element.
-    Notes(String),
-    /// Nothing is kept, up to the end of the element with this name.
-    Hidden(String),
+    /// The description of the picture at `url`.
+    PictureDescription { url: String, text: String },
+    /// The speaker notes in an `<aside>`.
+    Aside(String),
+    /// An element such as `<script>`, whose text is dropped.
+    Dropped { tag_name: String },
 }
 
-/// True for the events of running text.
-pub(super) fn is_inline(event: &Event<'_>) -> bool {
-    let end = match event {
+/// True if `event` belongs to inline text, and not to the structure of blocks.
+pub(super) fn is_inline_event(event: &Event<'_>) -> bool {
+    let tag = match event {
         Event::Start(tag) => tag.to_end(),
-        Event::End(end) => *end,
-        other => return *other != Event::Rule,
+        Event::End(tag) => *tag,
+        Event::Rule => return false,
+        _ => return true,
     };
     matches!(
-        end,
+        tag,
         TagEnd::Emphasis | TagEnd::Strong | TagEnd::Strikethrough | TagEnd::Link | TagEnd::Image
     )
 }
 
 impl<'a, 'p> InlineParser<'a, 'p> {
-    pub(super) fn new(source: &str, deck: &'a SlideDeck<'_>, pictures: &'a mut PictureCache<'p>) -> Self {
+    pub(super) fn new(
+        section_text: &str,
+        deck: &'a SlideDeck<'_>,
+        pictures: &'a mut PictureCache<'p>,
+    ) -> Self {
         Self {
             pictures,
-            keeps_lines: deck.has_slides,
-            closed: html::find_closed_tags(source),
-            text: Vec::new(),
-            styles: BTreeMap::new(),
-            address: None,
-            diversion: None,
+            keeps_line_breaks: deck.has_slides,
+            closed_tags: html::find_closed_tags(section_text),
+            spans: Vec::new(),
+            style_depths: BTreeMap::new(),
+            link_url: None,
+            off_slide: None,
             note_divs: &deck.note_divs,
-            div_words: String::new(),
-            moved: None,
+            div_note: String::new(),
+            moved_to_notes: None,
             line: 1,
-            is_crossed: None,
-            notes: Vec::new(),
+            checkbox: None,
+            speaker_notes: Vec::new(),
             findings: Vec::new(),
         }
     }
 
-    /// Returns the text since the last call, without blanks at its ends.
-    pub(super) fn take(&mut self) -> RichText {
-        self.styles.clear();
-        self.break_line();
-        self.text.pop();
+    /// Ends the current block, and returns its text without leading or trailing whitespace.
+    pub(super) fn take_text(&mut self) -> RichText {
+        self.style_depths.clear();
 
-        let note = plain(&std::mem::take(&mut self.div_words));
+        // This trims the last line, and leaves a final break on non-empty text. Remove that break.
+        self.break_line();
+        self.spans.pop();
+
+        let note = sanitize_line(&self.div_note);
+        self.div_note.clear();
         if !note.is_empty() {
-            self.notes.push(note);
+            self.speaker_notes.push(note);
         }
-        std::mem::take(&mut self.text)
+
+        std::mem::take(&mut self.spans)
     }
 
     /// True if the current line is in a div or an `<aside>` with speaker notes.
     pub(super) fn is_in_notes(&self) -> bool {
-        self.note_divs.hides(self.line) || matches!(self.diversion, Some(OffSlideText::Notes(_)))
+        self.note_divs.is_line_hidden(self.line) || matches!(self.off_slide, Some(OffSlideText::Aside(_)))
     }
 
     /// Adds code or the description of a picture to the speaker notes that contain it.
-    pub(super) fn move_to_notes(&mut self, words: &str) {
-        let notes = match &mut self.diversion {
-            Some(OffSlideText::Notes(notes)) => notes,
-            _ => &mut self.div_words,
+    pub(super) fn move_to_notes(&mut self, text: &str) {
+        let notes = match &mut self.off_slide {
+            Some(OffSlideText::Aside(notes)) => notes,
+            _ => &mut self.div_note,
         };
-        notes.extend([" ", words, " "]);
-        self.moved.get_or_insert(HiddenElementKind::Content);
+        notes.extend([" ", text, " "]);
+        self.moved_to_notes.get_or_insert(HiddenElementKind::Content);
     }
 
-    /// Ends the piece. An element that is still open has hidden the rest of it.
-    pub(super) fn finish(&mut self) {
-        let name = match self.diversion.take() {
-            Some(OffSlideText::Notes(words)) => {
-                self.notes.push(plain(&words));
+    /// Ends the section. Reports an HTML element that is still open, and so has hidden the rest.
+    pub(super) fn finish_section(&mut self) {
+        let tag_name = match self.off_slide.take() {
+            Some(OffSlideText::Aside(notes)) => {
+                self.speaker_notes.push(sanitize_line(&notes));
                 "aside".to_owned()
             }
-            Some(OffSlideText::Hidden(name)) => name,
-            Some(OffSlideText::Description { .. }) | None => return,
+            Some(OffSlideText::Dropped { tag_name }) => tag_name,
+            Some(OffSlideText::PictureDescription { .. }) | None => return,
         };
-        self.lose(format!(
-            "A `<{name}>` before this line has no end, so it hides the text. Add `</{name}>`"
+        self.report_unshown(format!(
+            "A `<{tag_name}>` before this line has no end, so it hides the text. Add `</{tag_name}>`"
         ));
     }
 
-    pub(super) fn add(&mut self, event: Event<'_>) {
+    /// Adds an event of the Markdown parser to the current block.
+    pub(super) fn handle_event(&mut self, event: Event<'_>) {
         match event {
-            Event::Text(words) => self.write(&words),
+            Event::Text(text) => self.write_text(&text),
             Event::Code(code) => self.write_code(&code),
             Event::InlineMath(formula) => self.write_formula(&formula, "$"),
             Event::DisplayMath(formula) => self.write_formula(&formula, "$$"),
-            Event::InlineHtml(html) | Event::Html(html) => self.add_html(&html),
-            Event::FootnoteReference(label) => self.write(&format!("[{label}]")),
-            Event::TaskListMarker(is_crossed) => self.is_crossed = Some(is_crossed),
-            Event::SoftBreak if !self.keeps_lines => self.write(" "),
+            Event::InlineHtml(html) | Event::Html(html) => self.handle_html(&html),
+            Event::FootnoteReference(label) => self.write_text(&format!("[{label}]")),
+            Event::TaskListMarker(is_checked) => self.checkbox = Some(is_checked),
+            Event::SoftBreak if !self.keeps_line_breaks => self.write_text(" "),
 
-            Event::Start(Tag::Emphasis) => self.switch(InlineStyle::Italic, true),
-            Event::End(TagEnd::Emphasis) => self.switch(InlineStyle::Italic, false),
-            Event::Start(Tag::Strong) => self.switch(InlineStyle::Bold, true),
-            Event::End(TagEnd::Strong) => self.switch(InlineStyle::Bold, false),
-            Event::Start(Tag::Strikethrough) => self.switch(InlineStyle::Struck, true),
-            Event::End(TagEnd::Strikethrough) => self.switch(InlineStyle::Struck, false),
-            Event::Start(Tag::Link { dest_url, .. }) => self.address = Some(plain(&dest_url).into()),
-            Event::End(TagEnd::Link) => self.address = None,
+            Event::Start(Tag::Emphasis) => self.open_style(InlineStyle::Italic),
+            Event::End(TagEnd::Emphasis) => self.close_style(InlineStyle::Italic),
+            Event::Start(Tag::Strong) => self.open_style(InlineStyle::Bold),
+            Event::End(TagEnd::Strong) => self.close_style(InlineStyle::Bold),
+            Event::Start(Tag::Strikethrough) => self.open_style(InlineStyle::Strikethrough),
+            Event::End(TagEnd::Strikethrough) => self.close_style(InlineStyle::Strikethrough),
+            Event::Start(Tag::Link { dest_url, .. }) => self.link_url = Some(sanitize_line(&dest_url).into()),
+            Event::End(TagEnd::Link) => self.link_url = None,
 
+            // The text between the start and the end of an image is its description.
             Event::Start(Tag::Image { dest_url, .. }) => {
-                self.diversion.get_or_insert_with(|| OffSlideText::Description {
-                    source: dest_url.into_string(),
-                    words: String::new(),
-                });
+                if self.off_slide.is_none() {
+                    self.off_slide = Some(OffSlideText::PictureDescription {
+                        url: dest_url.into_string(),
+                        text: String::new(),
+                    });
+                }
             }
-            Event::End(TagEnd::Image) => match self.diversion.take() {
-                Some(OffSlideText::Description { source, words }) => self.add_picture(&source, &words),
-                other => self.diversion = other,
+            Event::End(TagEnd::Image) => match self.off_slide.take() {
+                Some(OffSlideText::PictureDescription { url, text }) => self.add_picture(&url, &text),
+                still_open => self.off_slide = still_open,
             },
+
             _ => self.break_line(),
         }
     }
 
-    pub(super) fn lose(&mut self, problem: impl std::fmt::Display) {
-        let finding = AuthorFinding::of_loss(SlideContentProblem::Unshown, self.line, problem);
-        if self.findings.last() != Some(&finding) && !self.note_divs.hides(self.line) {
+    /// Adds a remark that the slide doesn't show something in the current line. Skips it in a
+    /// `::: notes` div, or if it repeats the previous remark.
+    pub(super) fn report_unshown(&mut self, problem: impl std::fmt::Display) {
+        let finding = AuthorFinding::unshown_content(self.line, problem);
+        let is_repetition = self.findings.last() == Some(&finding);
+        if !is_repetition && !self.note_divs.is_line_hidden(self.line) {
             self.findings.push(finding);
         }
     }
 
-    fn switch(&mut self, style: InlineStyle, is_on: bool) {
-        let open = self.styles.entry(style).or_default();
-        *open = if is_on { *open + 1 } else { open.saturating_sub(1) };
+    fn open_style(&mut self, style: InlineStyle) {
+        *self.style_depths.entry(style).or_default() += 1;
     }
 
-    pub(super) fn write(&mut self, words: &str) {
-        match &mut self.diversion {
-            Some(OffSlideText::Description { words: all, .. } | OffSlideText::Notes(all)) => {
-                all.push_str(words);
+    fn close_style(&mut self, style: InlineStyle) {
+        // HTML can have a closing tag without an opening one.
+        let depth = self.style_depths.entry(style).or_default();
+        *depth = depth.saturating_sub(1);
+    }
+
+    /// Opens or closes `style`, depending on whether `tag` is an opening or a closing tag.
+    fn apply_style_tag(&mut self, style: InlineStyle, tag: &HtmlTag<'_>) {
+        if tag.is_closing {
+            self.close_style(style);
+        } else {
+            self.open_style(style);
+        }
+    }
+
+    /// Returns the style that the open tags give to new text.
+    fn current_style(&self) -> TextStyle {
+        let is_open = |style| self.style_depths.get(&style).is_some_and(|depth| *depth > 0);
+        TextStyle {
+            is_bold: is_open(InlineStyle::Bold),
+            is_italic: is_open(InlineStyle::Italic),
+            is_code: is_open(InlineStyle::Code),
+            is_struck: is_open(InlineStyle::Strikethrough),
+            address: self.link_url.clone(),
+            verdict: None,
+        }
+    }
+
+    /// Sends text to its current destination: the slide, speaker notes or a picture's description.
+    pub(super) fn write_text(&mut self, text: &str) {
+        match &mut self.off_slide {
+            Some(OffSlideText::PictureDescription { text: buffer, .. } | OffSlideText::Aside(buffer)) => {
+                buffer.push_str(text);
             }
-            Some(OffSlideText::Hidden(_)) => {}
-            None if self.note_divs.hides(self.line) => self.write_div_note(words),
-            None => self.show(words),
+            Some(OffSlideText::Dropped { .. }) => {}
+            None if self.note_divs.is_line_hidden(self.line) => self.write_to_div_note(text),
+            None => self.write_to_slide(text),
         }
     }
 
-    fn write_div_note(&mut self, words: &str) {
-        if self.note_divs.role_of(self.line) == NoteDivLineRole::Note {
-            self.div_words.push_str(words);
+    /// Adds text from a `::: notes` div to the speaker notes. The text of a fence is dropped.
+    fn write_to_div_note(&mut self, text: &str) {
+        if self.note_divs.role_of_line(self.line) == NoteDivLineRole::Note {
+            self.div_note.push_str(text);
         }
-        if !words.trim().is_empty() {
-            self.moved = Some(HiddenElementKind::Paragraph);
+        if !text.trim().is_empty() {
+            self.moved_to_notes = Some(HiddenElementKind::Paragraph);
         }
     }
 
-    /// Adds words to the slide. Any run of blanks becomes one space.
-    fn show(&mut self, words: &str) {
-        let mut follows_blank = match self.text.last() {
-            Some(TextSpan::Words(last, _)) => last.ends_with(' '),
+    /// Adds text to the slide, in the current style. Any run of whitespace becomes one space.
+    fn write_to_slide(&mut self, text: &str) {
+        // The start of a line counts as whitespace, so that no line begins with a space.
+        let follows_whitespace = match self.spans.last() {
+            Some(TextSpan::Words(last_words, _)) => last_words.ends_with(' '),
             Some(TextSpan::Picture(_)) => false,
             Some(TextSpan::Break) | None => true,
         };
-        let mut tidy = String::new();
-        for letter in words.chars() {
-            let is_blank = letter.is_whitespace();
-            if !(is_blank && follows_blank) {
-                tidy.push(if is_blank { ' ' } else { letter });
-            }
-            follows_blank = is_blank;
+        let words = sanitize_characters(&collapse_whitespace(text, follows_whitespace));
+        if words.is_empty() {
+            return;
         }
 
-        let has = |style| self.styles.get(&style).is_some_and(|open| *open > 0);
-        let text_style = TextStyle {
-            is_bold: has(InlineStyle::Bold),
-            is_italic: has(InlineStyle::Italic),
-            is_code: has(InlineStyle::Code),
-            is_struck: has(InlineStyle::Struck),
-            address: self.address.clone(),
-            verdict: None,
-        };
-        match (self.text.last_mut(), printable(&tidy)) {
-            (_, words) if words.is_empty() => {}
-            (Some(TextSpan::Words(last, own)), words) if *own == text_style => last.push_str(&words),
-            (_, words) => self.text.push(TextSpan::Words(words, text_style)),
+        // Extend the last span if it has the same style.
+        let style = self.current_style();
+        match self.spans.last_mut() {
+            Some(TextSpan::Words(last_words, last_style)) if *last_style == style => {
+                last_words.push_str(&words);
+            }
+            _ => self.spans.push(TextSpan::Words(words, style)),
         }
     }
 
     fn write_code(&mut self, code: &str) {
-        self.switch(InlineStyle::Code, true);
-        self.write(code);
-        self.switch(InlineStyle::Code, false);
+        self.open_style(InlineStyle::Code);
+        self.write_text(code);
+        self.close_style(InlineStyle::Code);
     }
 
-    fn write_formula(&mut self, formula: &str, sign: &str) {
-        self.write_code(&format!("{sign}{formula}{sign}"));
-        if self.diversion.is_none() {
-            self.lose("A formula appears as its source. Write it as text, or use a picture");
+    /// Writes the source of a formula as code, e.g. `$n/2$`, because a slide can't typeset it.
+    fn write_formula(&mut self, formula: &str, delimiter: &str) {
+        self.write_code(&format!("{delimiter}{formula}{delimiter}"));
+        if self.off_slide.is_none() {
+            self.report_unshown("A formula appears as its source. Write it as text, or use a picture");
         }
     }
 
-    /// Ends the line, unless it is empty.
+    /// Trims the end of the current line, and starts a new line unless the current one is empty.
     fn break_line(&mut self) {
-        if let Some(TextSpan::Words(last, _)) = self.text.last_mut() {
-            last.truncate(last.trim_end().len());
-            if last.is_empty() {
-                self.text.pop();
+        if let Some(TextSpan::Words(last_words, _)) = self.spans.last_mut() {
+            last_words.truncate(last_words.trim_end().len());
+            if last_words.is_empty() {
+                self.spans.pop();
             }
         }
-        if self.diversion.is_some() {
-            self.write(" ");
+
+        // Notes and descriptions have a single line, so they get a space instead.
+        if self.off_slide.is_some() {
+            self.write_text(" ");
         }
-        self.div_words.push(' ');
-        if self.text.last().is_some_and(|last| *last != TextSpan::Break) {
-            self.text.push(TextSpan::Break);
+        self.div_note.push(' ');
+
+        if !self.is_at_line_start() {
+            self.spans.push(TextSpan::Break);
         }
     }
 
-    fn add_picture(&mut self, source: &str, description: &str) {
-        let name = match source.rsplit('/').next() {
-            Some(name) if !source.starts_with("data:") => plain(name),
-            Some(_) | None => String::new(),
-        };
-        let description = Some(without_layout(description)).filter(|words| !words.is_empty());
-        let description = description.unwrap_or(name);
+    fn is_at_line_start(&self) -> bool {
+        matches!(self.spans.last(), Some(TextSpan::Break) | None)
+    }
 
-        if self.is_in_notes() {
-            return self.move_to_notes(&description);
+    /// Loads a picture and adds it to the slide. In speaker notes, only its description is kept.
+    fn add_picture(&mut self, url: &str, alt_text: &str) {
+        let mut description = remove_layout_keywords(alt_text);
+        if description.is_empty() && !url.starts_with("data:") {
+            let file_name = url.rsplit('/').next().unwrap_or_default();
+            description = sanitize_line(file_name);
         }
 
-        let file = self.pictures.load(source);
-        self.findings.push(match &file {
+        if self.is_in_notes() {
+            self.move_to_notes(&description);
+            return;
+        }
+
+        // Even a picture that loads gets a remark, because a terminal can't show it.
+        let load_result = self.pictures.load_picture(url);
+        let finding = match &load_result {
             Ok(_) => AuthorFinding::of_loss(
                 SlideContentProblem::Picture,
                 self.line,
                 "A terminal shows only the description of this picture. The web page shows the picture",
             ),
-            Err(reason) => AuthorFinding::of_loss(
-                SlideContentProblem::Unshown,
+            Err(reason) => AuthorFinding::unshown_content(
                 self.line,
-                format!("The picture `{}` is not shown, because {reason}", brief(source)),
+                format!("The picture `{}` is not shown, because {reason}", brief(url)),
             ),
-        });
-        self.text.push(TextSpan::Picture(SlidePicture {
+        };
+        self.findings.push(finding);
+
+        self.spans.push(TextSpan::Picture(SlidePicture {
             description,
-            file: file.ok(),
+            file: load_result.ok(),
         }));
     }
 
-    fn add_html(&mut self, html: &str) {
-        if let Some(comment) = html.strip_prefix("<!--") {
-            return self.add_comment(comment.trim_end_matches('>').trim_end_matches('-').trim());
+    /// Handles a single HTML tag or comment.
+    fn handle_html(&mut self, html: &str) {
+        if let Some(after_opener) = html.strip_prefix("<!--") {
+            let comment = after_opener.trim_end_matches('>').trim_end_matches('-').trim();
+            self.handle_comment(comment);
+            return;
         }
 
-        let tag = html::HtmlTag::of(html);
-        match self.diversion.take() {
-            None => self.add_tag(&tag, html),
-            Some(OffSlideText::Hidden(name)) if tag.is_closing && tag.name == name => {}
-            Some(OffSlideText::Notes(words)) if tag.is_closing && tag.name == "aside" => {
-                self.notes.push(plain(&words));
+        // Within an element whose text is not for the slide, only its closing tag has an effect.
+        let tag = HtmlTag::parse(html);
+        match self.off_slide.take() {
+            None => self.handle_tag(&tag, html),
+            Some(OffSlideText::Dropped { tag_name }) if tag.is_closing && tag.name == tag_name => {}
+            Some(OffSlideText::Aside(notes)) if tag.is_closing && tag.name == "aside" => {
+                self.speaker_notes.push(sanitize_line(&notes));
             }
-            going_on => self.diversion = going_on,
+            still_open => self.off_slide = still_open,
         }
     }
 
-    fn add_comment(&mut self, comment: &str) {
-        self.write(" ");
-        let lines = comment.split(['\n', HTML_BREAK]).map(str::trim);
-        if html::is_setting(comment) {
-            for problem in lines.filter_map(html::lost_setting) {
-                self.lose(problem);
+    /// Turns the text of an HTML comment into a speaker note, unless it is for a presentation tool.
+    fn handle_comment(&mut self, comment: &str) {
+        // The comment separates the words around it.
+        self.write_text(" ");
+
+        if html::is_tool_directive(comment) {
+            for line in comment.split(['\n', HTML_BREAK]) {
+                if let Some(problem) = html::describe_unshown_setting(line.trim()) {
+                    self.report_unshown(problem);
+                }
             }
         } else {
+            // presenterm writes `speaker_note: text`, with a `|` before a text of several lines.
             let note = comment.strip_prefix("speaker_note:").unwrap_or(comment);
-            self.notes.push(plain(note.trim_start().trim_start_matches('|')));
+            let note = note.trim_start().trim_start_matches('|');
+            self.speaker_notes.push(sanitize_line(note));
         }
     }
 
-    fn add_tag(&mut self, tag: &html::HtmlTag<'_>, html: &str) {
-        let is_closed = self.closed.contains(&tag.name);
-        // A deck can define its own elements for the layout.
-        let effect = tag.effect().or(is_closed.then_some(HtmlTagEffect::Line));
-        let opens = !tag.is_closing;
+    /// Applies the effect of a tag. If it turns out to be mere text, writes its source, `html`.
+    fn handle_tag(&mut self, tag: &HtmlTag<'_>, html: &str) {
+        let is_closed = self.closed_tags.contains(&tag.name);
+        let effect = match tag.effect_on_slide() {
+            Some(effect) => effect,
+            // A deck can define custom elements for its layout.
+            None if is_closed => HtmlTagEffect::LineBreak,
+            None => return self.write_text(html),
+        };
+
         match effect {
-            None => self.write(html),
-            Some(HtmlTagEffect::Hides(_) | HtmlTagEffect::Notes) if !is_closed => self.write(html),
+            // Without a closing tag, these would hide the rest of the section.
+            HtmlTagEffect::Stylesheet | HtmlTagEffect::UnsupportedContent | HtmlTagEffect::SpeakerNotes
+                if !is_closed =>
+            {
+                self.write_text(html);
+            }
 
-            Some(HtmlTagEffect::Bold) => self.switch(InlineStyle::Bold, opens),
-            Some(HtmlTagEffect::Italic) => self.switch(InlineStyle::Italic, opens),
-            Some(HtmlTagEffect::Code) => self.switch(InlineStyle::Code, opens),
-            Some(HtmlTagEffect::Struck) => self.switch(InlineStyle::Struck, opens),
-            Some(HtmlTagEffect::Heading) => {
+            HtmlTagEffect::Bold => self.apply_style_tag(InlineStyle::Bold, tag),
+            HtmlTagEffect::Italic => self.apply_style_tag(InlineStyle::Italic, tag),
+            HtmlTagEffect::Code => self.apply_style_tag(InlineStyle::Code, tag),
+            HtmlTagEffect::Strikethrough => self.apply_style_tag(InlineStyle::Strikethrough, tag),
+            HtmlTagEffect::Heading => {
                 self.break_line();
-                self.switch(InlineStyle::Bold, opens);
+                self.apply_style_tag(InlineStyle::Bold, tag);
             }
-            Some(HtmlTagEffect::Line) => self.break_line(),
+            HtmlTagEffect::LineBreak => self.break_line(),
 
-            Some(_) if !opens => {}
-            Some(HtmlTagEffect::Item) => {
+            // The remaining effects apply only to opening tags.
+            _ if tag.is_closing => {}
+            HtmlTagEffect::ListItem => {
                 self.break_line();
-                self.write("• ");
+                self.write_text("• ");
             }
-            Some(HtmlTagEffect::Cell) if self.text.last().is_some_and(|last| *last != TextSpan::Break) => {
-                self.write(" | ");
+            HtmlTagEffect::TableCell if !self.is_at_line_start() => self.write_text(" | "),
+            HtmlTagEffect::Prefix(prefix) => self.write_text(prefix),
+            HtmlTagEffect::Picture => {
+                let url = tag
+                    .find_attribute("src")
+                    .or_else(|| tag.find_attribute("data-src"));
+                let alt_text = tag.find_attribute("alt");
+                self.add_picture(url.unwrap_or_default(), alt_text.unwrap_or_default());
             }
-            Some(HtmlTagEffect::Sign(sign)) => self.write(sign),
-            Some(HtmlTagEffect::Picture) => {
-                let source = tag.attribute("src").or_else(|| tag.attribute("data-src"));
-                self.add_picture(
-                    source.unwrap_or_default(),
-                    tag.attribute("alt").unwrap_or_default(),
-                );
+            HtmlTagEffect::SpeakerNotes => self.off_slide = Some(OffSlideText::Aside(String::new())),
+            HtmlTagEffect::Stylesheet => self.drop_text_until_closed(tag),
+            HtmlTagEffect::UnsupportedContent => {
+                self.report_unshown_tag(tag);
+                self.drop_text_until_closed(tag);
             }
-            Some(HtmlTagEffect::Notes) => self.diversion = Some(OffSlideText::Notes(String::new())),
-            Some(effect @ (HtmlTagEffect::Hides(_) | HtmlTagEffect::Embeds)) => {
-                if effect != HtmlTagEffect::Hides(false) {
-                    self.lose(format!("`<{}>` is not shown. Use text or a picture", tag.name));
-                }
-                if effect != HtmlTagEffect::Embeds {
-                    self.diversion = Some(OffSlideText::Hidden(tag.name.clone()));
-                }
-            }
-            Some(HtmlTagEffect::Cell | HtmlTagEffect::None) => {}
+            HtmlTagEffect::Embed => self.report_unshown_tag(tag),
+            HtmlTagEffect::TableCell | HtmlTagEffect::None => {}
         }
+    }
+
+    fn drop_text_until_closed(&mut self, tag: &HtmlTag<'_>) {
+        self.off_slide = Some(OffSlideText::Dropped {
+            tag_name: tag.name.clone(),
+        });
+    }
+
+    fn report_unshown_tag(&mut self, tag: &HtmlTag<'_>) {
+        self.report_unshown(format!("`<{}>` is not shown. Use text or a picture", tag.name));
     }
 }
 
-/// Drops the words by which Marp and presenterm place a picture, such as `bg right:40%`.
-fn without_layout(description: &str) -> String {
-    const PLACES: [&str; 9] = [
+/// Replaces each run of whitespace with one space. If `text` itself follows whitespace, a run at
+/// its start is dropped.
+fn collapse_whitespace(text: &str, mut follows_whitespace: bool) -> String {
+    let mut collapsed = String::new();
+    for character in text.chars() {
+        if !character.is_whitespace() {
+            collapsed.push(character);
+        } else if !follows_whitespace {
+            collapsed.push(' ');
+        }
+        follows_whitespace = character.is_whitespace();
+    }
+    collapsed
+}
+
+/// Removes the keywords by which Marp and presenterm place a picture. For example,
+/// `bg right:40% A log` becomes `A log`.
+fn remove_layout_keywords(alt_text: &str) -> String {
+    const POSITION_KEYWORDS: [&str; 9] = [
         "bg", "left", "right", "center", "fit", "contain", "cover", "auto", "vertical",
     ];
-    const SIZES: [&str; 9] = [
+    const OPTION_NAMES: [&str; 9] = [
         "w", "h", "width", "height", "left", "right", "image", "opacity", "blur",
     ];
 
-    let is_size = |word: &str| {
+    let is_option = |word: &str| {
         word.split_once(':')
-            .is_some_and(|(name, _)| SIZES.contains(&name))
+            .is_some_and(|(name, _)| OPTION_NAMES.contains(&name))
     };
-    let is_place = |word: &str| PLACES.contains(&word) || word.ends_with('%');
+    let is_position = |word: &str| POSITION_KEYWORDS.contains(&word) || word.ends_with('%');
 
-    // In a sentence, "left" and "40%" are words.
-    let words = description.split_whitespace().filter(|word| !is_size(word));
-    let is_sentence = !description.starts_with("bg ") && !words.clone().all(is_place);
-    let words: Vec<&str> = words.filter(|word| is_sentence || !is_place(word)).collect();
-    plain(&words.join(" "))
+    let mut words: Vec<&str> = alt_text
+        .split_whitespace()
+        .filter(|word| !is_option(word))
+        .collect();
+
+    // In a sentence, "left" and "40%" are ordinary words, so they stay.
+    let is_background = alt_text.starts_with("bg ");
+    let has_only_positions = words.iter().all(|word| is_position(word));
+    if is_background || has_only_positions {
+        words.retain(|word| !is_position(word));
+    }
+    sanitize_line(&words.join(" "))
 }

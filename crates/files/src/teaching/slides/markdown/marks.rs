@@ -1,12 +1,13 @@
 //! Finds the marks by which other tools hide or insert text, and which have no effect here.
 //!
-//! Obeying them would change the numbers of the slides, or need CSS and further files. So each gets a remark.
+//! A mark is any such syntax, e.g. `hide: true`, `{.hidden}` or `!include`. Obeying the marks would
+//! change the numbers of the slides, or need CSS and further files. So each gets a remark instead.
 
 use std::collections::BTreeSet;
 
 use pulldown_cmark::{CodeBlockKind, Event, Tag};
 
-use super::html::{self, is_among};
+use super::html::{HtmlTag, HtmlTagEffect, find_closed_tags, is_in_word_list};
 use super::source::MarkdownSource;
 use crate::save::scalar::brief;
 use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
@@ -21,7 +22,7 @@ const HIDING_OPTIONS: [&str; 4] = ["echo:false", "echo=f", "include:false", "inc
 /// Commands that hide text in Pandoc's slides for Beamer.
 const HIDING_LATEX: [&str; 3] = ["\\note{", "\\iffalse", "\\begin{comment}"];
 /// Beginnings of lines that insert another file or a video.
-const INSERTIONS: [&str; 6] = [
+const INSERTION_PREFIXES: [&str; 6] = [
     "{{< include",
     "{{< embed",
     "{{< video",
@@ -36,40 +37,18 @@ const CONTENT_ATTRIBUTES: [&str; 4] = [
     "background-video=",
     "data-markdown=",
 ];
-/// Tags that need an end. Without one, they are probably text, as in `Option<U>` or `a<b and c>d`.
+/// Tags that need a closing tag. Without one, they are probably text, as in `Option<U>` or
+/// `a<b and c>d`.
 const PAIRED_TAGS: &str = "a address b code header i label link main q s source span summary u var";
 
-/// Returns a remark for each line with such a mark.
-pub(super) fn check_marks(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
-    let mut findings = Vec::new();
-    for (number, line) in source.prose_lines() {
-        findings.extend(check_line(number, line));
-    }
-
-    let closed_tags = html::find_closed_tags(source.text);
-    let mut is_in_code = false;
-    for (event, range) in &source.events {
-        let (line, text) = (source.line_at(range.start), &source.text[range.clone()]);
-        match event {
-            Event::Start(Tag::CodeBlock(kind)) => {
-                is_in_code = true;
-                if let CodeBlockKind::Fenced(info) = kind {
-                    findings.extend(check_code(line, info, text));
-                }
-            }
-            Event::End(_) => is_in_code = false,
-            Event::Start(Tag::HtmlBlock) => findings.extend(check_html(line, text)),
-            Event::InlineHtml(_) => {
-                findings.extend(check_html(line, text));
-                findings.extend(check_unclosed_tag(line, text, &closed_tags));
-            }
-            // The parser leaves a comment as text if it begins in a paragraph and has an empty line.
-            Event::Text(_) if !is_in_code && begins_comment(source.text, range.start) => {
-                findings.push(report_open_comment(line));
-            }
-            _ => {}
-        }
-    }
+/// Returns a remark for each line with a mark that has no effect here, sorted by line.
+pub(super) fn find_unsupported_marks(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
+    let mut findings: Vec<AuthorFinding> = source
+        .prose_lines()
+        .into_iter()
+        .filter_map(|(line_number, line)| check_prose_line(line_number, line))
+        .collect();
+    findings.extend(check_code_and_html(source));
 
     // One remark is enough to make the author look at a line.
     findings.sort_by_key(|finding| finding.line);
@@ -77,14 +56,50 @@ pub(super) fn check_marks(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
     findings
 }
 
-/// True for a line such as `hide: true`.
-pub(super) fn is_hiding_setting(line: &str) -> bool {
-    let (setting, _comment) = line.split_once(" #").unwrap_or((line, ""));
-    is_among(&remove_spaces(setting), HIDING_SETTINGS)
+/// Returns the remarks on the marks in code blocks, HTML tags and comments.
+fn check_code_and_html(source: &MarkdownSource<'_>) -> Vec<AuthorFinding> {
+    let closed_tags = find_closed_tags(source.text);
+    let mut findings = Vec::new();
+    let mut is_in_code = false;
+
+    for (event, range) in &source.events {
+        let line = source.line_number_at(range.start);
+        let event_source = &source.text[range.clone()];
+        match event {
+            Event::Start(Tag::CodeBlock(kind)) => {
+                is_in_code = true;
+                if let CodeBlockKind::Fenced(info) = kind
+                    && let Some(option) = find_hiding_code_option(info, event_source)
+                {
+                    findings.push(exposed_content_remark(line, option));
+                }
+            }
+            Event::End(_) => is_in_code = false,
+            Event::Start(Tag::HtmlBlock) => findings.extend(check_html(line, event_source)),
+            Event::InlineHtml(_) => {
+                findings.extend(check_html(line, event_source));
+                if let Some(remark) = check_unclosed_tag(line, event_source, &closed_tags) {
+                    findings.push(remark);
+                }
+            }
+            // The parser leaves a comment as text if it begins in a paragraph and has an empty line.
+            Event::Text(_) if !is_in_code && is_comment_start(source.text, range.start) => {
+                findings.push(visible_comment_remark(line));
+            }
+            _ => {}
+        }
+    }
+    findings
 }
 
-/// Returns the remark for a mark that should hide something.
-pub(super) fn report_exposed(line: usize, mark: &str) -> AuthorFinding {
+/// True for a setting that hides a slide in another tool, such as `hide: true`.
+pub(super) fn is_hiding_setting(line: &str) -> bool {
+    let (setting, _comment) = line.split_once(" #").unwrap_or((line, ""));
+    is_in_word_list(&to_lowercase_without_spaces(setting), HIDING_SETTINGS)
+}
+
+/// Creates the remark for a mark that should hide something, but has no effect here.
+pub(super) fn exposed_content_remark(line: usize, mark: &str) -> AuthorFinding {
     let problem = format!(
         "`{}` hides nothing here, so the audience sees this. Delete it, or put it in <!-- a comment -->",
         brief(mark)
@@ -92,143 +107,182 @@ pub(super) fn report_exposed(line: usize, mark: &str) -> AuthorFinding {
     AuthorFinding::of_loss(SlideContentProblem::Exposed, line, problem)
 }
 
-fn report_missing(line: usize, mark: &str) -> AuthorFinding {
+/// Creates the remark for a mark that should insert something, but has no effect here.
+fn missing_content_remark(line: usize, mark: &str) -> AuthorFinding {
     let problem = format!(
         "`{}` inserts nothing here. Put its content on the slide",
         brief(mark)
     );
-    AuthorFinding::of_loss(SlideContentProblem::Unshown, line, problem)
+    AuthorFinding::unshown_content(line, problem)
 }
 
-fn report_open_comment(line: usize) -> AuthorFinding {
+/// Creates the remark for a malformed HTML comment, which appears on the slide as text.
+fn visible_comment_remark(line: usize) -> AuthorFinding {
     let problem = "The audience sees this comment. Begin it on a line of its own, and end it with `-->`";
     AuthorFinding::of_loss(SlideContentProblem::Exposed, line, problem)
 }
 
-fn begins_comment(text: &str, offset: usize) -> bool {
+/// True if `text` has an unescaped `<!--` at `offset`.
+fn is_comment_start(text: &str, offset: usize) -> bool {
     text[offset..].starts_with("<!--") && !text[..offset].ends_with('\\')
 }
 
-fn check_line(number: usize, line: &str) -> Option<AuthorFinding> {
-    // Between backticks, a mark is only an example.
+/// Returns a remark on the first mark in a line of Markdown that would insert or hide something.
+fn check_prose_line(line_number: usize, line: &str) -> Option<AuthorFinding> {
+    // Between backticks, a mark is only an example, so remove inline code.
     let line: String = line.split('`').step_by(2).collect();
-    if INSERTIONS.iter().any(|start| line.starts_with(start)) {
-        return Some(report_missing(number, &line));
+
+    if INSERTION_PREFIXES.iter().any(|prefix| line.starts_with(prefix)) {
+        return Some(missing_content_remark(line_number, &line));
     }
 
-    // A div that gets here has a form that is not read as speaker notes, such as `::: notes Say this :::`.
+    // The deck drops the remarks on valid note divs. That leaves forms that aren't parsed as speaker
+    // notes, such as `::: notes Say this :::`.
     let is_notes_fence = line.starts_with(":::") && line.trim_start_matches([':', ' ']).starts_with("notes");
     let has_latex_mark = HIDING_LATEX.iter().any(|command| line.contains(command));
     if is_notes_fence || is_hiding_setting(&line) || has_latex_mark {
-        return Some(report_exposed(number, &line));
+        return Some(exposed_content_remark(line_number, &line));
     }
 
-    // Pandoc's attributes: `## Answer {visibility="hidden"}`, `[42]{.hidden}`.
-    for rest in line.split('{').skip(1) {
-        let Some((attributes, _)) = rest.split_once('}') else {
+    check_pandoc_attributes(line_number, &line)
+}
+
+/// Returns a remark on the first attributes in braces that would hide or insert something, as in
+/// `## Answer {visibility="hidden"}` or `[42]{.hidden}`.
+fn check_pandoc_attributes(line_number: usize, line: &str) -> Option<AuthorFinding> {
+    for after_brace in line.split('{').skip(1) {
+        let Some((attributes, _)) = after_brace.split_once('}') else {
             continue;
         };
-        let mut classes = attributes
+
+        let is_hidden_by_class = attributes
             .split_whitespace()
-            .filter_map(|word| word.strip_prefix('.'));
-        // A rule of CSS has braces too, but no `=`.
+            .filter_map(|word| word.strip_prefix('.'))
+            .any(|class| is_in_word_list(class, HIDING_CLASSES));
+        // A CSS rule has braces too, but no `=`.
         let is_hidden_by_value = attributes.contains('=') && has_hiding_style(attributes);
-        if is_hidden_by_value || classes.any(|class| is_among(class, HIDING_CLASSES)) {
-            return Some(report_exposed(number, &format!("{{{attributes}}}")));
+
+        if is_hidden_by_class || is_hidden_by_value {
+            return Some(exposed_content_remark(line_number, &format!("{{{attributes}}}")));
         }
         if has_content_attribute(attributes) {
-            return Some(report_missing(number, &format!("{{{attributes}}}")));
+            return Some(missing_content_remark(line_number, &format!("{{{attributes}}}")));
         }
     }
     None
 }
 
-/// Checks a fenced block, whose `source` includes its fences.
-fn check_code(line: usize, info: &str, source: &str) -> Option<AuthorFinding> {
-    let cell_options = source
-        .lines()
-        .filter(|line| line.starts_with("#|") || line.starts_with("//|"));
-    let hides_code = |options: &&str| {
-        let options = remove_spaces(options);
+/// Returns the text that hides a fenced code block in Quarto or R Markdown. That is either its info
+/// string, such as `{r echo=FALSE}`, or a line such as `#| echo: false`.
+fn find_hiding_code_option<'a>(info: &'a str, block_source: &'a str) -> Option<&'a str> {
+    let has_hiding_option = |text: &str| {
+        let options = to_lowercase_without_spaces(text);
         HIDING_OPTIONS.iter().any(|option| options.contains(option))
     };
-    let option = [info].into_iter().chain(cell_options).find(hides_code)?;
-    Some(report_exposed(line, option))
+
+    if has_hiding_option(info) {
+        return Some(info);
+    }
+    block_source
+        .lines()
+        .filter(|line| line.starts_with("#|") || line.starts_with("//|"))
+        .find(|line| has_hiding_option(line))
 }
 
-/// Checks each tag and comment in some HTML that begins in `first_line`.
+/// Returns the remarks on each tag and comment in `html`, which begins in `first_line`.
 fn check_html(first_line: usize, html: &str) -> Vec<AuthorFinding> {
     let mut findings = Vec::new();
     let mut line = first_line;
     let mut rest = html;
 
     while let Some(start) = rest.find('<') {
+        // Skip the text before the tag or the comment.
         line += rest[..start].matches('\n').count();
         rest = &rest[start..];
 
         let is_comment = rest.starts_with("<!--");
-        let Some(end) = rest.find(if is_comment { "-->" } else { ">" }) else {
-            findings.extend(is_comment.then(|| report_open_comment(line)));
+        let terminator = if is_comment { "-->" } else { ">" };
+        let Some(end) = rest.find(terminator) else {
+            if is_comment {
+                findings.push(visible_comment_remark(line));
+            }
             break;
         };
-        let (markup, after) = rest.split_at(end);
-        findings.extend(if is_comment {
-            check_comment(line, markup.get("<!--".len()..).unwrap_or_default().trim())
+        let (markup, following_html) = rest.split_at(end);
+
+        let remark = if is_comment {
+            // In `<!-->`, the terminator overlaps the opener, so `markup` is shorter than that.
+            let comment = markup.strip_prefix("<!--").unwrap_or_default();
+            check_comment(line, comment.trim())
         } else {
-            check_tag(line, markup, after)
-        });
+            check_tag(line, markup, following_html)
+        };
+        if let Some(remark) = remark {
+            findings.push(remark);
+        }
 
         line += markup.matches('\n').count();
-        rest = after;
+        rest = following_html;
     }
     findings
 }
 
-/// Checks the comments that give attributes to a slide or an element, in reveal.js and Marp.
+/// Returns a remark if a comment would hide or insert something in reveal.js or Marp, as
+/// `.slide: hidden` and `_class: hidden` do.
 fn check_comment(line: usize, comment: &str) -> Option<AuthorFinding> {
     let (name, value) = comment.split_once(':')?;
     match name {
+        // The value has HTML attributes, so check them as those of a tag.
         ".slide" | ".element" => check_tag(line, &format!("<div {value}"), ""),
-        "class" | "_class" if has_hiding_class(value) => Some(report_exposed(line, comment)),
+        "class" | "_class" if has_hiding_class(value) => Some(exposed_content_remark(line, comment)),
         _ => None,
     }
 }
 
-/// Checks a tag without its `>`. `after` is the HTML that follows it.
-fn check_tag(line: usize, markup: &str, after: &str) -> Option<AuthorFinding> {
-    let tag = html::HtmlTag::of(markup);
-    if tag.is_closing || tag.effect() == Some(html::HtmlTagEffect::Notes) {
+/// Returns a remark if a tag would hide or insert something in a browser.
+///
+/// `markup` is the tag without its `>`, e.g. `<div hidden`. `following_html` starts at that `>`.
+fn check_tag(line: usize, markup: &str, following_html: &str) -> Option<AuthorFinding> {
+    let tag = HtmlTag::parse(markup);
+    if tag.is_closing || tag.effect_on_slide() == Some(HtmlTagEffect::SpeakerNotes) {
         return None;
     }
 
     if tag.name == "style" {
-        let css = after.split("</").next().unwrap_or_default();
-        let rule = css.split('}').find(|rule| hides_text_by_css(rule))?;
-        return Some(report_exposed(line, rule.trim_start_matches('>').trim()));
+        let css = following_html.split("</").next().unwrap_or_default();
+        let rule = css.split('}').find(|rule| is_hiding_css_rule(rule))?;
+        return Some(exposed_content_remark(line, rule.trim_start_matches('>').trim()));
     }
 
-    let mut words = markup.split_whitespace().skip(1);
-    let is_hidden = words.any(|word| word == "hidden" || word.starts_with("hidden="))
-        || tag.attribute("class").is_some_and(has_hiding_class)
-        || ["v-if", "v-show"]
-            .iter()
-            .any(|name| tag.attribute(name) == Some("false"))
-        || has_hiding_style(markup);
-    // A reader must click on such an element to see its content, which is often an answer.
+    // A reader must click on a folded element to see its content, which is often an answer.
     let is_folded = tag.name == "details" && !markup.contains(" open");
-
-    if is_hidden || is_folded {
-        Some(report_exposed(line, &format!("{markup}>")))
+    if is_folded || is_hidden_element(&tag, markup) {
+        Some(exposed_content_remark(line, &format!("{markup}>")))
     } else if has_content_attribute(markup) {
-        Some(report_missing(line, &format!("{markup}>")))
+        Some(missing_content_remark(line, &format!("{markup}>")))
     } else {
         None
     }
 }
 
+/// True if an attribute, a class or a style hides the element. `markup` is the source of `tag`.
+fn is_hidden_element(tag: &HtmlTag<'_>, markup: &str) -> bool {
+    let mut attribute_words = markup.split_whitespace().skip(1);
+    let has_hidden_attribute = attribute_words.any(|word| word == "hidden" || word.starts_with("hidden="));
+    let is_hidden_by_class = tag.find_attribute("class").is_some_and(has_hiding_class);
+    let is_hidden_by_vue =
+        tag.find_attribute("v-if") == Some("false") || tag.find_attribute("v-show") == Some("false");
+
+    has_hidden_attribute || is_hidden_by_class || is_hidden_by_vue || has_hiding_style(markup)
+}
+
+/// Returns a remark if `markup` is parsed as a tag, but is probably text, as `<U>` in `Option<U>`.
 fn check_unclosed_tag(line: usize, markup: &str, closed_tags: &BTreeSet<String>) -> Option<AuthorFinding> {
-    let tag = html::HtmlTag::of(markup);
-    if !is_among(&tag.name, PAIRED_TAGS) || closed_tags.contains(&tag.name) || markup.contains(['=', '/']) {
+    let tag = HtmlTag::parse(markup);
+    let lacks_closing_tag = is_in_word_list(&tag.name, PAIRED_TAGS) && !closed_tags.contains(&tag.name);
+    // An attribute value or a slash shows that the author means HTML.
+    let is_clearly_html = markup.contains(['=', '/']);
+    if !lacks_closing_tag || is_clearly_html {
         return None;
     }
 
@@ -236,40 +290,41 @@ fn check_unclosed_tag(line: usize, markup: &str, closed_tags: &BTreeSet<String>)
         "`{}` is read as HTML, and is not shown. Put it between backticks, or close it",
         brief(markup)
     );
-    Some(AuthorFinding::of_loss(
-        SlideContentProblem::Unshown,
-        line,
-        problem,
-    ))
+    Some(AuthorFinding::unshown_content(line, problem))
 }
 
-/// True for a rule such as `.answer { display: none`. Themes often hide page numbers and footers, too.
-fn hides_text_by_css(rule: &str) -> bool {
+/// True for a CSS rule that hides content, such as `.answer { display: none`.
+fn is_hiding_css_rule(rule: &str) -> bool {
+    // Themes often hide page numbers and footers, which needs no remark.
+    const DECORATION_SELECTORS: [&str; 5] = [":after", ":before", "::", "footer", "header"];
+
     let selector = rule.split('{').next().unwrap_or_default();
-    let is_decoration = [":after", ":before", "::", "footer", "header"]
+    let is_decoration = DECORATION_SELECTORS
         .iter()
-        .any(|part| selector.contains(part));
+        .any(|decoration| selector.contains(decoration));
     has_hiding_style(rule) && !is_decoration
 }
 
+/// True if any of the space-separated `classes` hides an element in another tool.
 fn has_hiding_class(classes: &str) -> bool {
     classes
         .split_whitespace()
-        .any(|class| is_among(class, HIDING_CLASSES))
+        .any(|class| is_in_word_list(class, HIDING_CLASSES))
 }
 
-/// True for CSS that hides an element, and for the attribute `visibility` of reveal.js and Quarto.
+/// True for CSS that hides an element, and for `visibility="hidden"` of reveal.js and Quarto.
 fn has_hiding_style(attributes: &str) -> bool {
-    let attributes = remove_spaces(attributes).replace(['"', '\''], "");
-    let styles = ["display:none", "visibility:hidden", "visibility=hidden"];
-    styles.iter().any(|style| attributes.contains(style))
+    const HIDING_STYLES: [&str; 3] = ["display:none", "visibility:hidden", "visibility=hidden"];
+
+    let normalized = to_lowercase_without_spaces(attributes).replace(['"', '\''], "");
+    HIDING_STYLES.iter().any(|style| normalized.contains(style))
 }
 
+/// True if an attribute such as `background-image=` would put content on the slide.
 fn has_content_attribute(attributes: &str) -> bool {
     CONTENT_ATTRIBUTES.iter().any(|name| attributes.contains(name))
 }
 
-/// Returns a text in lower case and without white space.
-fn remove_spaces(text: &str) -> String {
+fn to_lowercase_without_spaces(text: &str) -> String {
     text.to_ascii_lowercase().split_whitespace().collect()
 }

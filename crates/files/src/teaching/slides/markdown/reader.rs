@@ -1,28 +1,36 @@
-//! Reads one piece of a lesson: its headings, its blocks and its commands.
+//! Reads one section of a lesson: its headings, its text blocks and its command blocks.
 
 use std::iter::Peekable;
 use std::ops::Range;
 
-use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
+use pulldown_cmark::{Alignment, CodeBlockKind, Event, Parser, Tag};
 
 use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
 use super::divs::NoteDivLineRole;
-use super::inline::{HTML_BREAK, InlineParser, is_inline};
-use super::{HiddenElementKind, MarkdownElement, ParsedMarkdown, lines_of, printable};
-use crate::teaching::slides::content::{ColumnAlignment, ListItem, RichText, TextBlock, TextSpan};
+use super::inline::{HTML_BREAK, InlineParser, is_inline_event};
+use super::{
+    HiddenElementKind, MarkdownElement, ParsedChoice, ParsedMarkdown, parse_command_lines,
+    sanitize_characters,
+};
+use crate::teaching::slides::AuthorFinding;
+use crate::teaching::slides::content::{ColumnAlignment, ListItem, RichText, TextBlock, has_words};
 use crate::teaching::slides::stamp::CommandBlockChecksum;
-use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// Maximum depth of lists and quotations. Deeper ones become lines of text, so that nothing recurses far.
 const DEPTH_MAX: usize = 8;
-/// Languages that other tools draw.
-const DIAGRAMS: [&str; 7] = ["d2", "dot", "graphviz", "math", "mermaid", "plantuml", "sequence"];
+/// The languages of code blocks that other tools draw as diagrams.
+const DIAGRAM_LANGUAGES: [&str; 7] = ["d2", "dot", "graphviz", "math", "mermaid", "plantuml", "sequence"];
+/// Put before a block of HTML, so that the Markdown parser takes that block for a paragraph.
+const PARAGRAPH_PREFIX: &str = "x ";
 
+/// Events of the Markdown parser, each with its byte range in the section.
 type MarkdownEvents<'a> = Vec<(Event<'a>, Range<usize>)>;
 
+/// A recursive-descent parser that turns the events of one section into [`MarkdownElement`]s.
 pub(super) struct MarkdownReader<'a, 'p> {
     section: &'a DeckSection<'a>,
     deck: &'a SlideDeck<'a>,
+    /// The byte offset of each line break in the section.
     line_ends: Vec<usize>,
     events: Peekable<<MarkdownEvents<'a> as IntoIterator>::IntoIter>,
     inline: InlineParser<'a, 'p>,
@@ -40,26 +48,34 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         Self {
             section,
             deck,
-            line_ends: section.text.match_indices('\n').map(|(place, _)| place).collect(),
+            line_ends: section
+                .text
+                .match_indices('\n')
+                .map(|(offset, _)| offset)
+                .collect(),
             events: events.into_iter().peekable(),
             inline,
             quotation_remarks: Vec::new(),
         }
     }
 
-    pub(super) fn read(mut self, outline: &mut ParsedMarkdown) {
+    /// Reads the whole section, and appends its elements and findings to `output`.
+    pub(super) fn read_section_into(mut self, output: &mut ParsedMarkdown) {
         if self.deck.has_slides && !self.section.is_notes {
-            outline.elements.push((self.section.line, MarkdownElement::Rule));
+            output
+                .elements
+                .push((self.section.first_line, MarkdownElement::Rule));
         }
 
-        // They wait for the end of the notes, so that all notes belong to the slide before them.
-        let mut placeholders = Vec::new();
+        // Placeholders can begin slides. Hold them back until the speaker notes end, so that all
+        // those notes belong to the slide before them.
+        let mut pending_placeholders = Vec::new();
 
-        while let Some((event, range)) = self.events.peek().cloned() {
-            let line = self.line_at(range.start);
-            let element = self.element(&event, &range);
+        while let Some((first_event, range)) = self.events.peek().cloned() {
+            let line = self.line_number_at(range.start);
+            let element = self.read_element(&first_event, &range);
 
-            // The audience misses nothing in the speaker notes.
+            // The audience doesn't see speaker notes, so drop the remarks on what it would miss.
             let is_notes = matches!(
                 element,
                 Some(MarkdownElement::SpeakerNotes(_) | MarkdownElement::FormerQuotation(_))
@@ -68,215 +84,277 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
                 self.inline.findings.retain(|finding| finding.loss.is_none());
             }
 
-            let placeholder = self.take_placeholder(&event, element.as_ref());
-            placeholders.extend(placeholder.map(|kind| (line, MarkdownElement::Placeholder(kind))));
-            if let Some(element) = element {
-                outline.elements.append(&mut placeholders);
-                outline.elements.push((line, element));
+            if let Some(kind) = self.take_placeholder(&first_event, element.as_ref()) {
+                pending_placeholders.push((line, MarkdownElement::Placeholder(kind)));
             }
-            self.flush_notes(line, outline);
+            if let Some(element) = element {
+                output.elements.append(&mut pending_placeholders);
+                output.elements.push((line, element));
+            }
+            self.flush_notes_and_findings(line, output);
         }
 
-        self.inline.finish();
-        self.flush_notes(self.inline.line, outline);
-        outline.elements.append(&mut placeholders);
+        self.inline.finish_section();
+        self.flush_notes_and_findings(self.inline.line, output);
+        output.elements.append(&mut pending_placeholders);
     }
 
-    fn flush_notes(&mut self, line: usize, outline: &mut ParsedMarkdown) {
-        outline.findings.append(&mut self.inline.findings);
-        outline.findings.append(&mut self.quotation_remarks);
-        if !self.inline.notes.is_empty() {
-            let notes = std::mem::take(&mut self.inline.notes);
-            outline
-                .elements
-                .push((line, MarkdownElement::SpeakerNotes(notes)));
+    /// Moves the findings and the speaker notes that were collected so far to `output`.
+    fn flush_notes_and_findings(&mut self, line: usize, output: &mut ParsedMarkdown) {
+        output.findings.append(&mut self.inline.findings);
+        output.findings.append(&mut self.quotation_remarks);
+
+        if !self.inline.speaker_notes.is_empty() {
+            let notes = std::mem::take(&mut self.inline.speaker_notes);
+            output.elements.push((line, MarkdownElement::SpeakerNotes(notes)));
         }
     }
 
-    /// Returns what 0.1.7 made of the element that began with `event`, if too little of it is left for that.
+    /// Returns the kind of placeholder that the element which was just read needs, if any.
+    ///
+    /// Release 0.1.7 showed some text that belongs to the speaker notes, and its links count the
+    /// slides that this text began. `remainder` is what is left of the element without that text.
     fn take_placeholder(
         &mut self,
-        event: &Event<'_>,
-        element: Option<&MarkdownElement>,
+        first_event: &Event<'_>,
+        remainder: Option<&MarkdownElement>,
     ) -> Option<HiddenElementKind> {
-        let moved = self.inline.moved.take()?;
-        if self.section.is_notes {
+        let moved_kind = self.inline.moved_to_notes.take()?;
+
+        let still_begins_slide = matches!(
+            remainder,
+            Some(MarkdownElement::Heading(..) | MarkdownElement::Paragraph(_))
+        );
+        if self.section.is_notes || still_begins_slide {
             return None;
         }
 
-        match (event, element) {
-            (_, Some(MarkdownElement::Heading(..) | MarkdownElement::Paragraph(_))) => None,
-            (Event::Start(Tag::Heading { .. }), _) => Some(HiddenElementKind::Heading),
-            (Event::Start(Tag::Paragraph | Tag::FootnoteDefinition(_)), _) => Some(moved),
-            (Event::Start(Tag::BlockQuote(_)), _) if self.deck.quotations == BlockquoteRole::SpeakerNotes => {
+        match first_event {
+            Event::Start(Tag::Heading { .. }) => Some(HiddenElementKind::Heading),
+            Event::Start(Tag::Paragraph | Tag::FootnoteDefinition(_)) => Some(moved_kind),
+            // Such a quotation was never shown.
+            Event::Start(Tag::BlockQuote(_)) if self.deck.blockquote_role == BlockquoteRole::SpeakerNotes => {
                 None
             }
-            (_, Some(_)) => None,
-            (_, None) => Some(HiddenElementKind::Content),
+            // Any other content needs a placeholder only if nothing of it is left.
+            _ if remainder.is_none() => Some(HiddenElementKind::Content),
+            _ => None,
         }
     }
 
-    fn line_at(&self, place: usize) -> usize {
-        self.line_ends.partition_point(|end| *end < place) + self.section.line
+    /// Returns the lesson's line number for a byte offset in the section.
+    fn line_number_at(&self, offset: usize) -> usize {
+        let earlier_line_count = self.line_ends.partition_point(|line_end| *line_end < offset);
+        self.section.first_line + earlier_line_count
     }
 
-    /// Reads the element that begins with the next event.
-    fn element(&mut self, event: &Event<'_>, range: &Range<usize>) -> Option<MarkdownElement> {
-        if let Event::Start(Tag::CodeBlock(kind)) = event
-            && language_of(kind) == "raft"
+    /// Reads the next top-level element. `first_event` and its `range` are peeked, not consumed.
+    /// Returns `None` if the element shows nothing.
+    fn read_element(&mut self, first_event: &Event<'_>, range: &Range<usize>) -> Option<MarkdownElement> {
+        if let Event::Start(Tag::CodeBlock(kind)) = first_event
+            && parse_code_language(kind) == "raft"
         {
-            return Some(self.commands(range));
+            return Some(self.read_command_block(range));
         }
 
-        let mut block = self.block(0)?;
+        let mut block = self.read_block(0)?;
         if self.section.is_notes {
-            return Some(MarkdownElement::SpeakerNotes(block.lines()));
+            return Some(MarkdownElement::SpeakerNotes(block.to_plain_lines()));
         }
 
-        match (self.deck.quotations, &block) {
+        // Quotations are speaker notes, unless the deck is for a tool that shows them.
+        match (self.deck.blockquote_role, &block) {
             (BlockquoteRole::Shown, _) => {}
             (BlockquoteRole::SpeakerNotes, TextBlock::Quotation(_)) => {
-                if self.deck.shows_note_lines {
-                    self.remark_on_quotation(range);
+                if self.deck.tool_shows_note_lines {
+                    self.report_hidden_quotation(range);
                 }
-                return Some(MarkdownElement::SpeakerNotes(block.lines()));
+                return Some(MarkdownElement::SpeakerNotes(block.to_plain_lines()));
             }
             (BlockquoteRole::FormerlyShown, TextBlock::Quotation(_)) => {
-                self.remark_on_quotation(range);
-                return Some(MarkdownElement::FormerQuotation(block.lines()));
+                self.report_hidden_quotation(range);
+                return Some(MarkdownElement::FormerQuotation(block.to_plain_lines()));
             }
             (BlockquoteRole::SpeakerNotes | BlockquoteRole::FormerlyShown, _) => {
-                let notes = take_quotations(&mut block);
+                let notes = take_quotations_from_list(&mut block);
                 if !notes.is_empty() {
-                    self.remark_on_quotation(range);
+                    self.report_hidden_quotation(range);
                 }
-                self.inline.notes.extend(notes);
+                self.inline.speaker_notes.extend(notes);
             }
         }
 
-        Some(match (event, block) {
+        Some(self.classify_visible_block(block, first_event, range))
+    }
+
+    /// Wraps a block that the audience sees in the element that decides whether it begins a slide.
+    fn classify_visible_block(
+        &mut self,
+        block: TextBlock,
+        first_event: &Event<'_>,
+        range: &Range<usize>,
+    ) -> MarkdownElement {
+        match (first_event, block) {
             (Event::Start(Tag::Heading { level, .. }), TextBlock::Heading(text)) => {
                 MarkdownElement::Heading(*level as u8, text)
             }
+            // HTML and lone pictures also yield paragraphs, but those count as other content.
             (Event::Start(Tag::Paragraph | Tag::FootnoteDefinition(_)), TextBlock::Paragraph(text))
                 if has_words(&text) =>
             {
                 MarkdownElement::Paragraph(text)
             }
-            (_, TextBlock::List { start, items }) => self.list_or_choices(start, items, range),
+            (_, TextBlock::List { start, items }) => self.classify_list(start, items, range),
             (_, block) => MarkdownElement::Content(block),
-        })
+        }
     }
 
-    fn remark_on_quotation(&mut self, range: &Range<usize>) {
-        const SHOWN: &str = "The text after `>` is a speaker note, but raft-play 0.1.6 showed it to the audience. \
+    /// Adds a remark that a quotation is a speaker note, although its author may expect to see it.
+    fn report_hidden_quotation(&mut self, range: &Range<usize>) {
+        const SHOWN_BY_OLD_RELEASE: &str = "The text after `>` is a speaker note, but raft-play 0.1.6 showed it to the audience. \
             To show it, remove the `>`. To hide it in 0.1.6 too, write it as <!-- a comment -->";
-        const LOST: &str = "The text after `>` is a speaker note here, so the audience does not see it. \
+        const SHOWN_BY_OTHER_TOOL: &str = "The text after `>` is a speaker note here, so the audience does not see it. \
             To show it, remove the `>`";
 
-        let line = self.line_at(range.start);
-        self.quotation_remarks.push(if self.deck.shows_note_lines {
-            AuthorFinding::of_loss(SlideContentProblem::Unshown, line, LOST)
+        let line = self.line_number_at(range.start);
+        let remark = if self.deck.tool_shows_note_lines {
+            AuthorFinding::unshown_content(line, SHOWN_BY_OTHER_TOOL)
         } else {
-            AuthorFinding::remark(line, SHOWN)
-        });
+            AuthorFinding::remark(line, SHOWN_BY_OLD_RELEASE)
+        };
+        self.quotation_remarks.push(remark);
     }
 
-    fn list_or_choices(
+    /// Returns a list as the choices of a question if its items have that form, or else as content.
+    fn classify_list(
         &mut self,
-        start: Option<u64>,
+        first_number: Option<u64>,
         items: Vec<ListItem>,
         range: &Range<usize>,
     ) -> MarkdownElement {
-        const MIXED: &str = "This list shows its boxes. For choices, give each item a box and one paragraph";
+        const NOT_CHOICES_REMARK: &str =
+            "This list shows its boxes. For choices, give each item a box and one paragraph";
 
-        if let Some(choices) = choices_in(&items) {
+        if let Some(choices) = convert_items_to_choices(&items) {
             return MarkdownElement::Choices(choices);
         }
-        if items.iter().any(|item| item.is_crossed.is_some()) {
-            let remark = AuthorFinding::remark(self.line_at(range.start), MIXED);
+
+        let has_checkbox = items.iter().any(|item| item.is_crossed.is_some());
+        if has_checkbox {
+            let remark = AuthorFinding::remark(self.line_number_at(range.start), NOT_CHOICES_REMARK);
             self.inline.findings.push(remark);
         }
-        MarkdownElement::Content(TextBlock::List { start, items })
+        MarkdownElement::Content(TextBlock::List {
+            start: first_number,
+            items,
+        })
     }
 
-    /// Reads the next block. Returns `None` if it shows nothing.
-    fn block(&mut self, depth: usize) -> Option<TextBlock> {
+    /// Reads the next block, which is nested in `depth` lists and quotations. Returns `None` if it
+    /// shows nothing.
+    fn read_block(&mut self, depth: usize) -> Option<TextBlock> {
         // The text of an item in a tight list has no paragraph around it.
-        if self.events.peek().is_some_and(|(event, _)| is_inline(event)) {
-            self.read_inline();
-            return filled(self.inline.take()).map(TextBlock::Paragraph);
+        if self
+            .events
+            .peek()
+            .is_some_and(|(event, _)| is_inline_event(event))
+        {
+            self.read_inline_events();
+            return paragraph_unless_empty(self.inline.take_text());
         }
 
         let (Event::Start(tag), range) = self.events.next()? else {
             return None;
         };
-        self.inline.line = self.line_at(range.start);
+        self.inline.line = self.line_number_at(range.start);
+
         match tag {
-            Tag::Heading { .. } => {
-                let text = self.text();
-                let is_only_notes = text.is_empty() && self.inline.moved.is_some();
-                (!is_only_notes).then_some(TextBlock::Heading(text))
-            }
+            Tag::Heading { .. } => self.read_heading(),
             Tag::CodeBlock(_) if self.inline.is_in_notes() => {
-                let code = self.source();
+                let code = self.read_raw_source();
                 self.inline.move_to_notes(&code);
-                filled(self.inline.take()).map(TextBlock::Paragraph)
+                paragraph_unless_empty(self.inline.take_text())
             }
-            Tag::CodeBlock(kind) => Some(self.code(&kind)),
-            Tag::HtmlBlock => self.html(),
-            Tag::Table(columns) => self.table(&columns),
-            Tag::List(start) if depth < DEPTH_MAX => self.list(start, depth),
-            Tag::BlockQuote(_) if depth < DEPTH_MAX => filled(self.blocks(depth)).map(TextBlock::Quotation),
+            Tag::CodeBlock(kind) => Some(self.read_code_block(&kind)),
+            Tag::HtmlBlock => self.read_html_block(),
+            Tag::Table(alignments) => self.read_table(&alignments),
+            Tag::List(first_number) if depth < DEPTH_MAX => self.read_list(first_number, depth),
+            Tag::BlockQuote(_) if depth < DEPTH_MAX => self.read_quotation(depth),
             Tag::FootnoteDefinition(label) => {
-                self.inline.write(&format!("[{label}] "));
-                filled(self.text()).map(TextBlock::Paragraph)
+                self.inline.write_text(&format!("[{label}] "));
+                paragraph_unless_empty(self.read_rich_text())
             }
-            _ => filled(self.text()).map(TextBlock::Paragraph),
+            _ => paragraph_unless_empty(self.read_rich_text()),
         }
     }
 
-    /// Takes the next event if it ends the open element.
-    fn has_ended(&mut self) -> bool {
-        let end = self.events.next_if(|(event, _)| matches!(event, Event::End(_)));
-        end.is_some() || self.events.peek().is_none()
+    /// Consumes the next event if it ends the open element. Returns true if that element, or the
+    /// whole section, has ended.
+    fn try_consume_end(&mut self) -> bool {
+        let end_event = self.events.next_if(|(event, _)| matches!(event, Event::End(_)));
+        end_event.is_some() || self.events.peek().is_none()
     }
 
-    /// Reads the blocks up to the end of the open element.
-    fn blocks(&mut self, depth: usize) -> Vec<TextBlock> {
+    /// Consumes the start of the next item, row or cell, and returns its byte range. If there is
+    /// none, consumes the end of the open element and returns `None`.
+    fn enter_next_child(&mut self) -> Option<Range<usize>> {
+        match self.events.next()? {
+            (Event::End(_), _) => None,
+            (_, range) => Some(range),
+        }
+    }
+
+    /// Reads the open heading. Returns `None` if all its text has gone to the speaker notes.
+    fn read_heading(&mut self) -> Option<TextBlock> {
+        let text = self.read_rich_text();
+        if text.is_empty() && self.inline.moved_to_notes.is_some() {
+            return None;
+        }
+        Some(TextBlock::Heading(text))
+    }
+
+    /// Reads the open quotation. Returns `None` if it shows nothing.
+    fn read_quotation(&mut self, depth: usize) -> Option<TextBlock> {
         let mut blocks = Vec::new();
-        while !self.has_ended() {
-            blocks.extend(self.block(depth + 1));
+        while !self.try_consume_end() {
+            if let Some(block) = self.read_block(depth + 1) {
+                blocks.push(block);
+            }
         }
-        blocks
+
+        if blocks.is_empty() {
+            return None;
+        }
+        Some(TextBlock::Quotation(blocks))
     }
 
-    fn read_inline(&mut self) {
-        while let Some((event, range)) = self.events.next_if(|(event, _)| is_inline(event)) {
-            self.inline.line = self.line_at(range.start);
-            self.inline.add(event);
+    /// Passes events to the inline parser, up to the next start or end of a block.
+    fn read_inline_events(&mut self) {
+        while let Some((event, range)) = self.events.next_if(|(event, _)| is_inline_event(event)) {
+            self.inline.line = self.line_number_at(range.start);
+            self.inline.handle_event(event);
         }
     }
 
-    /// Reads everything up to the end of the open element as running text.
-    fn text(&mut self) -> RichText {
-        let mut open = 1_usize;
-        while open > 0 {
-            self.read_inline();
+    /// Reads the rest of the open element as rich text. Nested blocks are flattened into lines.
+    fn read_rich_text(&mut self) -> RichText {
+        let mut open_element_count = 1_usize;
+        while open_element_count > 0 {
+            self.read_inline_events();
             match self.events.next() {
-                Some((Event::Start(_), _)) => open += 1,
+                Some((Event::Start(_), _)) => open_element_count += 1,
                 Some((Event::End(_), _)) | None => {
-                    open -= 1;
-                    self.inline.add(Event::HardBreak);
+                    open_element_count -= 1;
+                    self.inline.handle_event(Event::HardBreak);
                 }
                 Some(_) => {}
             }
         }
-        self.inline.take()
+        self.inline.take_text()
     }
 
-    /// Reads the source up to the end of the open block of code or HTML.
-    fn source(&mut self) -> String {
+    /// Reads the source of the open code or HTML block, and consumes the block's end.
+    fn read_raw_source(&mut self) -> String {
         let mut source = String::new();
         while let Some((Event::Text(text) | Event::Html(text), _)) = self.events.next() {
             source += &text;
@@ -284,236 +362,326 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         source
     }
 
-    fn list(&mut self, start: Option<u64>, depth: usize) -> Option<TextBlock> {
+    /// Reads the open list. `first_number` is `None` for bullets. Returns `None` if no item is shown.
+    fn read_list(&mut self, first_number: Option<u64>, depth: usize) -> Option<TextBlock> {
         let mut items = Vec::new();
-        while !self.has_ended() {
-            let line = self.events.next().map(|(_, range)| self.line_at(range.start));
-            let is_in_notes = line.is_some_and(|line| self.deck.note_divs.hides(line));
+        while let Some(range) = self.enter_next_child() {
+            let is_in_notes = self
+                .deck
+                .note_divs
+                .is_line_hidden(self.line_number_at(range.start));
+            let item = self.read_list_item(depth);
 
-            // The box is in the first block, and a nested list has its own.
-            let mut blocks = Vec::new();
-            let mut is_crossed = None;
-            while !self.has_ended() {
-                blocks.extend(self.block(depth + 1));
-                is_crossed = is_crossed.or(self.inline.is_crossed.take());
-            }
-            // An empty item keeps its number.
-            if start.is_some() && !is_in_notes || !blocks.is_empty() {
-                items.push(ListItem { is_crossed, blocks });
+            // An empty item stays in a numbered list, so that the later items keep their numbers.
+            let has_visible_number = first_number.is_some() && !is_in_notes;
+            if has_visible_number || !item.blocks.is_empty() {
+                items.push(item);
             }
         }
-        filled(items).map(|items| TextBlock::List { start, items })
-    }
 
-    fn table(&mut self, alignments: &[pulldown_cmark::Alignment]) -> Option<TextBlock> {
-        let mut rows = Vec::new();
-        while !self.has_ended() {
-            let line = self
-                .events
-                .next()
-                .map(|(_, range)| (self.line_at(range.start), range));
-            let mut cells = Vec::new();
-            while !self.has_ended() {
-                self.events.next();
-                cells.push(self.text());
-            }
-
-            if line
-                .as_ref()
-                .is_some_and(|(line, _)| self.deck.note_divs.hides(*line))
-            {
-                continue;
-            }
-            if let Some((line, range)) = line
-                && cells_in(&self.section.text[range]) > alignments.len()
-            {
-                let problem =
-                    "This row has more cells than its header, so its end is not shown. Write | as \\|";
-                self.inline.findings.push(AuthorFinding::of_loss(
-                    SlideContentProblem::Unshown,
-                    line,
-                    problem,
-                ));
-            }
-            cells.resize(alignments.len(), Vec::new());
-            rows.push(cells);
+        if items.is_empty() {
+            return None;
         }
-
-        let columns = alignments.iter().map(|alignment| match alignment {
-            pulldown_cmark::Alignment::Center => ColumnAlignment::Centre,
-            pulldown_cmark::Alignment::Right => ColumnAlignment::Right,
-            pulldown_cmark::Alignment::Left | pulldown_cmark::Alignment::None => ColumnAlignment::Left,
-        });
-        Some(TextBlock::Table {
-            columns: columns.collect(),
-            rows: filled(rows)?,
+        Some(TextBlock::List {
+            start: first_number,
+            items,
         })
     }
 
-    fn code(&mut self, kind: &CodeBlockKind<'_>) -> TextBlock {
-        let language = language_of(kind);
-        let is_rendered = matches!(kind, CodeBlockKind::Fenced(info) if info.contains("+render"));
+    /// Reads the blocks and the checkbox of the open list item.
+    fn read_list_item(&mut self, depth: usize) -> ListItem {
+        let mut blocks = Vec::new();
+        let mut is_checked = None;
+        while !self.try_consume_end() {
+            if let Some(block) = self.read_block(depth + 1) {
+                blocks.push(block);
+            }
+
+            // The checkbox is in the first block. Take it at once, or a nested list would get it.
+            let checkbox = self.inline.checkbox.take();
+            is_checked = is_checked.or(checkbox);
+        }
+        ListItem {
+            is_crossed: is_checked,
+            blocks,
+        }
+    }
+
+    /// Reads the open table. Returns `None` if all its rows are speaker notes.
+    fn read_table(&mut self, alignments: &[Alignment]) -> Option<TextBlock> {
+        const LONG_ROW_REMARK: &str =
+            "This row has more cells than its header, so its end is not shown. Write | as \\|";
+
+        let column_count = alignments.len();
+        let mut rows = Vec::new();
+        while let Some(row_range) = self.enter_next_child() {
+            let mut cells = Vec::new();
+            while self.enter_next_child().is_some() {
+                cells.push(self.read_rich_text());
+            }
+
+            let line = self.line_number_at(row_range.start);
+            if self.deck.note_divs.is_line_hidden(line) {
+                continue;
+            }
+
+            // The parser drops excess cells, so count them in the source.
+            if count_cells(&self.section.text[row_range]) > column_count {
+                self.inline
+                    .findings
+                    .push(AuthorFinding::unshown_content(line, LONG_ROW_REMARK));
+            }
+            cells.resize(column_count, Vec::new());
+            rows.push(cells);
+        }
+
+        if rows.is_empty() {
+            return None;
+        }
+        let columns = alignments.iter().copied().map(to_column_alignment).collect();
+        Some(TextBlock::Table { columns, rows })
+    }
+
+    /// Reads the open code block. Adds a remark if it is a diagram, or a nested command block.
+    fn read_code_block(&mut self, kind: &CodeBlockKind<'_>) -> TextBlock {
+        let language = parse_code_language(kind);
+        let asks_for_rendering = matches!(kind, CodeBlockKind::Fenced(info) if info.contains("+render"));
+
+        // `read_element` handles command blocks at the top level, so this one is nested.
         if language == "raft" {
             let problem = "This block is not played, because it is inside a list or a quotation. Unindent it";
             self.inline
                 .findings
                 .push(AuthorFinding::remark(self.inline.line, problem));
-        } else if is_rendered || DIAGRAMS.contains(&language.as_str()) {
+        } else if asks_for_rendering || DIAGRAM_LANGUAGES.contains(&language.as_str()) {
             self.inline
-                .lose("This diagram appears as its source. Use a picture of it");
+                .report_unshown("This diagram appears as its source. Use a picture of it");
         }
-        code_of(&self.source())
+
+        build_code_block(&self.read_raw_source())
     }
 
-    /// The parser of Markdown finds the tags and the entities of HTML, if that looks like one paragraph.
-    fn html(&mut self) -> Option<TextBlock> {
-        const LEAD: &str = "x ";
-
-        let source = self.source();
-        if source.lines().any(|line| line.starts_with("```raft")) && !source.trim_start().starts_with("<!--")
-        {
+    /// Reads the open HTML block as a paragraph, or as code if it is a `<pre>`.
+    fn read_html_block(&mut self) -> Option<TextBlock> {
+        let html = self.read_raw_source();
+        let is_comment = html.trim_start().starts_with("<!--");
+        let has_command_block = html.lines().any(|line| line.starts_with("```raft"));
+        if has_command_block && !is_comment {
             let problem = "A block marked `raft` is not played inside this HTML. Put an empty line before it";
             self.inline
                 .findings
                 .push(AuthorFinding::mistake(self.inline.line, problem));
         }
 
-        let source = self.remove_div_notes(&source);
-        let is_code = source.trim_start().starts_with("<pre");
-        let mut paragraph = LEAD.to_owned();
-        for letter in source.trim_end().chars().filter(|letter| *letter != '\r') {
-            paragraph.extend((is_code && "*_`[]\\".contains(letter)).then_some('\\'));
-            paragraph.push(if letter == '\n' { HTML_BREAK } else { letter });
-        }
+        // The Markdown parser finds tags and entities only within a paragraph, so make one.
+        let html = self.remove_div_notes(&html);
+        let is_code = html.trim_start().starts_with("<pre");
+        let paragraph = wrap_html_in_paragraph(&html, is_code);
+        let events = parse_wrapped_html(&paragraph);
 
-        let mut code = String::new();
-        for (place, event) in Parser::new(&paragraph).filter(is_inline).enumerate() {
-            let event = match event {
-                Event::Text(text) if place == 0 => {
-                    Event::Text(text.get(LEAD.len()..).unwrap_or_default().to_owned().into())
-                }
-                event => event,
-            };
-            match event {
-                Event::Text(text) if is_code => code += &text.replace(HTML_BREAK, "\n"),
-                _ if is_code => {}
-                event => self.inline.add(event),
+        if is_code {
+            let code = collect_code_text(events);
+            if !self.inline.is_in_notes() {
+                return Some(build_code_block(code.trim_matches('\n')));
+            }
+            self.inline.move_to_notes(&code);
+        } else {
+            for event in events {
+                self.inline.handle_event(event);
             }
         }
-
-        if is_code && self.inline.is_in_notes() {
-            self.inline.move_to_notes(&code);
-        } else if is_code {
-            return Some(code_of(code.trim_matches('\n')));
-        }
-        filled(self.inline.take()).map(TextBlock::Paragraph)
+        paragraph_unless_empty(self.inline.take_text())
     }
 
-    /// Returns a block of HTML without the lines that are in a div with speaker notes. Such a block ends only
-    /// at an empty line, so it can reach into that div, or out of it.
+    /// Moves the lines of an HTML block that are in a `::: notes` div to the speaker notes, and
+    /// returns the other lines.
+    ///
+    /// An HTML block ends only at an empty line, so it can reach into such a div, or out of it.
     fn remove_div_notes(&mut self, html: &str) -> String {
-        let mut shown = String::new();
-        let mut first_shown_line = None;
+        let mut visible_html = String::new();
+        let mut first_visible_line = None;
         let first_line = self.inline.line;
 
         for (text, line) in html.split_inclusive('\n').zip(first_line..) {
-            match self.deck.note_divs.role_of(line) {
+            match self.deck.note_divs.role_of_line(line) {
                 NoteDivLineRole::Slide => {
-                    shown.push_str(text);
-                    first_shown_line.get_or_insert(line);
+                    visible_html.push_str(text);
+                    first_visible_line.get_or_insert(line);
                 }
                 NoteDivLineRole::Note => self.inline.move_to_notes(text),
                 NoteDivLineRole::Fence => self.inline.move_to_notes(""),
             }
         }
-        self.inline.line = first_shown_line.unwrap_or(first_line);
-        shown
+
+        // The inline parser decides by the current line whether text is a speaker note.
+        self.inline.line = first_visible_line.unwrap_or(first_line);
+        visible_html
     }
 
-    /// Reads the block of commands that begins with the next event.
-    fn commands(&mut self, range: &Range<usize>) -> MarkdownElement {
-        let first = self.line_at(range.start);
-        self.events.next();
-        let content = self.source();
+    /// Reads the `raft` code block that begins with the next event, and spans `range`.
+    fn read_command_block(&mut self, range: &Range<usize>) -> MarkdownElement {
+        let fence_line = self.line_number_at(range.start);
+        let _start_event = self.events.next();
+        let content = self.read_raw_source();
 
-        // Without its last line, a block swallows the text up to the end of the next one.
-        let is_fence = |line: &str| line.trim().starts_with("```") || line.trim().starts_with("~~~");
-        let last = self.section.text[range.clone()].lines().skip(1).last();
-        if !last.is_some_and(is_fence) || content.lines().any(is_fence) {
+        // Without its closing fence, a block swallows the text up to the end of the next block.
+        let last_line = self.section.text[range.clone()].lines().skip(1).last();
+        let has_closing_fence = last_line.is_some_and(is_code_fence);
+        let has_swallowed_fence = content.lines().any(is_code_fence);
+        if !has_closing_fence || has_swallowed_fence {
             let problem = "This block has no end. Write ``` in a line of its own after its last command";
-            self.inline.findings.push(AuthorFinding::mistake(first, problem));
+            self.inline
+                .findings
+                .push(AuthorFinding::mistake(fence_line, problem));
             return MarkdownElement::Commands(Vec::new(), None);
         }
 
-        let mut lines = (first + 1..).zip(content.lines());
-        let stamp = lines.find_map(|(number, line)| Some((number, CommandBlockChecksum::in_line(line)?)));
-        MarkdownElement::Commands(lines_of(&content, first + 1), stamp)
+        let first_line = fence_line + 1;
+        MarkdownElement::Commands(
+            parse_command_lines(&content, first_line),
+            find_stamp(&content, first_line),
+        )
     }
 }
 
-/// Removes the quotations from the items of a list, and returns their lines.
-fn take_quotations(block: &mut TextBlock) -> Vec<String> {
+fn is_code_fence(line: &str) -> bool {
+    let line = line.trim();
+    line.starts_with("```") || line.starts_with("~~~")
+}
+
+/// Returns the line number and the content of the first `# recorded` comment in a command block.
+fn find_stamp(block_content: &str, first_line: usize) -> Option<(usize, CommandBlockChecksum)> {
+    for (line, line_number) in block_content.lines().zip(first_line..) {
+        if let Some(stamp) = CommandBlockChecksum::parse(line) {
+            return Some((line_number, stamp));
+        }
+    }
+    None
+}
+
+/// Rewrites an HTML block as a Markdown paragraph of one line. In code, it escapes Markdown syntax.
+fn wrap_html_in_paragraph(html: &str, is_code: bool) -> String {
+    const MARKDOWN_SYNTAX: &str = "*_`[]\\";
+
+    let mut paragraph = PARAGRAPH_PREFIX.to_owned();
+    for character in html.trim_end().chars() {
+        match character {
+            '\r' => {}
+            '\n' => paragraph.push(HTML_BREAK),
+            _ if is_code && MARKDOWN_SYNTAX.contains(character) => paragraph.extend(['\\', character]),
+            _ => paragraph.push(character),
+        }
+    }
+    paragraph
+}
+
+/// Returns the inline events of a paragraph from [`wrap_html_in_paragraph`], without its prefix.
+fn parse_wrapped_html(paragraph: &str) -> Vec<Event<'_>> {
+    let mut events: Vec<Event<'_>> = Parser::new(paragraph).filter(is_inline_event).collect();
+    if let Some(Event::Text(first_text)) = events.first_mut() {
+        let without_prefix = first_text.get(PARAGRAPH_PREFIX.len()..).unwrap_or_default();
+        *first_text = without_prefix.to_owned().into();
+    }
+    events
+}
+
+/// Joins the text events of a `<pre>` block, and restores its line breaks. Tags are dropped.
+fn collect_code_text(events: Vec<Event<'_>>) -> String {
+    let mut code = String::new();
+    for event in events {
+        if let Event::Text(text) = event {
+            code += &text.replace(HTML_BREAK, "\n");
+        }
+    }
+    code
+}
+
+/// Removes the quotations from the items of a list, at any depth, and returns their lines.
+/// Does nothing if `block` is not a list.
+fn take_quotations_from_list(block: &mut TextBlock) -> Vec<String> {
     let TextBlock::List { items, .. } = block else {
         return Vec::new();
     };
 
-    let mut lines = Vec::new();
+    let mut quoted_lines = Vec::new();
     for item in items {
-        for mut block in std::mem::take(&mut item.blocks) {
-            if matches!(block, TextBlock::Quotation(_)) {
-                lines.extend(block.lines());
+        for mut child in std::mem::take(&mut item.blocks) {
+            if matches!(child, TextBlock::Quotation(_)) {
+                quoted_lines.extend(child.to_plain_lines());
             } else {
-                lines.extend(take_quotations(&mut block));
-                item.blocks.push(block);
+                quoted_lines.extend(take_quotations_from_list(&mut child));
+                item.blocks.push(child);
             }
         }
     }
-    lines
+    quoted_lines
 }
 
-fn filled<T>(parts: Vec<T>) -> Option<Vec<T>> {
-    Some(parts).filter(|parts| !parts.is_empty())
+fn paragraph_unless_empty(text: RichText) -> Option<TextBlock> {
+    if text.is_empty() {
+        return None;
+    }
+    Some(TextBlock::Paragraph(text))
 }
 
-fn has_words(text: &[TextSpan]) -> bool {
-    let is_word = |span: &TextSpan| matches!(span, TextSpan::Words(words, _) if !words.trim().is_empty());
-    text.iter().any(is_word)
+const fn to_column_alignment(alignment: Alignment) -> ColumnAlignment {
+    match alignment {
+        Alignment::Center => ColumnAlignment::Centre,
+        Alignment::Right => ColumnAlignment::Right,
+        Alignment::Left | Alignment::None => ColumnAlignment::Left,
+    }
 }
 
-fn language_of(kind: &CodeBlockKind<'_>) -> String {
+/// Returns the language of a code block in lower case, e.g. `rust` for `Rust` or `{.rust}`.
+/// Returns an empty string if the block has none.
+fn parse_code_language(kind: &CodeBlockKind<'_>) -> String {
     let CodeBlockKind::Fenced(info) = kind else {
         return String::new();
     };
-    let language = info.split_whitespace().next().unwrap_or_default();
-    language.trim_matches(['{', '.', '}']).to_ascii_lowercase()
+    let first_word = info.split_whitespace().next().unwrap_or_default();
+    first_word.trim_matches(['{', '.', '}']).to_ascii_lowercase()
 }
 
-fn code_of(source: &str) -> TextBlock {
-    let line = |line: &str| printable(line.replace('\t', "    ").trim_end());
-    TextBlock::Code(source.trim_end().lines().map(line).collect())
+/// Splits source code into lines that are safe to show, with tabs expanded and ends trimmed.
+fn build_code_block(source: &str) -> TextBlock {
+    let mut lines = Vec::new();
+    for line in source.trim_end().lines() {
+        let expanded_line = line.replace('\t', "    ");
+        lines.push(sanitize_characters(expanded_line.trim_end()));
+    }
+    TextBlock::Code(lines)
 }
 
-/// Returns the number of cells in the source of a row, without empty ones at its end.
-fn cells_in(row: &str) -> usize {
-    let row = row.replace("\\|", "");
-    let row = row.trim().trim_end_matches(['|', ' ']);
-    row.strip_prefix('|').unwrap_or(row).split('|').count()
+/// Counts the cells in the source of a table row, except empty ones at its end: 2 for `| a | b | |`.
+fn count_cells(row_source: &str) -> usize {
+    let without_escaped_bars = row_source.replace("\\|", "");
+    let row = without_escaped_bars.trim().trim_end_matches(['|', ' ']);
+    let cells = row.strip_prefix('|').unwrap_or(row);
+    cells.split('|').count()
 }
 
-/// Returns the items as choices, or `None` unless each is a box with a paragraph.
-fn choices_in(items: &[ListItem]) -> Option<Vec<(RichText, bool)>> {
+/// Converts list items such as `- [x] S1` to choices, and flattens nested lists of such items.
+/// Returns `None` if any item lacks a checkbox, or has other content than one paragraph and lists.
+fn convert_items_to_choices(items: &[ListItem]) -> Option<Vec<ParsedChoice>> {
     let mut choices = Vec::new();
-    for ListItem { is_crossed, blocks } in items {
-        let [TextBlock::Paragraph(text), nested @ ..] = &blocks[..] else {
+    for item in items {
+        let is_right = item.is_crossed?;
+        let [TextBlock::Paragraph(text), nested_blocks @ ..] = &item.blocks[..] else {
             return None;
         };
-        choices.push((text.clone(), (*is_crossed)?));
+        choices.push(ParsedChoice {
+            text: text.clone(),
+            is_right,
+        });
 
-        for block in nested {
-            let TextBlock::List { items, .. } = block else {
+        for block in nested_blocks {
+            let TextBlock::List {
+                items: nested_items, ..
+            } = block
+            else {
                 return None;
             };
-            choices.extend(choices_in(items)?);
+            choices.extend(convert_items_to_choices(nested_items)?);
         }
     }
     Some(choices)

@@ -1,4 +1,4 @@
-//! Finds the words for the moment at which a user has stopped.
+//! Finds the `until` or `wait` lines that reproduce the moment at which a user has stopped a run.
 
 use std::collections::BTreeSet;
 
@@ -8,183 +8,238 @@ use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 use crate::language::WaitCommand;
 use crate::lesson::{Condition, Watch};
 use crate::player::CommandPlayer;
-use crate::rehearsal::{Rehearsal, RehearsalError};
+use crate::rehearsal::{Rehearsal, RehearsalCheckpoint, RehearsalError};
 
-/// Number of conditions that are tried for one moment. Each try repeats the run since the last command.
-const TRIES: usize = 6;
-/// Number of a log's last entries that a condition can be about.
-const RECENT: usize = 4;
+/// Number of conditions that are tried for one moment. Each try repeats the run since the last
+/// command.
+const CONDITIONS_TO_TRY: usize = 6;
+/// Number of log entries, and of keys, that conditions are suggested for on each server.
+const ITEMS_PER_SERVER: usize = 4;
 
-/// A line that lets time run, with its meaning.
-type WaitLine = (String, WaitCommand);
+/// An `until` or `wait` line.
+pub(super) struct WaitLine {
+    pub(super) text: String,
+    pub(super) command: WaitCommand,
+}
 
-/// Runs to a moment. Returns the lines that stop exactly there, and none if the run is there already.
-pub(super) fn wait_until(
+impl From<WaitCommand> for WaitLine {
+    fn from(command: WaitCommand) -> Self {
+        Self {
+            text: command.to_string(),
+            command,
+        }
+    }
+}
+
+/// Runs up to `time`, and executes the first `events_at_time` events there.
+///
+/// Returns the lines that make a lesson stop at exactly that moment, e.g. `until S2 leads`. Returns
+/// no lines if the run is already there.
+pub(super) fn run_and_describe_wait(
     rehearsal: &mut Rehearsal,
-    at: VirtualTime,
-    after: u32,
+    time: VirtualTime,
+    events_at_time: u32,
 ) -> Result<Vec<WaitLine>, RehearsalError> {
-    let from = rehearsal.moment();
-    let mark = rehearsal.mark();
-    let before = rehearsal.snapshot();
+    let (start_time, _) = rehearsal.moment();
+    let start_checkpoint = rehearsal.mark();
+    let start_cluster = rehearsal.snapshot();
 
-    let mut events = 0;
-    let mut at_its_time = 0;
-    rehearsal.play_while(CommandPlayer::to(at, after), |rehearsal, _| {
-        events += 1;
-        at_its_time += u32::from(rehearsal.moment().0 == at);
+    let mut total_events = 0;
+    let mut final_instant_events = 0;
+    rehearsal.play_while(CommandPlayer::to(time, events_at_time), |rehearsal, _| {
+        total_events += 1;
+        let (now, _) = rehearsal.moment();
+        if now == time {
+            final_instant_events += 1;
+        }
         true
     })?;
 
-    // Only the events of one instant are counted. All earlier ones would make the count depend on every
-    // detail of the simulator.
-    let reached = rehearsal.moment();
-    let time = (reached.0 > from.0).then(|| WaitCommand::For(reached.0.since(from.0)));
-    let count = (at_its_time > 0).then_some(WaitCommand::Events(at_its_time));
-    let timed: Vec<WaitLine> = time
-        .into_iter()
-        .chain(count)
-        .map(|wait| (wait.to_string(), wait))
-        .collect();
+    // The fallback is to wait for a time, and then for the events of the final instant. Counting
+    // all earlier events would make the count depend on every detail of the simulator.
+    let (end_time, _) = rehearsal.moment();
+    let mut timed_lines = Vec::new();
+    if end_time > start_time {
+        timed_lines.push(WaitLine::from(WaitCommand::For(end_time.since(start_time))));
+    }
+    if final_instant_events > 0 {
+        timed_lines.push(WaitLine::from(WaitCommand::Events(final_instant_events)));
+    }
 
-    // The user has stopped at an event. A condition that it makes true survives an edit of the lesson.
-    let Some((mark, end)) = mark.zip(rehearsal.mark()).filter(|_| at_its_time > 0) else {
-        return Ok(timed);
-    };
-    let now = rehearsal.snapshot();
-    let is_new = |it: &Condition| holds(it, &now) && !holds(it, &before);
-    let mut conditions: Vec<Condition> = outcomes(&before, &now)
-        .filter_map(|text| text.parse().ok())
-        .collect();
-    conditions.retain(is_new);
-
-    // Only the last event's own results can stop there.
-    rehearsal.return_to(&mark);
-    rehearsal.wait(&WaitCommand::Events(events - 1))?;
-    let last_but_one = rehearsal.snapshot();
-    conditions.retain(|it| !holds(it, &last_but_one));
-
-    let lines: Vec<WaitLine> = rehearsal.with_cluster(|cluster| {
-        let tried = conditions.into_iter().take(TRIES).map(WaitCommand::Until);
-        tried
-            .filter_map(|wait| Some((wait.spelled(cluster)?, wait)))
-            .collect()
-    });
-    let found = lines.into_iter().find(|(_, wait)| {
-        rehearsal.return_to(&mark);
-        rehearsal.wait(wait).is_ok() && rehearsal.moment() == reached
-    });
-    rehearsal.return_to(&end);
-    Ok(found.map_or(timed, |line| vec![line]))
+    // If the user has stopped at an event, prefer a condition that this event makes true. Unlike a
+    // time, a condition survives an edit of the lesson.
+    let end_checkpoint = rehearsal.mark();
+    if final_instant_events > 0
+        && let Some(start_checkpoint) = start_checkpoint
+        && let Some(end_checkpoint) = end_checkpoint
+    {
+        let until_line = find_until_line(rehearsal, &start_checkpoint, &start_cluster, total_events)?;
+        rehearsal.return_to(&end_checkpoint);
+        if let Some(line) = until_line {
+            return Ok(vec![line]);
+        }
+    }
+    Ok(timed_lines)
 }
 
-fn holds(condition: &Condition, cluster: &ClusterView) -> bool {
+/// Searches for an `until` line that runs from `start_checkpoint` to exactly the current moment,
+/// which is `event_count` events later.
+///
+/// The search replays the run, so it leaves `rehearsal` at an arbitrary moment.
+fn find_until_line(
+    rehearsal: &mut Rehearsal,
+    start_checkpoint: &RehearsalCheckpoint,
+    start_cluster: &ClusterView,
+    event_count: u32,
+) -> Result<Option<WaitLine>, RehearsalError> {
+    // Collect the conditions that have become true since the start.
+    let target_moment = rehearsal.moment();
+    let end_cluster = rehearsal.snapshot();
+    let mut conditions: Vec<Condition> = suggest_conditions(start_cluster, &end_cluster)
+        .into_iter()
+        .filter_map(|text| text.parse().ok())
+        .collect();
+    conditions.retain(|condition| {
+        is_condition_met(condition, &end_cluster) && !is_condition_met(condition, start_cluster)
+    });
+
+    // A condition that was already true before the last event would stop the run too early.
+    rehearsal.return_to(start_checkpoint);
+    rehearsal.wait(&WaitCommand::Events(event_count - 1))?;
+    let before_last_event = rehearsal.snapshot();
+    conditions.retain(|condition| !is_condition_met(condition, &before_last_event));
+
+    let candidates = rehearsal.with_cluster(|context| {
+        let mut candidates = Vec::new();
+        for condition in conditions.into_iter().take(CONDITIONS_TO_TRY) {
+            let command = WaitCommand::Until(condition);
+            if let Some(text) = command.spelled(context) {
+                candidates.push(WaitLine { text, command });
+            }
+        }
+        candidates
+    });
+
+    // A condition may also have been true for a while in between, so replay each candidate.
+    for candidate in candidates {
+        rehearsal.return_to(start_checkpoint);
+        let result = rehearsal.wait(&candidate.command);
+        if result.is_ok() && rehearsal.moment() == target_moment {
+            return Ok(Some(candidate));
+        }
+    }
+    Ok(None)
+}
+
+fn is_condition_met(condition: &Condition, cluster: &ClusterView) -> bool {
     Watch::new(condition.clone()).is_met(cluster, &[])
 }
 
-/// Returns conditions that may hold now, the most telling first.
-fn outcomes(before: &ClusterView, now: &ClusterView) -> impl Iterator<Item = String> {
-    let leaders = now.leaders();
-    let mut commands: Vec<String> = now
-        .nodes
-        .iter()
-        .chain(&before.nodes)
-        .flat_map(recent_commands)
-        .collect();
-    commands.sort();
-    commands.dedup();
+/// Returns the texts of conditions that may be true in the cluster `after`, e.g. `S2 leads` or
+/// `entry x=1 committed`. The most informative ones come first.
+fn suggest_conditions(before: &ClusterView, after: &ClusterView) -> Vec<String> {
+    let all_nodes = after.nodes.iter().chain(&before.nodes);
+    let commands: BTreeSet<String> = all_nodes.flat_map(collect_recent_commands).collect();
+    let mut conditions = Vec::new();
 
-    let mut all: Vec<String> = now
-        .broken
-        .iter()
-        .map(|name| format!("violation {name}"))
-        .collect();
-    all.extend((leaders.len() > 1).then(|| format!("{} leaders", leaders.len())));
-    all.extend(leaders.iter().map(|leader| format!("{} leads", leader.id)));
-    all.extend(
-        leaders
-            .iter()
-            .map(|leader| format!("{} leads term {}", leader.id, leader.term)),
-    );
-    for command in &commands {
-        all.extend([
-            format!("entry {command} committed"),
-            format!("entry {command} nowhere"),
-        ]);
+    for property in &after.broken {
+        conditions.push(format!("violation {property}"));
     }
-    all.push("no leader".to_owned());
-    all.extend(
-        before
-            .leaders()
-            .iter()
-            .map(|leader| format!("not {} leads", leader.id)),
-    );
-    if let Some(configuration) = now.configuration() {
+
+    // New leaders.
+    let leaders = after.leaders();
+    if leaders.len() > 1 {
+        conditions.push(format!("{} leaders", leaders.len()));
+    }
+    for leader in &leaders {
+        conditions.push(format!("{} leads", leader.id));
+    }
+    for leader in &leaders {
+        conditions.push(format!("{} leads term {}", leader.id, leader.term));
+    }
+
+    // Committed and lost entries.
+    for command in &commands {
+        conditions.push(format!("entry {command} committed"));
+        conditions.push(format!("entry {command} nowhere"));
+    }
+
+    // Lost leaders.
+    conditions.push("no leader".to_owned());
+    for leader in before.leaders() {
+        conditions.push(format!("not {} leads", leader.id));
+    }
+
+    if let Some(configuration) = after.configuration() {
         let voters: Vec<String> = configuration
             .voters
             .iter()
             .map(|id| id.number().to_string())
             .collect();
-        all.push(format!("voters {}", voters.join(",")));
+        conditions.push(format!("voters {}", voters.join(",")));
     }
 
-    for NodeView {
-        id,
-        term,
-        commit,
-        contents,
-        ..
-    } in &now.nodes
-    {
-        all.extend(commands.iter().map(|command| format!("entry {command} at {id}")));
-        all.extend(
-            contents
-                .iter()
-                .take(RECENT)
-                .map(|(key, value)| format!("{key} is {value} at {id}")),
-        );
-        all.extend([
-            format!("snapshot at {id}"),
-            format!("commit {commit} at {id}"),
-            format!("term {term} at {id}"),
-        ]);
+    for node in &after.nodes {
+        conditions.extend(suggest_server_conditions(node, &commands));
     }
-    all.extend(steps(now));
-    all.into_iter()
+    conditions.extend(suggest_protocol_step_conditions(after));
+    conditions
 }
 
-/// Returns conditions for the steps of an election, and for messages.
-fn steps(now: &ClusterView) -> Vec<String> {
-    let mut all = vec!["a candidate".to_owned()];
-    for node in &now.nodes {
-        if let RoleView::Candidate { .. } = node.role {
-            all.extend(
-                (2..=now.nodes.len())
-                    .rev()
-                    .map(|votes| format!("{} has {votes} votes", node.id)),
-            );
+/// Returns the texts of conditions about one server, e.g. `entry x=1 at S2` or `term 3 at S2`.
+fn suggest_server_conditions(node: &NodeView, commands: &BTreeSet<String>) -> Vec<String> {
+    let id = node.id;
+    let mut conditions = Vec::new();
+
+    for command in commands {
+        conditions.push(format!("entry {command} at {id}"));
+    }
+    for (key, value) in node.contents.iter().take(ITEMS_PER_SERVER) {
+        conditions.push(format!("{key} is {value} at {id}"));
+    }
+    conditions.push(format!("snapshot at {id}"));
+    conditions.push(format!("commit {} at {id}", node.commit));
+    conditions.push(format!("term {} at {id}", node.term));
+    conditions
+}
+
+/// Returns the texts of conditions about single votes, appends and messages, e.g. `S2 has 3 votes`.
+fn suggest_protocol_step_conditions(cluster: &ClusterView) -> Vec<String> {
+    let mut conditions = vec!["a candidate".to_owned()];
+    for node in &cluster.nodes {
+        if matches!(node.role, RoleView::Candidate { .. }) {
+            for votes in (2..=cluster.nodes.len()).rev() {
+                conditions.push(format!("{} has {votes} votes", node.id));
+            }
         }
-        all.push(format!("index {} at {}", node.log.last_index(), node.id));
+        conditions.push(format!("index {} at {}", node.log.last_index(), node.id));
     }
 
-    let links = now
+    let busy_links: BTreeSet<_> = cluster
         .messages
         .iter()
-        .map(|message| (message.envelope.from, message.envelope.to));
-    let links: BTreeSet<_> = links.collect();
-    all.extend(links.iter().map(|(from, to)| format!("{from} sends to {to}")));
-    all
+        .map(|message| (message.envelope.from, message.envelope.to))
+        .collect();
+    for (sender, receiver) in busy_links {
+        conditions.push(format!("{sender} sends to {receiver}"));
+    }
+    conditions
 }
 
-/// Returns the commands of a log's last entries, as far as a condition can name them.
-fn recent_commands(node: &NodeView) -> Vec<String> {
-    let is_plain = |text: &&str| text.chars().all(|it| it.is_alphanumeric() || "=+-_".contains(it));
-    let skipped = node.log.iter().count().saturating_sub(RECENT);
-    let commands = node
-        .log
-        .iter()
-        .skip(skipped)
-        .filter_map(|(_, entry)| entry.payload.command());
-    let texts = commands.filter_map(|command| str::from_utf8(command).ok());
-    texts.filter(is_plain).map(str::to_owned).collect()
+/// Returns the commands in the last entries of a server's log. Skips any command with a character
+/// that a condition can't contain.
+fn collect_recent_commands(node: &NodeView) -> Vec<String> {
+    let is_allowed = |character: char| character.is_alphanumeric() || "=+-_".contains(character);
+    let older_entry_count = node.log.iter().count().saturating_sub(ITEMS_PER_SERVER);
+
+    let mut commands = Vec::new();
+    for (_, entry) in node.log.iter().skip(older_entry_count) {
+        if let Some(bytes) = entry.payload.command()
+            && let Ok(command) = str::from_utf8(bytes)
+            && command.chars().all(is_allowed)
+        {
+            commands.push(command.to_owned());
+        }
+    }
+    commands
 }
