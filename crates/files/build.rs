@@ -1,15 +1,15 @@
 //! Finds the folder that contains `saves` and `assets`.
 //!
-//! A package has only the crate's own folder, so `included` links to them. Git for Windows writes
-//! links as text files. Then the folders of the checkout are used directly.
+//! A published package contains only this crate's folder, so `included` has symlinks to both. Git
+//! for Windows checks symlinks out as text files. In that case, the repository root is used.
 
 use std::path::PathBuf;
 
 fn main() {
-    let own = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").expect("Cargo sets it"));
+    let crate_dir = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").expect("Cargo sets it"));
 
     // The path is relative, because Cargo keeps this output when the checkout is moved.
-    let folder = if own.join("included/saves").is_dir() {
+    let folder = if crate_dir.join("included/saves").is_dir() {
         "included"
     } else {
         "../.."

@@ -1,4 +1,4 @@
-//! Items for the other crates of raft-play. This module is no API: it can change in any release.
+//! Items for the other crates of raft-play. They are not public API and can change in any release.
 
 pub use crate::language::typed_logs::LogTableLabels;
 pub use crate::renamed::{AnyRule, lessons};
@@ -35,7 +35,7 @@ pub mod language {
     pub use crate::save::script::written::WrittenScript;
 }
 
-/// The loop that gives commands and lets time run.
+/// The loop that executes timed commands and advances time.
 pub mod player {
     pub use crate::lesson::guide::{is_step_over, watches};
     pub use crate::player::*;
@@ -50,7 +50,7 @@ pub mod slides {
     pub use crate::teaching::slides::*;
 }
 
-/// The lookup of a name, and the warnings about it.
+/// Lookup by name, and its warnings.
 pub mod lookup {
     pub use crate::teaching::lookup::*;
 }
@@ -78,7 +78,7 @@ pub mod drill {
     pub use crate::teaching::quiz::item::{of_item, of_step};
 }
 
-/// The search in all texts that teach.
+/// Search across all teaching material.
 pub mod search {
     pub use crate::teaching::search::*;
 }

@@ -13,16 +13,20 @@ impl FromStableHash for StableHashOutput {
     }
 }
 
-/// Returns the hash of a text.
+/// Returns the 128-bit hash of a text.
 pub fn digest(text: &str) -> u128 {
     use std::hash::Hasher as _;
+
     let mut hasher = StableSipHasher128::new();
     hasher.write(text.as_bytes());
     hasher.finish::<StableHashOutput>().0
 }
 
-/// Returns a number below `end` that depends only on the text. The result is 0 if `end` is 0.
+/// Hashes a text to a number in `0..end`. Returns 0 if `end` is 0.
 #[expect(clippy::cast_possible_truncation, reason = "the remainder is less than a u64")]
 pub fn number_below(end: u64, text: &str) -> u64 {
-    digest(text).checked_rem(u128::from(end)).unwrap_or_default() as u64
+    if end == 0 {
+        return 0;
+    }
+    (digest(text) % u128::from(end)) as u64
 }

@@ -15,20 +15,27 @@ pub fn ron_options() -> Options {
     Options::default().with_default_extension(extensions)
 }
 
-/// Returns the range of a part within a text.
-pub(crate) fn part_of(text: &str, part: &str) -> Option<Range<usize>> {
-    let start = part.as_ptr().addr().checked_sub(text.as_ptr().addr())?;
-    let range = start..start.checked_add(part.len())?;
-    (text.get(range.clone()) == Some(part)).then_some(range)
+/// Returns the byte range of `slice` in `text`, or `None` if it was not borrowed from `text`.
+///
+/// This compares addresses instead of searching, so it is exact even if the content occurs twice.
+pub(crate) fn part_of(text: &str, slice: &str) -> Option<Range<usize>> {
+    let start = slice.as_ptr().addr().checked_sub(text.as_ptr().addr())?;
+    let end = start.checked_add(slice.len())?;
+
+    let is_inside_text = text.get(start..end) == Some(slice);
+    is_inside_text.then_some(start..end)
 }
 
-/// Returns a part of a text. Blanks replace the text before it, so that lines and columns are
-/// counted correctly.
-pub(crate) fn only_part(whole: &str, part: Range<usize>) -> String {
-    let (before, part) = match (whole.get(..part.start), whole.get(part)) {
-        (Some(before), Some(part)) => (before, part),
-        (Some(_) | None, _) => ("", whole),
+/// Returns `text[range]`, preceded by whitespace that keeps it at its original line and column.
+/// Errors from parsing the result then have the right positions in `text`.
+///
+/// Returns all of `text` if the range is invalid.
+pub(crate) fn only_part(text: &str, range: Range<usize>) -> String {
+    let Some(slice) = text.get(range.clone()) else {
+        return text.to_owned();
     };
-    let blank = |letter| if letter == '\n' { letter } else { ' ' };
-    before.chars().map(blank).chain(part.chars()).collect()
+
+    let blank_out = |character| if character == '\n' { '\n' } else { ' ' };
+    let padding = text[..range.start].chars().map(blank_out);
+    padding.chain(slice.chars()).collect()
 }

@@ -1,8 +1,11 @@
-//! The one loop that gives commands at their moments and lets time run up to a goal.
+//! The loop that executes timed commands and advances a cluster until it reaches a goal.
 //!
-//! The screen, lessons, `run`, grading, experiments, counterexamples, levels and the lab all use it. So a
-//! condition stops at the same event everywhere. Callers differ only in named options, and in what they do
-//! about a [`PlayerStopReason`].
+//! The screen, lessons, `run`, grading, experiments, counterexamples, levels and the lab all use
+//! this loop, so a condition stops at the same event everywhere. Callers differ only in their
+//! options, and in how they handle a [`PlayerStopReason`].
+//!
+//! Several events can happen at the same virtual time. A *moment* is therefore a time together with
+//! the number of events that were already executed at that time.
 
 mod goal;
 mod schedule;
@@ -22,13 +25,17 @@ pub use self::simulation::PlayableCluster;
 use crate::language::condition::{Condition, Watch};
 use crate::language::{WAIT_MAX, WaitCommand};
 
-/// Commands that are still to be given, and the goal after them. It can be interrupted after each step.
+/// The event count of the moment that follows all events at its time.
+const ALL_EVENTS: u32 = u32::MAX;
+
+/// Executes a queue of timed commands, and then runs the cluster until it reaches a goal. Playback
+/// can be interrupted after each step.
 #[derive(Clone, Debug)]
 pub struct CommandPlayer {
-    commands: VecDeque<TimedCommand>,
+    pending_commands: VecDeque<TimedCommand>,
     goal: PlaybackGoal,
-    /// Nothing happens after this time.
-    limit: Option<VirtualTime>,
+    /// No event or command is executed after this time.
+    time_limit: Option<VirtualTime>,
     stops_at_violations: bool,
 }
 
@@ -41,14 +48,14 @@ pub enum PlayerStep<'a> {
     Command(&'a TimedCommand),
 }
 
-/// The reason why [`CommandPlayer::play`] has returned. A further call goes on from there.
+/// Why [`CommandPlayer::play`] returned. The next call resumes from there.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PlayerStopReason {
-    /// All commands are given, and the goal is reached.
+    /// All commands were executed, and the goal is reached.
     Goal,
-    /// Nothing more happens up to the limit. Time stays at the last step.
+    /// Nothing more can happen within the time limit. The clock stays at the last step.
     Limit,
-    /// The caller has asked for it.
+    /// The caller's callback returned false.
     Interrupted,
     /// A guarantee is violated. See [`CommandPlayer::stopping_at_violations`].
     Violation,
@@ -56,109 +63,136 @@ pub enum PlayerStopReason {
     Refused(TimedCommand, CommandError),
 }
 
-/// The next thing to do.
+/// What the player must do next.
 enum NextPlayerStep {
-    Event,
-    Command,
-    /// No event comes before this time.
-    Time(VirtualTime),
+    ExecuteEvent,
+    ExecuteCommand,
+    /// Advance the clock to this time. No event comes before it.
+    AdvanceTime(VirtualTime),
 }
 
 impl CommandPlayer {
     const fn new(goal: PlaybackGoal) -> Self {
         Self {
-            commands: VecDeque::new(),
+            pending_commands: VecDeque::new(),
             goal,
-            limit: None,
+            time_limit: None,
             stops_at_violations: false,
         }
     }
 
-    /// Plays all events before `time` and the first `events` at `time`, and moves time there.
-    pub const fn to(time: VirtualTime, events: u32) -> Self {
-        Self::new(PlaybackGoal::Moment(time, events))
+    /// Creates a player that executes all events before `time` and the first `event_count` events
+    /// at `time`, and leaves the clock at `time`.
+    pub const fn to(time: VirtualTime, event_count: u32) -> Self {
+        Self::new(PlaybackGoal::Moment { time, event_count })
     }
 
-    /// Plays all events up to and including `time`, and moves time there.
+    /// Creates a player that executes all events up to and including `time`, and leaves the clock
+    /// at `time`.
     pub const fn through(time: VirtualTime) -> Self {
-        Self::to(time, u32::MAX)
+        Self::to(time, ALL_EVENTS)
     }
 
-    /// Plays a number of events.
+    /// Creates a player that executes `count` events.
     pub const fn events(count: u64) -> Self {
-        Self::new(PlaybackGoal::Events(count))
+        Self::new(PlaybackGoal::Events { remaining: count })
     }
 
-    /// Plays until the caller or the limit stops it.
+    /// Creates a player that runs until the caller or the time limit stops it.
     pub const fn endless() -> Self {
         Self::events(u64::MAX)
     }
 
-    /// Plays up to the event that meets a condition, for up to [`WAIT_MAX`].
+    /// Creates a player that stops at the first event that meets `condition`. It gives up after
+    /// [`WAIT_MAX`].
     ///
-    /// `leader` is the latest one, which may be down by now. A claim such as `you crash` is about all commands
-    /// but the first `skipped`.
+    /// `latest_leader` is the most recent leader, which may be down. A claim about the user, such
+    /// as `you crash`, ignores the cluster's first `ignored_commands` commands.
     pub fn until(
         condition: Condition,
-        leader: Option<(Term, NodeId)>,
-        skipped: usize,
+        latest_leader: Option<(Term, NodeId)>,
+        ignored_commands: usize,
         now: VirtualTime,
     ) -> Self {
-        Self::watching(Some(Watch::new(condition).led_by(leader)), now, skipped, now)
+        let watch = Watch::new(condition).led_by(latest_leader);
+        let goal = PlaybackGoal::from_watch(Some(watch), now, ignored_commands);
+        Self::with_wait_timeout(goal, now)
     }
 
-    /// Does what a line with `until` or `wait` says. See [`until`](Self::until) for the other arguments.
+    /// Creates a player for an `until` or `wait` line. See [`until`](Self::until) for the other
+    /// arguments.
     pub fn waiting(
         wait: &WaitCommand,
-        leader: Option<(Term, NodeId)>,
-        skipped: usize,
+        latest_leader: Option<(Term, NodeId)>,
+        ignored_commands: usize,
         now: VirtualTime,
     ) -> Self {
         match wait {
-            WaitCommand::Until(condition) => Self::until(condition.clone(), leader, skipped, now),
-            WaitCommand::For(time) => Self::to(now.after(*time), 0),
-            WaitCommand::Events(count) => Self::events((*count).into()),
+            WaitCommand::Until(condition) => {
+                Self::until(condition.clone(), latest_leader, ignored_commands, now)
+            }
+            WaitCommand::For(duration) => Self::to(now.after(*duration), 0),
+            WaitCommand::Events(count) => Self::events(u64::from(*count)),
         }
     }
 
-    /// Plays a note of a scene: for at least `time`, and until its condition is met. It must be created before
-    /// the note's commands are given, because the condition can be about what they change.
-    pub fn for_note(until: Option<Condition>, time: Duration, cluster: &mut impl PlayableCluster) -> Self {
-        let mut watch = until.map(Watch::new);
+    /// Creates a player for a lecture note. It runs for at least `min_duration`, and until
+    /// `condition` is met.
+    ///
+    /// Call this before executing the note's commands, because the condition can refer to what
+    /// they change.
+    pub fn for_note(
+        condition: Option<Condition>,
+        min_duration: Duration,
+        cluster: &mut impl PlayableCluster,
+    ) -> Self {
+        let mut watch = condition.map(Watch::new);
         if let Some(watch) = &mut watch {
+            // The result is irrelevant: this call shows the watch the state before the commands.
             watch.is_met(&cluster.snapshot(), &[]);
         }
 
         let now = cluster.now();
-        Self::watching(watch, now.after(time), cluster.commands().len(), now)
+        let earliest_time = now.after(min_duration);
+        let ignored_commands = cluster.commands().len();
+        let goal = PlaybackGoal::from_watch(watch, earliest_time, ignored_commands);
+        Self::with_wait_timeout(goal, now)
     }
 
-    fn watching(watch: Option<Watch>, earliest: VirtualTime, skipped: usize, now: VirtualTime) -> Self {
-        let goal = PlaybackGoal::condition(watch, earliest, skipped);
-        let limit = now.after(WAIT_MAX).max(goal.time().unwrap_or_default());
-        Self::new(goal).up_to(limit)
+    /// Creates a player that gives up after [`WAIT_MAX`], but not before the goal's earliest time.
+    fn with_wait_timeout(goal: PlaybackGoal, now: VirtualTime) -> Self {
+        let earliest_time = goal.earliest_time().unwrap_or_default();
+        let time_limit = now.after(WAIT_MAX).max(earliest_time);
+        Self::new(goal).up_to(time_limit)
     }
 
-    /// Gives these commands first, each at its moment. They must be in order of time.
+    /// Sets the commands to execute before the goal, each at its moment. They must be ordered by
+    /// time.
     #[must_use]
     pub fn after(self, commands: impl IntoIterator<Item = TimedCommand>) -> Self {
-        let commands = commands.into_iter().collect();
-        Self { commands, ..self }
+        let pending_commands = commands.into_iter().collect();
+        Self {
+            pending_commands,
+            ..self
+        }
     }
 
-    /// Only gives these commands.
+    /// Creates a player that executes these commands, and stops right after the last one.
     pub fn giving(commands: impl IntoIterator<Item = TimedCommand>) -> Self {
         Self::events(0).after(commands)
     }
 
-    /// Lets nothing happen after this time.
+    /// Sets the time after which no event or command is executed.
     #[must_use]
-    pub fn up_to(self, limit: VirtualTime) -> Self {
-        let limit = Some(limit);
-        Self { limit, ..self }
+    pub fn up_to(self, time_limit: VirtualTime) -> Self {
+        Self {
+            time_limit: Some(time_limit),
+            ..self
+        }
     }
 
-    /// Stops at a violation until the cluster is told to go on. Without this, time just continues.
+    /// Sets whether a violation stops playback until the caller resumes the cluster. By default,
+    /// the player resumes it.
     #[must_use]
     pub fn stopping_at_violations(self, stops_at_violations: bool) -> Self {
         Self {
@@ -167,19 +201,19 @@ impl CommandPlayer {
         }
     }
 
-    /// Returns the limit.
+    /// Returns the time after which no event or command is executed.
     pub const fn limit(&self) -> Option<VirtualTime> {
-        self.limit
+        self.time_limit
     }
 
-    /// Returns the time that must come before the goal is reached. No event need happen at that time.
+    /// Returns the earliest time at which the goal can be reached. There may be no event then.
     pub fn time(&self) -> Option<VirtualTime> {
-        self.goal.time()
+        self.goal.earliest_time()
     }
 
-    /// Returns the number of commands that are still to be given.
+    /// Returns the number of commands that have not been executed yet.
     pub fn commands_left(&self) -> usize {
-        self.commands.len()
+        self.pending_commands.len()
     }
 
     /// True if the goal is reached.
@@ -187,14 +221,19 @@ impl CommandPlayer {
         matches!(self.goal, PlaybackGoal::Reached)
     }
 
-    /// Checks the goal again, because the cluster may have been changed from outside.
+    /// Checks the goal again after something else may have changed the cluster. Returns true if it
+    /// is reached.
     pub fn check(&mut self, cluster: &mut impl PlayableCluster) -> bool {
-        self.goal.forget_check();
-        self.is_at_goal(cluster)
+        self.goal.request_recheck();
+        self.check_goal(cluster)
     }
 
-    fn is_at_goal(&mut self, cluster: &mut impl PlayableCluster) -> bool {
-        self.commands.is_empty() && self.goal.is_reached(cluster)
+    /// Returns true if all commands were executed and the goal is reached.
+    fn check_goal(&mut self, cluster: &mut impl PlayableCluster) -> bool {
+        if !self.pending_commands.is_empty() {
+            return false;
+        }
+        self.goal.check_reached(cluster)
     }
 
     /// Plays without interruption.
@@ -202,17 +241,17 @@ impl CommandPlayer {
         self.play_while(cluster, |_, _| true)
     }
 
-    /// Plays as long as `goes_on` returns true. It is called after each step.
+    /// Plays while `should_continue` returns true. It is called after each event and each command.
     pub fn play_while<S: PlayableCluster>(
         &mut self,
         cluster: &mut S,
-        mut goes_on: impl FnMut(&mut S, PlayerStep<'_>) -> bool,
+        mut should_continue: impl FnMut(&mut S, PlayerStep<'_>) -> bool,
     ) -> PlayerStopReason {
-        let mut may_go_on = true;
+        let mut is_interrupted = false;
         loop {
-            // The goal is checked even after an interruption, so that `is_done` is never behind.
-            let is_at_goal = self.is_at_goal(cluster);
-            if !may_go_on {
+            // Check the goal even after an interruption, so that `is_done` is always up to date.
+            let is_at_goal = self.check_goal(cluster);
+            if is_interrupted {
                 return PlayerStopReason::Interrupted;
             }
             if is_at_goal {
@@ -222,33 +261,39 @@ impl CommandPlayer {
             if self.stops_at_violations && cluster.is_halted() {
                 return PlayerStopReason::Violation;
             }
-            let Some(next) = self.next(cluster) else {
+            let Some(next_step) = self.choose_next_step(cluster) else {
                 return PlayerStopReason::Limit;
             };
 
-            // This comes last, so that a violation by the final step still shows.
+            // Resume only if another step follows, so a violation in the final step still shows.
             if cluster.is_halted() {
                 cluster.go_on();
             }
-            match next {
-                NextPlayerStep::Event => {
-                    if !cluster.step() {
+
+            match next_step {
+                NextPlayerStep::ExecuteEvent => {
+                    let has_stepped = cluster.step();
+                    if !has_stepped {
                         return PlayerStopReason::Limit;
                     }
-                    self.goal.note_event(self.commands.is_empty(), cluster.news());
-                    may_go_on = goes_on(cluster, PlayerStep::Event);
+
+                    let is_after_last_command = self.pending_commands.is_empty();
+                    self.goal.record_event(is_after_last_command, cluster.news());
+                    is_interrupted = !should_continue(cluster, PlayerStep::Event);
                 }
-                NextPlayerStep::Command => {
-                    let timed = self.commands.pop_front().expect("a command is next");
-                    cluster.move_to(timed.at);
-                    if let Err(error) = cluster.command(timed.command.clone()) {
-                        return PlayerStopReason::Refused(timed, error);
+                NextPlayerStep::ExecuteCommand => {
+                    let timed_command = self.pending_commands.pop_front().expect("a command is next");
+                    cluster.move_to(timed_command.at);
+                    if let Err(error) = cluster.command(timed_command.command.clone()) {
+                        return PlayerStopReason::Refused(timed_command, error);
                     }
-                    may_go_on = goes_on(cluster, PlayerStep::Command(&timed));
+
+                    is_interrupted = !should_continue(cluster, PlayerStep::Command(&timed_command));
                 }
-                NextPlayerStep::Time(time) => {
+                NextPlayerStep::AdvanceTime(time) => {
                     cluster.move_to(time);
-                    if !self.goal.note_time(cluster.now()) {
+                    let is_goal_reachable = self.goal.record_time_advance(cluster.now());
+                    if !is_goal_reachable {
                         return PlayerStopReason::Limit;
                     }
                 }
@@ -256,21 +301,39 @@ impl CommandPlayer {
         }
     }
 
-    /// Returns `None` if nothing more happens up to the limit.
-    fn next(&self, cluster: &impl PlayableCluster) -> Option<NextPlayerStep> {
-        let moment = self.commands.front().map(|next| (next.at, next.after));
-        let moment = moment.or_else(|| self.goal.moment(cluster.now()));
-        let is_in_time = |at: VirtualTime| self.limit.is_none_or(|limit| at <= limit);
+    /// Decides whether an event, a command or a jump in time comes next. Returns `None` if nothing
+    /// more can happen within the time limit.
+    fn choose_next_step(&self, cluster: &impl PlayableCluster) -> Option<NextPlayerStep> {
+        let is_past_limit = |time: VirtualTime| self.time_limit.is_some_and(|limit| time > limit);
 
-        let has_event = moment.is_none_or(|(at, after)| cluster.is_due_before(at, after));
-        match moment {
-            Some((at, _)) if !has_event && self.commands.is_empty() => {
-                is_in_time(at).then_some(NextPlayerStep::Time(at))
+        // The player heads for the moment of the next command, and afterwards for that of the goal.
+        let target_moment = match self.pending_commands.front() {
+            Some(command) => Some((command.at, command.after)),
+            None => self.goal.target_moment(cluster.now()),
+        };
+
+        // If no event is left before that moment, go there directly.
+        if let Some((target_time, event_count)) = target_moment
+            && !cluster.is_due_before(target_time, event_count)
+        {
+            if is_past_limit(target_time) {
+                return None;
             }
-            Some((at, _)) if !has_event => is_in_time(at).then_some(NextPlayerStep::Command),
-            // This is the usual case of a long run, so it does not look at the queue a second time.
-            Some(_) if self.limit.is_none() => Some(NextPlayerStep::Event),
-            Some(_) | None => is_in_time(cluster.next_event_at()?).then_some(NextPlayerStep::Event),
+            if self.pending_commands.is_empty() {
+                return Some(NextPlayerStep::AdvanceTime(target_time));
+            }
+            return Some(NextPlayerStep::ExecuteCommand);
         }
+
+        // Fast path for long runs: an event is known to be due, so skip the second queue lookup.
+        if target_moment.is_some() && self.time_limit.is_none() {
+            return Some(NextPlayerStep::ExecuteEvent);
+        }
+
+        let next_event_time = cluster.next_event_at()?;
+        if is_past_limit(next_event_time) {
+            return None;
+        }
+        Some(NextPlayerStep::ExecuteEvent)
     }
 }

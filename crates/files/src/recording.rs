@@ -1,11 +1,11 @@
-//! Recordings of real clusters: what an observer saw, in the order of time.
+//! Recordings of real clusters: what an observer saw, in chronological order.
 //!
 //! A recording is a text file with one value in RON per line: first a header, and then the
 //! [observations](Observation). So it can be written while the cluster runs, and nothing is lost if
 //! the program ends. `raft-play watch --record` writes one.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
 
 use raft_consensus::types::{Incarnation, NodeId, VirtualTime};
@@ -31,8 +31,7 @@ const LINE_MAX: usize = 16 << 20;
 struct RecordingHeader {
     /// Version of the format.
     recording: u32,
-    /// Version of the program that wrote it. It must be the same, because events have no format of
-    /// their own.
+    /// Version of the program that wrote the recording. The error about a newer format names it.
     program: String,
 }
 
@@ -54,13 +53,13 @@ pub enum Observed {
     Gap(NodeId),
     /// A server did something.
     Step(NodeId, Box<Step>),
-    /// A server does not answer the observer any more, for this reason. It can still be running.
+    /// A server stopped answering the observer, for this reason. It may still be running.
     Unreachable(NodeId, String),
     /// A client got an answer from a server, or gave up.
     Called(NodeId, ClientCall),
-    /// The user of the screen gave a command.
+    /// The user entered a command.
     Commanded(Command),
-    /// The cluster did not carry out a command of the user, or its result is unknown.
+    /// The cluster did not execute a user's command, or its result is unknown.
     Failed {
         /// The command.
         command: Command,
@@ -128,10 +127,10 @@ pub enum CallEnd {
 /// Why a recording can't be read.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordingError {
-    /// An input error.
+    /// An I/O error.
     #[error("it can't be read: {0}")]
     Read(#[from] io::Error),
-    /// It was written by another version of the program.
+    /// This version of the program wrote the recording in a newer format.
     #[error(
         "raft-play {0} has written this recording in a newer format. Open it with that version or a later one"
     )]
@@ -156,42 +155,45 @@ impl<W: Write> Recorder<W> {
     /// # Errors
     ///
     /// If the file can't be written.
-    pub fn new(mut out: W) -> io::Result<Self> {
+    pub fn new(mut writer: W) -> io::Result<Self> {
         let header = RecordingHeader {
             recording: VERSION,
             program: env!("CARGO_PKG_VERSION").to_owned(),
         };
-        writeln!(out, "{}", text(&header)?)?;
-        Ok(Self(out))
+        writeln!(writer, "{}", serialize_line(&header)?)?;
+        Ok(Self(writer))
     }
 
-    /// Writes the next observations.
+    /// Appends observations, one per line, and flushes the writer.
     ///
     /// # Errors
     ///
     /// If the file can't be written.
     pub fn write<'a>(&mut self, observations: impl IntoIterator<Item = &'a Observation>) -> io::Result<()> {
         for observation in observations {
-            writeln!(self.0, "{}", text(observation)?)?;
+            writeln!(self.0, "{}", serialize_line(observation)?)?;
         }
         self.0.flush()
     }
 }
 
-fn text(value: &impl Serialize) -> io::Result<String> {
+fn serialize_line(value: &impl Serialize) -> io::Result<String> {
     ron::to_string(value).map_err(io::Error::other)
 }
 
-/// Returns true if this file is a recording. Pipes are none, because looking at one would take its
-/// first bytes from the reader.
+/// Returns true if the path is a regular file that starts like a recording.
 pub fn is_recording(path: &Path) -> bool {
+    // Never inspect a pipe: that would consume bytes that the real reader needs.
     if !path.is_file() {
         return false;
     }
-    let mut begin = Vec::new();
-    let file = File::open(path).map(|file| io::Read::take(file, MAGIC.len() as u64));
-    let read = file.and_then(|mut file| io::Read::read_to_end(&mut file, &mut begin));
-    read.is_ok() && begin == MAGIC.as_bytes()
+    let Ok(file) = File::open(path) else {
+        return false;
+    };
+
+    let mut first_bytes = Vec::new();
+    let read_result = file.take(MAGIC.len() as u64).read_to_end(&mut first_bytes);
+    read_result.is_ok() && first_bytes == MAGIC.as_bytes()
 }
 
 /// Reads a recording. An incomplete last line is ignored, because the program that wrote it may have
@@ -199,35 +201,55 @@ pub fn is_recording(path: &Path) -> bool {
 ///
 /// # Errors
 ///
-/// Says what is wrong, and in which line.
+/// If the file can't be read, has a newer format, or has an invalid line.
 pub fn read(path: &Path) -> Result<Vec<Observation>, RecordingError> {
     let mut reader = BufReader::new(File::open(path)?);
     let mut observations = Vec::new();
-    let mut last = VirtualTime::default();
-    for number in 1.. {
-        let mut line = Vec::new();
-        let length = io::Read::take(&mut reader, LINE_MAX as u64).read_until(b'\n', &mut line)?;
-        if length == 0 || (line.last() != Some(&b'\n') && length < LINE_MAX) {
+    let mut previous_time = VirtualTime::default();
+
+    for line_number in 1.. {
+        let Some(line) = read_complete_line(&mut reader)? else {
             break;
-        }
-        let wrong = |reason: String| RecordingError::Line { line: number, reason };
-        if number == 1 {
-            let header: RecordingHeader = parse(&line).map_err(wrong)?;
+        };
+        let line_error = |reason: String| RecordingError::Line {
+            line: line_number,
+            reason,
+        };
+
+        if line_number == 1 {
+            let header: RecordingHeader = parse_line(&line).map_err(line_error)?;
             if header.recording > VERSION {
                 return Err(RecordingError::Version(header.program));
             }
             continue;
         }
-        let observation: Observation = parse(&line).map_err(wrong)?;
-        if observation.at < last {
-            return Err(wrong("it is earlier than the line before".to_owned()));
+
+        let observation: Observation = parse_line(&line).map_err(line_error)?;
+        if observation.at < previous_time {
+            return Err(line_error("it is earlier than the line before".to_owned()));
         }
-        last = observation.at;
+        previous_time = observation.at;
         observations.push(observation);
     }
     Ok(observations)
 }
 
-fn parse<T: serde::de::DeserializeOwned>(line: &[u8]) -> Result<T, String> {
+/// Reads the next line. Returns `None` if the file ends before the next line break.
+///
+/// A line that is too long is cut at [`LINE_MAX`] and returned, so that it isn't mistaken for the
+/// end of the file.
+fn read_complete_line(reader: &mut impl BufRead) -> io::Result<Option<Vec<u8>>> {
+    let mut line = Vec::new();
+    reader.take(LINE_MAX as u64).read_until(b'\n', &mut line)?;
+
+    let has_reached_end_of_file = !line.ends_with(b"\n") && line.len() < LINE_MAX;
+    if has_reached_end_of_file {
+        return Ok(None);
+    }
+    Ok(Some(line))
+}
+
+/// Parses one line of RON, e.g. the header `(recording:1,program:"0.1.7")`.
+fn parse_line<T: serde::de::DeserializeOwned>(line: &[u8]) -> Result<T, String> {
     ron::de::from_bytes(line).map_err(|error| error.to_string())
 }

@@ -1,7 +1,8 @@
-//! Plays commands once without a screen, to learn what they mean and when they happen.
+//! Runs a cluster in advance, without a screen, to resolve typed lines such as `crash leader` into
+//! concrete commands and their moments.
 //!
-//! Runs are deterministic. So the result, a list of released commands with their moments, gives the same
-//! run on every screen.
+//! Runs are deterministic, so the resulting list of timed commands produces the same run on every
+//! screen.
 
 mod change_level;
 mod effect;
@@ -32,7 +33,7 @@ use crate::player::{CommandPlayer, CommandSchedule, PlayableCluster, PlayerStep,
 /// Maximum number of events in a lecture or a plain script. Five idle servers have 11,000 in a minute.
 pub(crate) const EVENTS_MAX: u64 = 500_000;
 
-/// A stretch of a run.
+/// A section of a run: its commands, and the moment at which it ends.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunSegment {
     /// The commands, in order.
@@ -43,14 +44,15 @@ pub struct RunSegment {
     pub events: u32,
     /// Hash of the trace at its end.
     pub hash: u128,
-    /// The server whose answer to a request ends it. The logs then mark what has decided.
+    /// The server whose response to a request ends the segment. The log view then highlights what
+    /// decided that response.
     pub decider: Option<NodeId>,
 }
 
 /// Why a rehearsal can't do what a file asks for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RehearsalError {
-    /// The line means nothing in this cluster.
+    /// The line is invalid for this cluster.
     #[error("{0}")]
     Unreadable(String),
     /// The command needs a leader.
@@ -65,7 +67,7 @@ pub enum RehearsalError {
         /// The state of the cluster in a few words.
         instead: String,
     },
-    /// Time must run, but only commands execute events.
+    /// Time must advance, but the cluster is in manual mode.
     #[error("Time stands still in manual mode. `manual off` ends it")]
     Manual,
     /// The budget of events is used up.
@@ -81,31 +83,33 @@ pub struct Rehearsal<M = KeyValue> {
     names: ServerNames,
     machine_vtable: &'static MachineVtable,
     progress: RehearsalProgress,
-    /// The records of the last command or event.
-    records: Vec<Record>,
+    /// The trace records of the last command or event.
+    latest_records: Vec<Record>,
     /// The number of events that may still be executed.
-    budget: u64,
+    event_budget: u64,
     /// True if conditions are checked only after the events that can change them.
     skips_messages: bool,
 }
 
-/// The state of a rehearsal besides its world.
+/// The state besides the world that a checkpoint must restore.
 #[derive(Clone, Default)]
 struct RehearsalProgress {
     schedule: CommandSchedule,
-    /// All commands so far.
-    given: Vec<TimedCommand>,
-    /// The number of commands that a claim such as `you crash` is not about.
-    skipped: usize,
-    /// The leader of the highest term before any command so far.
-    leader: Option<(Term, NodeId)>,
+    executed_commands: Vec<TimedCommand>,
+    /// The number of earlier commands that a claim such as `you crash` ignores.
+    ignored_commands: usize,
+    /// The leader of the highest term so far, sampled before each command.
+    latest_leader: Option<(Term, NodeId)>,
 }
 
-/// A moment to which a rehearsal can return.
-pub(crate) struct RehearsalCheckpoint(Checkpoint, RehearsalProgress);
+/// A saved state to which a rehearsal can return.
+pub(crate) struct RehearsalCheckpoint {
+    world: Checkpoint,
+    progress: RehearsalProgress,
+}
 
 impl<M: Inspect + Default> Rehearsal<M> {
-    /// Begins with a cluster, and the commands that are scheduled for it.
+    /// Creates a rehearsal from a cluster and the commands that are scheduled for it.
     pub fn new(world: World<M>, scheduled: &[TimedCommand]) -> Self {
         Self {
             world,
@@ -115,19 +119,20 @@ impl<M: Inspect + Default> Rehearsal<M> {
                 schedule: CommandSchedule::new(scheduled.iter().cloned()),
                 ..RehearsalProgress::default()
             },
-            records: Vec::new(),
-            budget: EVENTS_MAX,
+            latest_records: Vec::new(),
+            event_budget: EVENTS_MAX,
             skips_messages: false,
         }
     }
 
     /// Sets the number of events that may be executed.
     #[must_use]
-    pub fn up_to(self, budget: u64) -> Self {
-        Self { budget, ..self }
+    pub fn up_to(self, event_budget: u64) -> Self {
+        Self { event_budget, ..self }
     }
 
-    /// Checks a condition only after the events that can change it. That pays off in thousands of long runs.
+    /// Sets whether a condition is checked only after the events that can change it. This saves
+    /// time across thousands of long runs.
     #[must_use]
     pub fn skipping_messages(self, skips_messages: bool) -> Self {
         Self {
@@ -136,7 +141,8 @@ impl<M: Inspect + Default> Rehearsal<M> {
         }
     }
 
-    /// Lets this state machine check typed proposals. It must be `M`, and the default is the key-value store.
+    /// Sets the state machine that validates typed proposals. It must match `M`. The default is the
+    /// key-value store.
     #[must_use]
     pub fn playing(self, vtable: &'static MachineVtable) -> Self {
         Self {
@@ -145,89 +151,111 @@ impl<M: Inspect + Default> Rehearsal<M> {
         }
     }
 
-    /// Lets commands use these names for the servers. They must be the typed ones, not the shown ones.
+    /// Sets the server names that commands may use: the names that users type, not the displayed
+    /// ones.
     #[must_use]
     pub fn named(self, names: ServerNames) -> Self {
         Self { names, ..self }
     }
 
-    /// Returns the commands that these orders mean at their moments. Commands that the cluster refuses are
-    /// among them, so that the real run says so.
-    pub fn resolve(self, orders: &[TimedStoredCommand]) -> Result<Vec<TimedCommand>, StoredCommandError> {
-        self.resolve_where(orders, |_, _, _| true)
+    /// Resolves each line of a script into concrete commands, in the cluster at that line's moment.
+    ///
+    /// The result includes commands that the cluster refuses, so that the real run reports them.
+    pub fn resolve(self, lines: &[TimedStoredCommand]) -> Result<Vec<TimedCommand>, StoredCommandError> {
+        self.resolve_where(lines, |_, _, _| true)
     }
 
-    /// Like [`resolve`](Self::resolve), but skips the orders up to the last typed one that `allows` rejects. It
-    /// gets an order, its commands, and the number of commands before.
+    /// Like [`resolve`](Self::resolve), but drops the lines that `is_allowed` rejects.
+    ///
+    /// `is_allowed` gets a line, its commands, and the number of commands resolved before it. It is
+    /// not called for the lines after the last typed one.
     pub(crate) fn resolve_where(
         mut self,
-        orders: &[TimedStoredCommand],
-        mut allows: impl FnMut(&TimedStoredCommand, &[Command], usize) -> bool,
+        lines: &[TimedStoredCommand],
+        mut is_allowed: impl FnMut(&TimedStoredCommand, &[Command], usize) -> bool,
     ) -> Result<Vec<TimedCommand>, StoredCommandError> {
-        let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
-        let (played, rest) = orders.split_at(last_typed.map_or(0, |last| last + 1));
+        // Only typed lines, such as `crash leader`, depend on the cluster. So the simulation can
+        // stop after the last of them.
+        let last_typed_index = lines.iter().rposition(|line| line.released().is_none());
+        let simulated_count = last_typed_index.map_or(0, |index| index + 1);
+        let (simulated_lines, remaining_lines) = lines.split_at(simulated_count);
 
-        let mut resolved = Vec::new();
-        for timed @ &TimedStoredCommand {
-            at,
-            after,
-            ref stored,
-        } in played
-        {
-            self.run_into(at, after).map_err(|error| stored.error(error))?;
-            let commands = self.meaning(stored)?;
-            if !allows(timed, &commands, resolved.len()) {
+        let mut resolved_commands = Vec::new();
+        for line in simulated_lines {
+            self.run_into(line.at, line.after)
+                .map_err(|error| line.stored.error(error))?;
+
+            let commands = self.meaning(&line.stored)?;
+            if !is_allowed(line, &commands, resolved_commands.len()) {
                 continue;
             }
 
             for command in commands {
+                // Keep a refused command too, so that the real run reports it.
                 drop(self.give(command.clone()));
-                resolved.push(TimedCommand { at, after, command });
+                resolved_commands.push(TimedCommand {
+                    at: line.at,
+                    after: line.after,
+                    command,
+                });
             }
         }
-        resolved.extend(rest.iter().filter_map(TimedStoredCommand::released));
-        Ok(resolved)
+
+        resolved_commands.extend(remaining_lines.iter().filter_map(TimedStoredCommand::released));
+        Ok(resolved_commands)
     }
 
-    /// Returns the commands that an order means now.
-    pub(crate) fn meaning(&mut self, stored: &StoredCommand) -> Result<Vec<Command>, StoredCommandError> {
-        match stored.released() {
-            Some(command) => Ok(vec![command.clone()]),
-            None => self.read(&stored.text()).map_err(|error| stored.error(error)),
+    /// Resolves a command from a file, e.g. `Crash(3)` or `"crash leader"`, in the current cluster.
+    pub(crate) fn meaning(
+        &mut self,
+        stored_command: &StoredCommand,
+    ) -> Result<Vec<Command>, StoredCommandError> {
+        if let Some(serialized_command) = stored_command.released() {
+            return Ok(vec![serialized_command.clone()]);
         }
+
+        let typed_line = stored_command.text();
+        self.read(&typed_line)
+            .map_err(|error| stored_command.error(error))
     }
 
-    /// Returns the commands that a typed line means now.
+    /// Parses a typed line, e.g. `crash leader`, into commands for the current cluster.
     pub(crate) fn read(&mut self, line: &str) -> Result<Vec<Command>, RehearsalError> {
         self.with_cluster(|context| match commands_of(line, context) {
+            Ok(commands) => Ok(commands),
             Err(_) if misses_leader(line, context.cluster) => Err(RehearsalError::NoLeader),
-            commands => commands.map_err(RehearsalError::Unreadable),
+            Err(message) => Err(RehearsalError::Unreadable(message)),
         })
     }
 
-    /// Returns the names of the servers for sentences.
+    /// Returns the server names as messages to the user display them.
     pub(crate) fn shown_names(&self) -> ServerNames {
         ServerNameResolver::in_file(&self.names).shown()
     }
 
-    /// Returns the line that a person would type for a command now.
+    /// Formats a command as the line that a user would type for it in the current cluster.
     pub(crate) fn spell(&mut self, command: &Command) -> String {
         self.with_cluster(|context| spelling_of(command, context))
     }
 
-    /// Describes the cluster in a few words, with the highest commit index. Many blocks change only that.
+    /// Returns e.g. `S1 leads term 2, S3 down, 4 committed`.
+    ///
+    /// It includes the highest commit index, because many command blocks change nothing else.
     pub(crate) fn summary(&mut self) -> String {
         let cluster = self.view_without_contents();
-        let summary = facts::summary(&cluster, &self.shown_names());
-        match cluster.nodes.iter().map(|node| node.commit.number()).max() {
-            Some(commit @ 1..) => format!("{summary}, {commit} committed"),
-            Some(0) | None => summary,
+        let summary = facts::summarize_cluster(&cluster, &self.shown_names());
+
+        let commit_indices = cluster.nodes.iter().map(|node| node.commit.number());
+        let highest_commit_index = commit_indices.max().unwrap_or(0);
+        if highest_commit_index == 0 {
+            return summary;
         }
+        format!("{summary}, {highest_commit_index} committed")
     }
 
-    /// Lends the cluster of this moment to the parser.
-    pub(crate) fn with_cluster<T>(&mut self, work: impl FnOnce(&ParseContext<'_>) -> T) -> T {
-        work(&ParseContext {
+    /// Calls `callback` with the context for parsing commands in the current cluster.
+    pub(crate) fn with_cluster<T>(&mut self, callback: impl FnOnce(&ParseContext<'_>) -> T) -> T {
+        callback(&ParseContext {
             cluster: &self.view_without_contents(),
             selected: None,
             disks: &raft_simulator::__private::own_disks(&self.world),
@@ -236,121 +264,155 @@ impl<M: Inspect + Default> Rehearsal<M> {
         })
     }
 
-    /// Executes a command now.
+    /// Resumes the cluster if a violation has halted it, and executes a command.
     pub(crate) fn give(&mut self, command: Command) -> Result<(), RehearsalError> {
         self.go_on();
-        self.command(command).map_err(|error| match error {
-            CommandError::NoLeader => RehearsalError::NoLeader,
-            error => RehearsalError::Refused(self.shown_names().replace_usual_names(&error.to_string())),
-        })
+
+        match self.command(command) {
+            Ok(()) => Ok(()),
+            Err(CommandError::NoLeader) => Err(RehearsalError::NoLeader),
+            Err(error) => {
+                let message = self.shown_names().replace_usual_names(&error.to_string());
+                Err(RehearsalError::Refused(message))
+            }
+        }
     }
 
-    /// Says why a server has refused the request that was just given, or returns `None` if none has.
+    /// Explains why a server refused the request that was just executed, e.g.
+    /// `S2 refuses this, because it does not lead`. Returns `None` if no server did.
     pub(crate) fn refusal(&self) -> Option<String> {
-        let refusal = self.records.iter().find_map(facts::refusal_in)?;
-        Some(self.shown_names().replace_usual_names(&refusal))
+        let message = self.latest_records.iter().find_map(facts::describe_refusal)?;
+        Some(self.shown_names().replace_usual_names(&message))
     }
 
-    fn collect_records(&mut self) {
-        self.records.clear();
-        self.world.drain_records_into(&mut self.records);
+    fn replace_latest_records(&mut self) {
+        self.latest_records.clear();
+        self.world.drain_records_into(&mut self.latest_records);
     }
 
-    /// Lets claims such as `you crash` be about the commands from now on.
+    /// Starts a new block of commands. Claims such as `you crash` then ignore all earlier commands.
     pub(crate) const fn begin_block(&mut self) {
-        self.progress.skipped = self.progress.given.len();
+        self.progress.ignored_commands = self.progress.executed_commands.len();
     }
 
-    /// Returns a player for a line with `until` or `wait`.
+    /// Creates a player for an `until` or `wait` line.
     pub fn player_for(&self, wait: &WaitCommand) -> CommandPlayer {
-        CommandPlayer::waiting(wait, self.progress.leader, self.progress.skipped, self.now())
+        CommandPlayer::waiting(
+            wait,
+            self.progress.latest_leader,
+            self.progress.ignored_commands,
+            self.now(),
+        )
     }
 
-    /// Returns a watch that knows the latest leader, even if a command has stopped it.
+    /// Creates a watch for `condition` that knows the latest leader, even if a command has stopped it.
     pub fn watch(&self, condition: Condition) -> Watch {
-        Watch::new(condition).led_by(self.progress.leader)
+        Watch::new(condition).led_by(self.progress.latest_leader)
     }
 
-    /// True if the last event can have changed a condition.
+    /// True if the last event can have changed whether `condition` is met.
     pub fn can_have_changed(&self, condition: &Condition) -> bool {
         self.news() >= condition.least_news()
     }
 
-    /// Lets time run.
+    /// Advances the cluster as an `until` or `wait` line demands.
     pub(crate) fn wait(&mut self, wait: &WaitCommand) -> Result<(), RehearsalError> {
-        if self.world.is_manual() && *wait != WaitCommand::For(Duration::ZERO) {
+        // Time stands still in manual mode, so only a wait of zero length can finish.
+        let is_zero_wait = *wait == WaitCommand::For(Duration::ZERO);
+        if self.world.is_manual() && !is_zero_wait {
             return Err(RehearsalError::Manual);
         }
 
         let player = self.player_for(wait);
         match wait {
-            WaitCommand::Until(condition) => self.reach(player, Some(condition)),
+            WaitCommand::Until(condition) => self.play_to_goal(player, Some(condition)),
             WaitCommand::For(_) | WaitCommand::Events(_) => self.play(player).map(drop),
         }
     }
 
-    /// Plays a note of a scene as a lecture does. `commands` gives its commands.
+    /// Plays a note as a lecture does: calls `execute_commands`, and then waits for the note's
+    /// duration and condition.
+    ///
+    /// The outer error comes from `execute_commands`, and the inner one from the wait.
     pub(crate) fn play_note<E>(
         &mut self,
         note: &LectureNote,
-        commands: impl FnOnce(&mut Self) -> Result<(), E>,
+        execute_commands: impl FnOnce(&mut Self) -> Result<(), E>,
     ) -> Result<Result<(), RehearsalError>, E> {
-        let time = Duration::from_millis(note.for_ms.unwrap_or_default().into());
-        let player = CommandPlayer::for_note(note.until.clone(), time, self);
-        commands(self)?;
-        Ok(self.reach(player, note.until.as_ref()))
+        // Create the player first, because the condition can refer to what the commands change.
+        let min_duration = Duration::from_millis(u64::from(note.for_ms.unwrap_or(0)));
+        let player = CommandPlayer::for_note(note.until.clone(), min_duration, self);
+
+        execute_commands(self)?;
+
+        let wait_result = self.play_to_goal(player, note.until.as_ref());
+        Ok(wait_result)
     }
 
-    /// Plays up to a goal with this condition, and says why if it is out of reach.
-    fn reach(&mut self, player: CommandPlayer, condition: Option<&Condition>) -> Result<(), RehearsalError> {
-        let time = player.time();
-        if self.play(player)? == PlayerStopReason::Goal {
+    /// Plays until the player reaches its goal. Otherwise, the error explains why not.
+    ///
+    /// `condition` is the goal's condition, and is only used for that explanation.
+    fn play_to_goal(
+        &mut self,
+        player: CommandPlayer,
+        condition: Option<&Condition>,
+    ) -> Result<(), RehearsalError> {
+        let earliest_goal_time = player.time();
+        let stop_reason = self.play(player)?;
+        if stop_reason == PlayerStopReason::Goal {
             return Ok(());
         }
-        if self.world.is_manual() && Some(self.now()) < time {
+
+        let is_goal_in_future = earliest_goal_time.is_some_and(|time| self.now() < time);
+        if self.world.is_manual() && is_goal_in_future {
             return Err(RehearsalError::Manual);
         }
 
         Err(why_unmet(condition, &self.world.snapshot(), &self.shown_names()))
     }
 
-    /// Plays within the budget of events.
+    /// Like [`CommandPlayer::play`], but fails if the event budget runs out.
     pub fn play(&mut self, player: CommandPlayer) -> Result<PlayerStopReason, RehearsalError> {
         self.play_while(player, |_, _| true)
     }
 
-    /// Like [`CommandPlayer::play_while`], within the budget of events.
+    /// Like [`CommandPlayer::play_while`], but fails if the event budget runs out.
     pub fn play_while(
         &mut self,
         mut player: CommandPlayer,
-        mut goes_on: impl FnMut(&mut Self, PlayerStep<'_>) -> bool,
+        mut should_continue: impl FnMut(&mut Self, PlayerStep<'_>) -> bool,
     ) -> Result<PlayerStopReason, RehearsalError> {
-        let mut is_exhausted = false;
-        let stop = player.play_while(self, |this, step| {
+        let mut is_over_budget = false;
+        let stop_reason = player.play_while(self, |rehearsal, step| {
             if step == PlayerStep::Event {
-                is_exhausted = this.budget == 0;
-                this.budget = this.budget.saturating_sub(1);
+                if rehearsal.event_budget == 0 {
+                    is_over_budget = true;
+                    return false;
+                }
+                rehearsal.event_budget -= 1;
             }
-            !is_exhausted && goes_on(this, step)
+            should_continue(rehearsal, step)
         });
-        if is_exhausted {
-            Err(RehearsalError::TooLong)
-        } else {
-            Ok(stop)
+
+        if is_over_budget {
+            return Err(RehearsalError::TooLong);
         }
+        Ok(stop_reason)
     }
 
-    /// Executes all events before `time` and the first `events` at `time`, and moves time there.
-    pub(crate) fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), RehearsalError> {
-        self.play(CommandPlayer::to(time, events)).map(drop)
+    /// Executes all events before `time` and the first `event_count` events at `time`, and leaves
+    /// the clock at `time`.
+    pub(crate) fn run_into(&mut self, time: VirtualTime, event_count: u32) -> Result<(), RehearsalError> {
+        self.play(CommandPlayer::to(time, event_count))?;
+        Ok(())
     }
 
-    /// Returns the time, and the number of events and scheduled commands that were executed at it.
+    /// Returns the current time, and the number of events and scheduled commands executed at it.
     pub(crate) fn moment(&self) -> (VirtualTime, u32) {
         (self.now(), self.carried_out())
     }
 
-    /// Returns the cluster. A change of it is not recorded.
+    /// Returns the cluster. The rehearsal does not record changes that are made through it.
     pub const fn world_mut(&mut self) -> &mut World<M> {
         &mut self.world
     }
@@ -360,32 +422,34 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     pub(crate) const fn budget(&self) -> u64 {
-        self.budget
+        self.event_budget
     }
 
-    /// Returns the scheduled commands that are still to come.
+    /// Returns the scheduled commands that have not been executed yet.
     pub(crate) fn scheduled_commands(&self) -> Vec<TimedCommand> {
         self.progress.schedule.commands().cloned().collect()
     }
 
-    /// Returns the number of commands so far.
+    /// Returns the number of commands executed so far.
     pub(crate) const fn commands(&self) -> usize {
-        self.progress.given.len()
+        self.progress.executed_commands.len()
     }
 
     /// True if a command of this kind was executed.
     pub(crate) fn has_given(&self, kind: CommandKind) -> bool {
         self.progress
-            .given
+            .executed_commands
             .iter()
-            .any(|timed| CommandKind::of(&timed.command) == kind)
+            .any(|timed_command| CommandKind::of(&timed_command.command) == kind)
     }
 
-    /// Returns the run up to now, without its first `skipped` commands. It contains the scheduled commands,
-    /// so it must be played on a save without them.
-    pub(crate) fn run_after(&self, skipped: usize) -> RunSegment {
+    /// Returns the run so far, without its first `skipped_commands` commands.
+    ///
+    /// The segment includes the scheduled commands that were executed, so it must be replayed on a
+    /// save that does not schedule them again.
+    pub(crate) fn run_after(&self, skipped_commands: usize) -> RunSegment {
         RunSegment {
-            commands: self.progress.given[skipped..].to_vec(),
+            commands: self.progress.executed_commands[skipped_commands..].to_vec(),
             until: self.world.now(),
             events: self.world.carried_out(),
             hash: self.world.trace_hash(),
@@ -393,18 +457,20 @@ impl<M: Inspect + Default> Rehearsal<M> {
         }
     }
 
-    /// Returns `None` while the state can't be copied, because a disk has just failed.
+    /// Saves the current state. Returns `None` if a recent disk failure prevents copying it.
     pub(crate) fn mark(&mut self) -> Option<RehearsalCheckpoint> {
-        Some(RehearsalCheckpoint(
-            self.world.checkpoint().ok()?,
-            self.progress.clone(),
-        ))
+        Some(RehearsalCheckpoint {
+            world: self.world.checkpoint().ok()?,
+            progress: self.progress.clone(),
+        })
     }
 
-    pub(crate) fn return_to(&mut self, RehearsalCheckpoint(checkpoint, progress): &RehearsalCheckpoint) {
-        let returned = self.world.return_to(checkpoint);
-        returned.expect("a world without programs and files can return to its checkpoint");
-        self.progress = progress.clone();
+    /// Returns to a saved state. The event budget that was spent since then is not refunded.
+    pub(crate) fn return_to(&mut self, checkpoint: &RehearsalCheckpoint) {
+        self.world
+            .return_to(&checkpoint.world)
+            .expect("a world without programs and files can return to its checkpoint");
+        self.progress = checkpoint.progress.clone();
     }
 }
 
@@ -422,14 +488,16 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     }
 
     fn step(&mut self) -> bool {
-        if let Some(scheduled) = self.progress.schedule.take_due(&mut self.world) {
-            // The commands before it may have made it impossible. `check` reports one that never works.
+        let due_command = self.progress.schedule.take_due(&mut self.world);
+        if let Some(scheduled) = due_command {
+            // Ignore a refusal: earlier commands may have made this one impossible. The `check`
+            // command reports a scheduled command that never works.
             drop(self.command(scheduled.command));
             return true;
         }
 
         let has_stepped = self.world.step();
-        self.collect_records();
+        self.replace_latest_records();
         has_stepped
     }
 
@@ -438,16 +506,19 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     }
 
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.progress.leader = latest_leader(&self.view_without_contents()).max(self.progress.leader);
+        // Remember the leader first, because the command may stop it.
+        let current_leader = latest_leader(&self.view_without_contents());
+        self.progress.latest_leader = current_leader.max(self.progress.latest_leader);
 
-        let timed = TimedCommand {
+        let timed_command = TimedCommand {
             at: self.world.now(),
             after: self.world.carried_out(),
             command: command.clone(),
         };
         self.world.command(command)?;
-        self.progress.given.push(timed);
-        self.collect_records();
+
+        self.progress.executed_commands.push(timed_command);
+        self.replace_latest_records();
         Ok(())
     }
 
@@ -468,17 +539,16 @@ impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     }
 
     fn commands(&self) -> &[TimedCommand] {
-        &self.progress.given
+        &self.progress.executed_commands
     }
 
     fn news(&self) -> ChangeLevel {
+        // The highest level makes callers check their condition after every event.
         if !self.skips_messages {
             return ChangeLevel::Anything;
         }
-        self.records
-            .iter()
-            .map(change_level::of)
-            .max()
-            .unwrap_or(ChangeLevel::Message)
+
+        let change_levels = self.latest_records.iter().map(change_level::classify_record);
+        change_levels.max().unwrap_or(ChangeLevel::Message)
     }
 }

@@ -1,4 +1,4 @@
-//! Forms that a release had, and that the program no longer uses. They only convert and forward.
+//! Deprecated APIs, kept for compatibility. They only convert their arguments and forward calls.
 //!
 //! To learn how the screen works, skip this folder.
 

@@ -11,15 +11,17 @@ pub mod nearest;
 mod spelling;
 mod unit;
 
-/// Items for the other crates of raft-play. This module is no API: it can change in any release.
+/// Items for the other crates of raft-play. They are not public API and can change in any release.
 #[doc(hidden)]
 pub mod __private {
     pub use crate::spelling::{is_same_name, name_begins_with, plain};
 }
 
+use std::ops::Range;
+
 use ron::error::{Error, Position, SpannedError};
 
-use self::context::{PrecedingText, is_field, is_in_word};
+use self::context::{PrecedingText, is_word_character, starts_with_field_name};
 use self::nearest::nearest;
 
 /// A mistake in a text, and its position.
@@ -34,174 +36,238 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Explains an error in a RON text. `example` is the shortest valid text.
+    /// Explains a parser error in a RON text, e.g. with `a comma is missing before this`.
+    ///
+    /// `example` is the shortest valid text, which some explanations quote.
     pub fn in_ron(error: &SpannedError, text: &str, example: &str) -> Self {
-        if skip_blank(text).is_empty() && !matches!(error.code, Error::UnclosedBlockComment) {
-            return Self::at(
-                1,
-                1,
-                &format!("the text is empty; the shortest that would do is {example}"),
-            );
+        if let Some(problem) = Self::detect_non_ron_text(&error.code, text, example) {
+            return problem;
         }
-        let begins = &text[text.len() - skip_blank(text).len()..];
-        if is_json(begins) {
-            let (line, column) = position(text, text.len() - begins.len());
-            return Self::at(
-                line,
-                column,
-                &format!("this is JSON, but RON is expected here, which begins like {example}"),
-            );
+
+        let error_offset = locate_error(error, text);
+        let rest = &text[error_offset..];
+
+        // Try the most specific explanations first.
+        let typo_explanation = explain_suspicious_character(rest)
+            .or_else(|| explain_unterminated_string(&error.code, rest))
+            .or_else(|| explain_decimal_comma(text, error_offset));
+        if let Some(explanation) = typo_explanation {
+            return Self::at_offset(text, error_offset, &explanation);
         }
-        if begins.starts_with('#') && !begins.starts_with("#!") {
-            let (line, column) = position(text, text.len() - begins.len());
-            return Self::at(line, column, COMMENTS);
+        if let Some(problem) = Self::detect_unbalanced_bracket(&error.code, text, error_offset) {
+            return problem;
         }
-        let start = if is_about_what_follows(&error.code) {
-            let rest = skip_blank(&text[offset(text, error.span.end)..]);
-            text.len() - rest.len()
-        } else {
-            offset(text, error.span.start)
-        };
-        let rest = &text[start..];
-        let (mut line, mut column) = position(text, start);
-        let what = explain_character(rest)
-            .or_else(|| explain_text_end(&error.code, rest))
-            .or_else(|| explain_decimal_comma(text, start));
-        let what = match what {
-            Some(what) => what,
-            None => match unbalanced(text, start) {
-                Some(BracketProblem::Wrong { open, at, letter }) if is_structural(&error.code) => {
-                    (line, column) = position(text, at);
-                    let (opened_line, opened_column) = position(text, open);
-                    let opened = &text[open..=open];
-                    format!(
-                        "`{letter}` can't close the `{opened}` of line {opened_line}, column {opened_column}; add `{}` before it",
-                        closing(opened)
-                    )
-                }
-                Some(BracketProblem::Open { open }) if rest.is_empty() => {
-                    (line, column) = position(text, text.len());
-                    let (opened_line, opened_column) = position(text, open);
-                    let opened = &text[open..=open];
-                    format!(
-                        "the text ends here, but the `{opened}` of line {opened_line}, column {opened_column} is not closed; add `{}`",
-                        closing(opened)
-                    )
-                }
-                Some(_) | None => explain_error(&error.code, text, start, example),
-            },
-        };
-        Self::at(line, column, &what)
+
+        let explanation = explain_error_code(&error.code, text, error_offset, example);
+        Self::at_offset(text, error_offset, &explanation)
     }
 
-    /// Explains an error in a JSON text.
+    /// Returns the problem of a text that is empty, is JSON, or starts with a `#` comment.
+    fn detect_non_ron_text(code: &Error, text: &str, example: &str) -> Option<Self> {
+        let content = skip_blank(text);
+        let content_offset = text.len() - content.len();
+
+        // An unclosed comment hides the rest of the text, but has a better explanation.
+        if content.is_empty() && !matches!(code, Error::UnclosedBlockComment) {
+            let explanation = format!("the text is empty; the shortest that would do is {example}");
+            return Some(Self::new(1, 1, &explanation));
+        }
+
+        if looks_like_json(content) {
+            let explanation = format!("this is JSON, but RON is expected here, which begins like {example}");
+            return Some(Self::at_offset(text, content_offset, &explanation));
+        }
+
+        // `#!` starts a RON attribute, which is valid.
+        if content.starts_with('#') && !content.starts_with("#!") {
+            return Some(Self::at_offset(text, content_offset, COMMENT_SYNTAX_HINT));
+        }
+        None
+    }
+
+    /// Returns the problem of a mismatched or unclosed bracket, if that can have caused the error.
+    fn detect_unbalanced_bracket(code: &Error, text: &str, error_offset: usize) -> Option<Self> {
+        // Returns e.g. "the `[` of line 2, column 9".
+        let describe_opening = |opening: Bracket| {
+            let (line, column) = position(text, opening.offset);
+            format!("the `{}` of line {line}, column {column}", opening.symbol)
+        };
+        let is_error_at_end = error_offset == text.len();
+
+        match find_bracket_problem(text, error_offset)? {
+            BracketProblem::Mismatched { opening, closing } if can_be_bracket_error(code) => {
+                let explanation = format!(
+                    "`{}` can't close {}; add `{}` before it",
+                    closing.symbol,
+                    describe_opening(opening),
+                    closing_bracket_for(opening.symbol)
+                );
+                Some(Self::at_offset(text, closing.offset, &explanation))
+            }
+            BracketProblem::Unclosed { opening } if is_error_at_end => {
+                let explanation = format!(
+                    "the text ends here, but {} is not closed; add `{}`",
+                    describe_opening(opening),
+                    closing_bracket_for(opening.symbol)
+                );
+                Some(Self::at_offset(text, text.len(), &explanation))
+            }
+            BracketProblem::Mismatched { .. } | BracketProblem::Unclosed { .. } => None,
+        }
+    }
+
+    /// Explains a parser error in a JSON text, e.g. with
+    /// `a comma stands before a closing bracket; delete it`.
     #[cfg(feature = "json")]
     pub fn in_json(error: &serde_json::Error, text: &str) -> Self {
         if text.trim().is_empty() {
-            return Self::at(1, 1, "the text is empty");
+            return Self::new(1, 1, "the text is empty");
         }
-        let (line, column) = (error.line().max(1), error.column().max(1));
-        let start = offset(text, Position { line, col: column });
-        if let Some(what) = explain_character(&text[start..]) {
-            return Self::at(line, column, &what);
+
+        let line = error.line().max(1);
+        let column = error.column().max(1);
+        let error_offset = to_byte_offset(text, Position { line, col: column });
+        if let Some(explanation) = explain_suspicious_character(&text[error_offset..]) {
+            return Self::new(line, column, &explanation);
         }
-        let said = error.to_string();
-        // The position is stored separately.
-        let said = said
-            .rsplit_once(" at line ")
-            .map_or(said.as_str(), |(said, _)| said);
-        let what = match said {
-            said if error.is_eof() => format!("the text ends too early ({said}); close what is open"),
+
+        // `serde_json` appends the position to its message, but a `Problem` stores it separately.
+        let full_message = error.to_string();
+        let message = match full_message.rsplit_once(" at line ") {
+            Some((message, _position)) => message,
+            None => &full_message,
+        };
+
+        let explanation = match message {
+            _ if error.is_eof() => format!("the text ends too early ({message}); close what is open"),
             "trailing comma" => "a comma stands before a closing bracket; delete it".to_owned(),
             "trailing characters" => "the text goes on after its end; delete what follows".to_owned(),
             "key must be a string" => "write names in quotation marks: {\"history\": 1}".to_owned(),
-            said => said.to_owned(),
+            _ => message.to_owned(),
         };
-        Self::at(line, column, &what)
+        Self::new(line, column, &explanation)
     }
 
-    fn at(line: usize, column: usize, what: &str) -> Self {
-        // The message quotes parts of the text, which can contain control characters for the
-        // terminal.
-        let harmless = |letter: char| match letter {
-            '"' | '\'' | '\\' => String::from(letter),
+    /// Creates a problem at a byte offset of `text`.
+    fn at_offset(text: &str, offset: usize, explanation: &str) -> Self {
+        let (line, column) = position(text, offset);
+        Self::new(line, column, explanation)
+    }
+
+    fn new(line: usize, column: usize, explanation: &str) -> Self {
+        // The explanation quotes the input, which may contain terminal control characters.
+        let escape_for_terminal = |character: char| match character {
+            // These are safe to print, but `escape_debug` would add a backslash.
+            '"' | '\'' | '\\' => String::from(character),
             '\n' => String::from(' '),
-            letter => letter.escape_debug().collect(),
+            _ => character.escape_debug().collect(),
         };
-        let what = what.chars().map(harmless).collect();
+
+        let what = explanation.chars().map(escape_for_terminal).collect();
         Self { line, column, what }
     }
 }
 
-/// For comments of other languages.
-const COMMENTS: &str = "comments begin with `//`";
+/// The advice for a comment that starts with `#`, as in other languages.
+const COMMENT_SYNTAX_HINT: &str = "comments begin with `//`";
 
-/// True if a text without leading blanks is clearly JSON.
-fn is_json(begins: &str) -> bool {
-    let mut letters = begins.chars().filter(|letter| !letter.is_whitespace());
-    match (letters.next(), letters.next()) {
-        (Some('{'), Some('"' | '}')) | (Some('['), Some('{')) => true,
-        (Some(_) | None, _) => false,
+/// Returns the byte offset of the token that caused a parser error.
+fn locate_error(error: &SpannedError, text: &str) -> usize {
+    if !is_about_next_token(&error.code) {
+        return to_byte_offset(text, error.span.start);
     }
+
+    // The offending token is the first one after the error's span.
+    let span_end = to_byte_offset(text, error.span.end);
+    let from_next_token = skip_blank(&text[span_end..]);
+    text.len() - from_next_token.len()
 }
 
-/// Explains a character that is invisible, or that looks like the correct one.
-fn explain_character(rest: &str) -> Option<String> {
-    let letter = rest.chars().next()?;
-    let code = u32::from(letter);
-    match letter {
-        '“' | '”' | '„' | '‟' | '«' | '»' | '‘' | '’' | '‚' | '‛' | '＂' => Some(format!(
-            "`{letter}` is a typographic quotation mark; write a straight one: \""
-        )),
-        '–' | '—' | '−' => Some(format!("`{letter}` is a typographic dash; write a hyphen: -")),
-        '#' => Some(COMMENTS.to_owned()),
-        ';' => Some("write a comma instead of `;`".to_owned()),
-        '\'' => Some("write texts in double quotation marks: \"…\"".to_owned()),
-        '\n' | '\r' | '\t' | ' ' => None,
-        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => Some(format!(
-            "an invisible character (U+{code:04X}) stands here; delete it"
-        )),
-        letter if letter.is_whitespace() => Some(format!(
-            "an unusual blank (U+{code:04X}) stands here; write a space"
-        )),
-        letter if letter.is_control() => Some(format!(
-            "a control character (U+{code:04X}) stands here; delete it"
-        )),
-        _ => None,
-    }
+/// True if a text starts with `{"`, `{}` or `[{`, ignoring whitespace.
+fn looks_like_json(text: &str) -> bool {
+    let mut characters = text.chars().filter(|character| !character.is_whitespace());
+    let first = characters.next();
+    let second = characters.next();
+    matches!(
+        (first, second),
+        (Some('{'), Some('"' | '}')) | (Some('['), Some('{'))
+    )
 }
 
-/// Explains a quoted text that never ends, or that ends with a wrong quotation mark.
-fn explain_text_end(code: &Error, rest: &str) -> Option<String> {
+/// Explains the first character of `rest` if it is invisible, or resembles the correct one.
+///
+/// Returns e.g. "write a comma instead of `;`".
+fn explain_suspicious_character(rest: &str) -> Option<String> {
+    let character = rest.chars().next()?;
+    let code_point = u32::from(character);
+
+    let explanation = match character {
+        '“' | '”' | '„' | '‟' | '«' | '»' | '‘' | '’' | '‚' | '‛' | '＂' => {
+            format!("`{character}` is a typographic quotation mark; write a straight one: \"")
+        }
+        '–' | '—' | '−' => format!("`{character}` is a typographic dash; write a hyphen: -"),
+        '#' => COMMENT_SYNTAX_HINT.to_owned(),
+        ';' => "write a comma instead of `;`".to_owned(),
+        '\'' => "write texts in double quotation marks: \"…\"".to_owned(),
+        '\n' | '\r' | '\t' | ' ' => return None,
+        // Zero-width characters, direction marks, the word joiner and the byte order mark.
+        '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => {
+            format!("an invisible character (U+{code_point:04X}) stands here; delete it")
+        }
+        _ if character.is_whitespace() => {
+            format!("an unusual blank (U+{code_point:04X}) stands here; write a space")
+        }
+        _ if character.is_control() => {
+            format!("a control character (U+{code_point:04X}) stands here; delete it")
+        }
+        _ => return None,
+    };
+    Some(explanation)
+}
+
+/// Explains a string that never ends, e.g. `"abc`, or that ends with a typographic quotation mark,
+/// e.g. `"abc”`. Returns `None` for any other error.
+fn explain_unterminated_string(code: &Error, rest: &str) -> Option<String> {
     if !matches!(code, Error::ExpectedStringEnd) {
         return None;
     }
-    let line = rest.lines().next().unwrap_or_default();
-    let odd = line.chars().find(|letter| "“”„‟«»".contains(*letter));
-    Some(match odd {
-        Some(odd) => {
-            format!("the text that begins here ends with a typographic `{odd}`; write a straight one: \"")
+
+    let first_line = rest.lines().next().unwrap_or_default();
+    let typographic_quote = first_line.chars().find(|character| "“”„‟«»".contains(*character));
+    let explanation = match typographic_quote {
+        Some(quote) => {
+            format!("the text that begins here ends with a typographic `{quote}`; write a straight one: \"")
         }
         None => "the text that begins here never ends; add a quotation mark: \"".to_owned(),
-    })
+    };
+    Some(explanation)
 }
 
 /// Explains a number such as `0,15`, which the parser takes for two values.
-fn explain_decimal_comma(text: &str, start: usize) -> Option<String> {
-    let meant = PrecedingText::before(text, start).decimal(&text[start..])?;
-    Some(format!("decimals follow a point, not a comma; write {meant}"))
+fn explain_decimal_comma(text: &str, error_offset: usize) -> Option<String> {
+    let preceding = PrecedingText::scan(text, error_offset);
+    let intended_number = preceding.correct_decimal_comma(&text[error_offset..])?;
+    Some(format!(
+        "decimals follow a point, not a comma; write {intended_number}"
+    ))
 }
 
-/// True if the tuple before a position contains something like `1,5`.
-fn has_decimal_comma(text: &str, position: usize) -> bool {
-    let begin = text[..position].rfind('(').unwrap_or_default();
-    let threes = text.as_bytes()[begin..].windows(3);
-    let mut threes = threes.take_while(|three| three[2] != b')');
-    threes.any(|three| matches!(three, [b'0'..=b'9', b',', b'0'..=b'9']))
+/// True if the last tuple that opens before the error has a comma between digits: `(1,5, 2)`.
+fn tuple_has_decimal_comma(text: &str, error_offset: usize) -> bool {
+    let tuple_start = text[..error_offset].rfind('(').unwrap_or(0);
+
+    for window in text.as_bytes()[tuple_start..].windows(3) {
+        match window {
+            [_, _, b')'] => return false,
+            [b'0'..=b'9', b',', b'0'..=b'9'] => return true,
+            _ => {}
+        }
+    }
+    false
 }
 
-/// True if the parser expected something else than the next token, and has not read that token.
-fn is_about_what_follows(code: &Error) -> bool {
+/// True for errors that the parser reports before it consumes the offending token.
+fn is_about_next_token(code: &Error) -> bool {
     matches!(
         code,
         Error::Eof
@@ -223,8 +289,8 @@ fn is_about_what_follows(code: &Error) -> bool {
     )
 }
 
-/// True if a missing or superfluous bracket can be the reason.
-fn is_structural(code: &Error) -> bool {
+/// True for errors that a missing or extra bracket can cause.
+fn can_be_bracket_error(code: &Error) -> bool {
     matches!(
         code,
         Error::Eof
@@ -239,39 +305,44 @@ fn is_structural(code: &Error) -> bool {
     )
 }
 
-/// Returns the parser's error in words, if the text around it does not explain more.
-fn explain_error(code: &Error, text: &str, start: usize, example: &str) -> String {
-    let found = text[start..].chars().next();
+/// Translates a parser error into advice, e.g. `a whole number belongs here`. This is the fallback
+/// if no typo or unbalanced bracket explains the error.
+fn explain_error_code(code: &Error, text: &str, error_offset: usize, example: &str) -> String {
+    let next_char = text[error_offset..].chars().next();
+
     match code {
         Error::Eof => "the text ends too early".to_owned(),
-        Error::ExpectedComma => match text_over_lines(text, start) {
+        Error::ExpectedComma => match find_preceding_multiline_string(text, error_offset) {
             Some(line) => format!(
                 "a comma is missing before this, or the closing quotation mark of a text that begins in line {line}"
             ),
-            None => explain_missing_comma(text, start),
+            None => explain_missing_comma(text, error_offset),
         },
-        Error::ExpectedMapColon if found == Some('=') => "write `:` instead of `=`".to_owned(),
+        Error::ExpectedMapColon if next_char == Some('=') => "write `:` instead of `=`".to_owned(),
         Error::ExpectedMapColon => "a colon is missing between a name and its value".to_owned(),
-        Error::ExpectedIdentifier => explain_missing_name(text, start),
-        Error::SuggestRawIdentifier(found) => {
-            format!("the name of a field belongs here, not `{}`", brief(found))
+        Error::ExpectedIdentifier => explain_missing_name(text, error_offset),
+        Error::SuggestRawIdentifier(word) => {
+            format!("the name of a field belongs here, not `{}`", brief(word))
         }
         Error::TrailingCharacters => {
             "the text goes on after its last bracket; delete what follows, or a closing bracket before it"
                 .to_owned()
         }
+        // The error is at the first token of the text.
         Error::ExpectedStructLike
         | Error::ExpectedNamedStructLike(_)
         | Error::ExpectedDifferentStructName { .. }
-            if skip_blank(&text[..start]).is_empty() =>
+            if skip_blank(&text[..error_offset]).is_empty() =>
         {
             format!("it should begin with `(`, like {example}")
         }
         Error::ExpectedStructLike | Error::ExpectedNamedStructLike(_) => {
             "an opening bracket belongs here: (…)".to_owned()
         }
-        Error::ExpectedStructLikeEnd if found == Some('.') => explain_point(&text[start..]),
-        Error::ExpectedStructLikeEnd if has_decimal_comma(text, start) => {
+        Error::ExpectedStructLikeEnd if next_char == Some('.') => {
+            explain_dot_after_integer(&text[error_offset..])
+        }
+        Error::ExpectedStructLikeEnd if tuple_has_decimal_comma(text, error_offset) => {
             "a `)` belongs here; or do you mean decimals? They follow a point, not a comma: 1.5".to_owned()
         }
         Error::ExpectedStructLikeEnd | Error::ExpectedOptionEnd => "a `)` belongs here".to_owned(),
@@ -282,274 +353,377 @@ fn explain_error(code: &Error, text: &str, start: usize, example: &str) -> Strin
         Error::ExpectedString => "a text in quotation marks belongs here: \"…\"".to_owned(),
         Error::ExpectedInteger => "a whole number belongs here".to_owned(),
         Error::ExpectedBoolean => "`true` or `false` belongs here".to_owned(),
-        Error::IntegerOutOfBounds if found == Some('-') => "this number can't be negative".to_owned(),
+        Error::IntegerOutOfBounds if next_char == Some('-') => "this number can't be negative".to_owned(),
         Error::IntegerOutOfBounds => "this number is too large, or negative".to_owned(),
         Error::InvalidEscape(_) => "no such escape; a backslash in a text is written twice: \\\\".to_owned(),
         Error::UnclosedBlockComment => "the comment that begins here never ends; add `*/`".to_owned(),
         Error::ExceededRecursionLimit => "the brackets are nested too deeply".to_owned(),
-        Error::UnexpectedChar(letter) => format!("`{letter}` can't stand here"),
+        Error::UnexpectedChar(character) => format!("`{character}` can't stand here"),
         Error::NoSuchStructField { expected, found, .. } => {
-            let place = format!("there is no field `{}` here", brief(found));
-            suggested(&place, found, expected, "the fields are")
+            let problem = format!("there is no field `{}` here", brief(found));
+            format_with_suggestion(&problem, found, expected, "the fields are")
         }
         Error::NoSuchEnumVariant { expected, found, .. } => {
-            let place = format!("`{}` is unknown here", brief(found));
-            suggested(&place, found, expected, "possible are")
+            let problem = format!("`{}` is unknown here", brief(found));
+            format_with_suggestion(&problem, found, expected, "possible are")
         }
         Error::MissingStructField { field, .. } => format!("the field `{field}` is missing"),
         Error::DuplicateStructField { field, .. } => {
             format!("the field `{field}` is given twice; delete one of them")
         }
         Error::InvalidValueForType { expected, found } => {
-            let found = match found.as_str() {
+            let actual = match found.as_str() {
                 "a unit value" => "a word or nothing",
-                found => found,
+                description => description,
             };
-            format!("{expected} belongs here, not {found}")
+            format!("{expected} belongs here, not {actual}")
         }
         code => code.to_string(),
     }
 }
 
-/// Explains two values without a comma between them.
-fn explain_missing_comma(text: &str, start: usize) -> String {
-    let (rest, before) = (&text[start..], PrecedingText::before(text, start));
-    if before.bracket == "[" && (rest.starts_with(':') || is_field(rest)) {
+/// Explains why the parser expected a comma. The result is `a comma is missing before this`, unless
+/// the context suggests another mistake.
+fn explain_missing_comma(text: &str, error_offset: usize) -> String {
+    let rest = &text[error_offset..];
+    let preceding = PrecedingText::scan(text, error_offset);
+
+    // A field inside a list: `log: [1, 2, term: 3`.
+    if preceding.open_bracket == "[" && (rest.starts_with(':') || starts_with_field_name(rest)) {
         return "a list has no fields; is a `]` missing before this?".to_owned();
     }
-    if text[..start].ends_with(|letter: char| letter.is_ascii_digit()) {
-        if rest.starts_with('.') {
-            return explain_point(rest);
-        }
-        if rest.starts_with(|letter: char| letter.is_alphabetic() || letter == '%') {
-            let name = before.field.map_or("", |field| field.name);
-            return unit::without_unit(name);
-        }
+
+    // An integer with a suffix: `1.5` or `10ms`.
+    let follows_digit = text[..error_offset].ends_with(|character: char| character.is_ascii_digit());
+    if follows_digit && rest.starts_with('.') {
+        return explain_dot_after_integer(rest);
     }
-    let is_value = rest.starts_with(['"', '(', '[', '{']) || is_field(rest);
-    if before.last.ends_with('"') && !is_value {
+    let starts_with_unit = rest.starts_with(|character: char| character.is_alphabetic() || character == '%');
+    if follows_digit && starts_with_unit {
+        let field_name = preceding.last_field.map_or("", |field| field.name);
+        return unit::advise_removing_unit(field_name);
+    }
+
+    let starts_new_item = rest.starts_with(['"', '(', '[', '{']) || starts_with_field_name(rest);
+
+    // An unescaped quotation mark inside a string: `"say "hi""`.
+    if preceding.last_token.ends_with('"') && !starts_new_item {
         return "the text ends at the quotation mark before this; inside a text, write \\\" instead of \""
             .to_owned();
     }
-    if before.last.starts_with(char::is_alphabetic) && !is_value {
-        let end = rest.find([',', ')', ']', '}', '"', '\n']).unwrap_or(rest.len());
-        let begin = text[..start].rfind(before.last).unwrap_or(start);
-        let meant = brief(text[begin..start + end].trim_end());
-        if meant.starts_with(char::is_uppercase) && rest[..end].trim_end().parse::<u64>().is_ok() {
-            return format!(
-                "an argument needs brackets: {}({})",
-                before.last,
-                rest[..end].trim_end()
-            );
-        }
-        return format!("a text needs quotation marks: \"{meant}\"");
+
+    // Several bare words: `Crash 1`.
+    if preceding.last_token.starts_with(char::is_alphabetic) && !starts_new_item {
+        return explain_bare_words(text, error_offset, preceding.last_token);
     }
+
     "a comma is missing before this".to_owned()
 }
 
-/// Explains a point after a whole number.
-fn explain_point(rest: &str) -> String {
+/// Explains a value of several unquoted words, where `first_word` precedes the error.
+///
+/// Returns e.g. `an argument needs brackets: Crash(1)` for `Crash 1`.
+fn explain_bare_words(text: &str, error_offset: usize, first_word: &str) -> String {
+    // The value extends from the first word to the next delimiter.
+    let rest = &text[error_offset..];
+    let length_to_delimiter = rest.find([',', ')', ']', '}', '"', '\n']).unwrap_or(rest.len());
+    let value_start = text[..error_offset].rfind(first_word).unwrap_or(error_offset);
+    let value_end = error_offset + length_to_delimiter;
+    let value = brief(text[value_start..value_end].trim_end());
+
+    // A capitalized word and a number are probably an enum variant and its argument.
+    let argument = text[error_offset..value_end].trim_end();
+    if value.starts_with(char::is_uppercase) && argument.parse::<u64>().is_ok() {
+        return format!("an argument needs brackets: {first_word}({argument})");
+    }
+
+    format!("a text needs quotation marks: \"{value}\"")
+}
+
+/// Explains a dot after an integer, as in `10..15` or `1.5`. `rest` starts at the dot.
+fn explain_dot_after_integer(rest: &str) -> String {
     if rest.starts_with("..") {
         return "a range is written as two numbers here: (10, 15)".to_owned();
     }
     "a whole number belongs here, without decimals".to_owned()
 }
 
-/// Explains another token in the place of a name: that of a field, or a word such as `Leader`.
-fn explain_missing_name(text: &str, start: usize) -> String {
-    let (rest, before) = (&text[start..], PrecedingText::before(text, start));
-    if let Some(field) = before.list_without_brackets(rest) {
+/// Explains a token where the parser expected a field name, or an enum variant such as `Leader`.
+///
+/// Returns e.g. `a word without quotation marks belongs here: Leader` for `role: "Leader"`.
+fn explain_missing_name(text: &str, error_offset: usize) -> String {
+    let rest = &text[error_offset..];
+    let preceding = PrecedingText::scan(text, error_offset);
+
+    if let Some(field) = preceding.find_field_missing_list_brackets(rest) {
         return format!(
             "the name of a field belongs here; if `{field}` has several values, write {field}: […]"
         );
     }
-    match rest.chars().next() {
-        Some('(') => "the name of a field belongs here; is a `)` missing before this?".to_owned(),
-        Some('"') if !skip_blank(past(rest, '"')).starts_with(':') && before.last != "," => {
-            let word: String = rest[1..]
-                .chars()
-                .take_while(|letter| is_in_word(*letter))
-                .collect();
-            format!("a word without quotation marks belongs here: {}", brief(&word))
+
+    if rest.starts_with('(') {
+        return "the name of a field belongs here; is a `)` missing before this?".to_owned();
+    }
+
+    if let Some(after_quote) = rest.strip_prefix('"') {
+        // A string before a colon or after a comma is probably a field name, otherwise a variant.
+        let precedes_colon = skip_blank(skip_string_contents(after_quote)).starts_with(':');
+        if precedes_colon || preceding.last_token == "," {
+            return "the name of a field belongs here, without quotation marks".to_owned();
         }
-        Some('"') => "the name of a field belongs here, without quotation marks".to_owned(),
-        _ if before.last == ":" => "a word belongs here".to_owned(),
-        _ => "the name of a field belongs here".to_owned(),
+
+        let word: String = after_quote
+            .chars()
+            .take_while(|character| is_word_character(*character))
+            .collect();
+        return format!("a word without quotation marks belongs here: {}", brief(&word));
+    }
+
+    if preceding.last_token == ":" {
+        return "a word belongs here".to_owned();
+    }
+    "the name of a field belongs here".to_owned()
+}
+
+/// Appends a suggestion to `problem`. Returns e.g.
+/// "there is no field `timeout` here; did you mean `timer`?".
+///
+/// If no valid name is similar, appends `list_introduction` and all valid names instead.
+fn format_with_suggestion(
+    problem: &str,
+    unknown_name: &str,
+    valid_names: &[&'static str],
+    list_introduction: &str,
+) -> String {
+    match guess_intended_name(unknown_name, valid_names) {
+        Some(suggestion) => {
+            let unit_warning = unit::format_unit_change_warning(unknown_name, suggestion);
+            format!("{problem}; did you mean `{suggestion}`?{unit_warning}")
+        }
+        None => format!("{problem}; {list_introduction} {}", listed(valid_names)),
     }
 }
 
-/// Adds the name that was probably meant, or all possible names.
-fn suggested(problem: &str, found: &str, names: &[&'static str], introduction: &str) -> String {
-    /// Two names with this number of equal first letters can be confused, such as `timeout` and
-    /// `timer`.
-    const ALIKE: usize = 4;
-    let begins_alike = |name: &&&str| {
-        let letters = found.chars().zip(name.chars());
-        letters.take_while(|(one, other)| one == other).count() >= ALIKE
-    };
-    let alike = || {
-        names
-            .iter()
-            .filter(begins_alike)
-            .min_by_key(|name| name.len())
-            .copied()
-    };
-    let without_unit = || {
-        names
-            .iter()
-            .copied()
-            .find(|name| Some(*name) == found.rsplit_once('_').map(|(name, _)| name))
-    };
-    match nearest(found, names.iter().copied())
-        .or_else(alike)
-        .or_else(without_unit)
-    {
-        Some(near) => format!("{problem}; did you mean `{near}`?{}", unit::warning(found, near)),
-        None => format!("{problem}; {introduction} {}", listed(names)),
+/// Returns the valid name that the author probably meant by `unknown_name`.
+fn guess_intended_name(unknown_name: &str, valid_names: &[&'static str]) -> Option<&'static str> {
+    /// Names with a common prefix of this length are easily confused, e.g. `timeout` and `timer`.
+    const MIN_COMMON_PREFIX: usize = 4;
+
+    // A typo.
+    if let Some(name) = nearest(unknown_name, valid_names.iter().copied()) {
+        return Some(name);
     }
+
+    // A name that starts alike. The shortest one wins.
+    let starts_alike = |name: &&str| {
+        let char_pairs = unknown_name.chars().zip(name.chars());
+        char_pairs.take_while(|(left, right)| left == right).count() >= MIN_COMMON_PREFIX
+    };
+    let similar_names = valid_names.iter().copied().filter(starts_alike);
+    if let Some(name) = similar_names.min_by_key(|name| name.len()) {
+        return Some(name);
+    }
+
+    // A valid name with an added unit, e.g. `at_ms` for `at`.
+    let (name_without_unit, _unit) = unknown_name.rsplit_once('_')?;
+    valid_names
+        .iter()
+        .copied()
+        .find(|name| *name == name_without_unit)
 }
 
+/// Returns the names in backticks, separated by commas.
 fn listed(names: &[&str]) -> String {
-    let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
-    names.join(", ")
+    let quoted_names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
+    quoted_names.join(", ")
 }
 
+/// Truncates a piece of the input, so that an explanation can quote it.
 fn brief(text: &str) -> String {
-    text.chars().take(40).collect()
+    const EXCERPT_CHARS: usize = 40;
+
+    text.chars().take(EXCERPT_CHARS).collect()
+}
+
+/// A bracket and its byte offset in the text.
+#[derive(Clone, Copy)]
+struct Bracket {
+    symbol: char,
+    offset: usize,
 }
 
 /// A problem with the brackets before an error.
 enum BracketProblem {
-    /// A closing bracket does not match the open one.
-    Wrong { open: usize, at: usize, letter: char },
-    /// A bracket is never closed.
-    Open { open: usize },
+    /// A closing bracket does not match the open one, as in `[1, 2)`.
+    Mismatched { opening: Bracket, closing: Bracket },
+    /// A bracket is still open at the error.
+    Unclosed { opening: Bracket },
 }
 
-/// Checks all brackets up to and including the position of the error.
-fn unbalanced(text: &str, error: usize) -> Option<BracketProblem> {
-    let (mut open, mut rest) = (Vec::new(), text);
-    while let Some(letter) = rest.chars().next() {
-        let at = text.len() - rest.len();
-        if at > error {
+/// Returns the first mismatched bracket up to and including `error_offset`, or else the innermost
+/// unclosed one. Returns `None` if all are balanced, or if a closing bracket has no opening one.
+fn find_bracket_problem(text: &str, error_offset: usize) -> Option<BracketProblem> {
+    let mut open_brackets = Vec::new();
+    let mut rest = text;
+
+    while let Some(symbol) = rest.chars().next() {
+        let offset = text.len() - rest.len();
+        if offset > error_offset {
             break;
         }
-        match letter {
-            '(' | '[' | '{' => open.push(at),
+
+        match symbol {
+            '(' | '[' | '{' => open_brackets.push(Bracket { symbol, offset }),
             ')' | ']' | '}' => {
-                let before = open.pop()?;
-                if closing(&text[before..=before]) != letter {
-                    return Some(BracketProblem::Wrong {
-                        open: before,
-                        at,
-                        letter,
-                    });
+                let opening = open_brackets.pop()?;
+                if closing_bracket_for(opening.symbol) != symbol {
+                    let closing = Bracket { symbol, offset };
+                    return Some(BracketProblem::Mismatched { opening, closing });
                 }
             }
             _ => {}
         }
-        rest = past(rest, letter);
+
+        // This skips strings and comments whole, so the brackets inside them don't count.
+        rest = past(rest, symbol);
     }
-    open.pop().map(|open| BracketProblem::Open { open })
+
+    let opening = open_brackets.pop()?;
+    Some(BracketProblem::Unclosed { opening })
 }
 
-fn closing(open: &str) -> char {
-    match open {
-        "(" => ')',
-        "[" => ']',
+fn closing_bracket_for(opening: char) -> char {
+    match opening {
+        '(' => ')',
+        '[' => ']',
         _ => '}',
     }
 }
 
-/// Returns the first line of the quoted text right before a position, if that text has several
-/// lines.
+/// If a string of several lines ends right before the error, returns the line on which it begins.
 ///
-/// Such a text often lacks its closing quotation mark and ends where the next one begins.
-fn text_over_lines(text: &str, place: usize) -> Option<usize> {
-    let (mut rest, mut last) = (text, None);
-    while let Some(letter) = rest.chars().next() {
-        let at = text.len() - rest.len();
-        if at >= place {
+/// Such a string often lacks its closing quotation mark, and so ends where the next one begins.
+fn find_preceding_multiline_string(text: &str, error_offset: usize) -> Option<usize> {
+    let string_range = find_last_string_before(text, error_offset)?;
+
+    let text_before_error = text.get(string_range.end..error_offset)?;
+    let ends_at_error = text_before_error.trim().is_empty();
+    let is_multiline = text[string_range.clone()].contains('\n');
+    if !ends_at_error || !is_multiline {
+        return None;
+    }
+
+    let (line, _column) = position(text, string_range.start);
+    Some(line)
+}
+
+/// Returns the byte range of the last string that begins before `end_offset`, with its quotes.
+fn find_last_string_before(text: &str, end_offset: usize) -> Option<Range<usize>> {
+    let mut last_string = None;
+    let mut rest = text;
+
+    while let Some(character) = rest.chars().next() {
+        let token_start = text.len() - rest.len();
+        if token_start >= end_offset {
             break;
         }
-        rest = past(rest, letter);
-        let end = text.len() - rest.len();
-        if letter == '"' {
-            last = Some((at, end));
+
+        rest = past(rest, character);
+        if character == '"' {
+            let token_end = text.len() - rest.len();
+            last_string = Some(token_start..token_end);
         }
     }
-    let (at, end) = last?;
-    let is_next = text
-        .get(end..place)
-        .is_some_and(|between| between.trim().is_empty());
-    let has_lines = text[at..end].contains('\n');
-    (is_next && has_lines).then(|| position(text, at).0)
+    last_string
 }
 
-/// Returns the byte offset of a line and column, or the end of the text if there is no such
-/// position.
-fn offset(text: &str, Position { line, col }: Position) -> usize {
-    let before: usize = text
-        .split_inclusive('\n')
-        .take(line.saturating_sub(1))
-        .map(str::len)
-        .sum();
-    let within = text[before..].char_indices().nth(col.saturating_sub(1));
-    within.map_or(text.len(), |(at, _)| before + at)
-}
+/// Converts a line and a column, both from 1, to a byte offset. Returns the length of the text if
+/// the position is beyond its end.
+fn to_byte_offset(text: &str, position: Position) -> usize {
+    let earlier_lines = text.split_inclusive('\n').take(position.line.saturating_sub(1));
+    let line_start: usize = earlier_lines.map(str::len).sum();
 
-/// Returns the line and column of a byte offset, from 1.
-pub fn position(text: &str, at: usize) -> (usize, usize) {
-    let before = text.get(..at).unwrap_or(text);
-    let line = before.rsplit_once('\n').map_or(before, |(_, line)| line);
-    (before.matches('\n').count() + 1, line.chars().count() + 1)
-}
-
-/// Returns the rest after a character, or after the quoted text or comment that begins with it.
-pub fn past(rest: &str, letter: char) -> &str {
-    let after = &rest[letter.len_utf8()..];
-    let skipping = |end: Option<usize>, bytes: usize| end.map_or("", |end| &after[end + bytes..]);
-    match letter {
-        '"' => past_text(after),
-        'r' if after.starts_with(['"', '#']) => {
-            let hashes = after.len() - after.trim_start_matches('#').len();
-            match after[hashes..].strip_prefix('"') {
-                Some(text) => {
-                    let close = format!("\"{}", "#".repeat(hashes));
-                    text.find(&close).map_or("", |end| &text[end + close.len()..])
-                }
-                None => after,
-            }
-        }
-        '\'' => after.strip_prefix('\\').map_or(after, |escaped| {
-            escaped.find('\'').map_or("", |end| &escaped[end + 1..])
-        }),
-        '/' if after.starts_with('/') => skipping(after.find('\n'), 1),
-        '/' if after.starts_with('*') => skipping(after.find("*/"), 2),
-        _ => after,
+    // Columns count characters, not bytes.
+    let char_index = position.col.saturating_sub(1);
+    match text[line_start..].char_indices().nth(char_index) {
+        Some((offset_in_line, _)) => line_start + offset_in_line,
+        None => text.len(),
     }
 }
 
-fn past_text(mut rest: &str) -> &str {
-    while let Some(end) = rest.find(['"', '\\']) {
-        let is_end = rest[end..].starts_with('"');
-        rest = &rest[end + 1..];
-        if is_end {
+/// Converts a byte offset to a line and a column, both from 1. Columns count characters.
+pub fn position(text: &str, offset: usize) -> (usize, usize) {
+    let preceding_text = text.get(..offset).unwrap_or(text);
+    let line_start = preceding_text.rfind('\n').map_or(0, |line_break| line_break + 1);
+
+    let line = preceding_text.matches('\n').count() + 1;
+    let column = preceding_text[line_start..].chars().count() + 1;
+    (line, column)
+}
+
+/// Returns a RON text without its first character, which must be `first_char`. If that character
+/// starts a string or a comment, skips all of it.
+///
+/// For example, `(1)` becomes `1)`, and `"a(", 2` becomes `, 2`. The result is empty if the string
+/// or comment never ends.
+pub fn past(text: &str, first_char: char) -> &str {
+    let rest = &text[first_char.len_utf8()..];
+    match first_char {
+        '"' => skip_string_contents(rest),
+        'r' if rest.starts_with(['"', '#']) => skip_raw_string(rest),
+        // An escaped character, such as `'\n'`.
+        '\'' if rest.starts_with('\\') => skip_through(rest, "'"),
+        '/' if rest.starts_with('/') => skip_through(rest, "\n"),
+        '/' if rest.starts_with('*') => skip_through(rest, "*/"),
+        _ => rest,
+    }
+}
+
+/// Returns the text after the first `terminator`, or an empty text if there is none.
+fn skip_through<'a>(text: &'a str, terminator: &str) -> &'a str {
+    text.split_once(terminator).map_or("", |(_, rest)| rest)
+}
+
+/// Skips the part of a raw string after its `r`, e.g. `#"a "b""#`. Returns `after_r` unchanged if
+/// no quotation mark follows the hashes.
+fn skip_raw_string(after_r: &str) -> &str {
+    let after_hashes = after_r.trim_start_matches('#');
+    let Some(contents) = after_hashes.strip_prefix('"') else {
+        return after_r;
+    };
+
+    // The string ends with a quotation mark and as many hashes as it began with.
+    let hash_count = after_r.len() - after_hashes.len();
+    let terminator = format!("\"{}", "#".repeat(hash_count));
+    skip_through(contents, &terminator)
+}
+
+/// Skips the part of a string after its opening quotation mark, including the closing one. Returns
+/// an empty text if the string never ends.
+fn skip_string_contents(mut rest: &str) -> &str {
+    while let Some(index) = rest.find(['"', '\\']) {
+        let is_closing_quote = rest[index..].starts_with('"');
+        rest = &rest[index + 1..];
+        if is_closing_quote {
             return rest;
         }
-        let escaped = rest.chars().next().map_or(0, char::len_utf8);
-        rest = &rest[escaped..];
+
+        // Skip the character after a backslash, because it may be a quotation mark.
+        let escaped_length = rest.chars().next().map_or(0, char::len_utf8);
+        rest = &rest[escaped_length..];
     }
     ""
 }
 
-/// Removes blanks and comments at the beginning.
+/// Returns a RON text without its leading whitespace and comments.
 pub fn skip_blank(text: &str) -> &str {
-    // RON accepts no other blanks, such as U+00A0.
-    let is_blank = |letter: char| letter.is_ascii_whitespace();
+    // RON accepts no other whitespace, such as U+00A0.
+    let is_blank = |character: char| character.is_ascii_whitespace();
+
     let mut rest = text.trim_start_matches(is_blank);
     while rest.starts_with("//") || rest.starts_with("/*") {
-        rest = past(rest, '/').trim_start_matches(is_blank);
+        let after_comment = past(rest, '/');
+        rest = after_comment.trim_start_matches(is_blank);
     }
     rest
 }

@@ -2,14 +2,24 @@
 
 use strsim::osa_distance;
 
-/// Returns the known name that is closest to `typed`, or `None` if none is close.
-pub fn nearest<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let (distance, name) = known
+/// Returns the candidate with the smallest edit distance to `typed_name`, e.g. `crash` for `crsh`.
+/// Returns `None` if even that one is too different.
+pub fn nearest<'a>(typed_name: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    const CHARS_PER_TYPO: usize = 3;
+
+    let (edit_distance, closest_name) = candidates
         .into_iter()
-        .map(|name| (osa_distance(typed, name), name))
+        .map(|name| (osa_distance(typed_name, name), name))
         .min()?;
-    let is_close = distance * 3 <= name.len().max(3) && distance < typed.chars().count();
-    is_close.then_some(name)
+
+    // Longer names may have more typos, and every name may have one.
+    let allowed_typos = (closest_name.len() / CHARS_PER_TYPO).max(1);
+    // With as many edits as typed characters, the names may have nothing in common.
+    let replaces_everything = edit_distance >= typed_name.chars().count();
+    if edit_distance > allowed_typos || replaces_everything {
+        return None;
+    }
+    Some(closest_name)
 }
 
 #[cfg(test)]
@@ -18,10 +28,10 @@ mod tests {
 
     #[test]
     fn only_close_names_are_suggested() {
-        let known = ["crash", "partition", "heal"];
-        assert_eq!(nearest("crsh", known), Some("crash"));
-        assert_eq!(nearest("parittion", known), Some("partition"));
-        assert_eq!(nearest("term", known), None);
+        let names = ["crash", "partition", "heal"];
+        assert_eq!(nearest("crsh", names), Some("crash"));
+        assert_eq!(nearest("parittion", names), Some("partition"));
+        assert_eq!(nearest("term", names), None);
         assert_eq!(nearest("x", []), None);
         assert_eq!(nearest("x", ["q"]), None, "nothing in common");
     }

@@ -1,26 +1,30 @@
 //! Compares the names of commands, rules and guarantees. Case, hyphens and underscores do not matter.
 
-/// Normalizes a name: lower case, without hyphens. So `CutPower` is `cut-power`.
+/// Lowercases a name and removes hyphens and underscores: `CutPower` and `cut-power` both become
+/// `cutpower`.
 pub fn plain(name: &str) -> String {
-    letters(name).collect()
+    normalized_chars(name).collect()
 }
 
 /// True if two names differ only in case, hyphens and underscores.
 ///
-/// It does not allocate, because each key in the palette compares a word with about a thousand names.
+/// It does not allocate, because the palette compares a word with about a thousand names on each
+/// keystroke.
 pub fn is_same_name(name: &str, other: &str) -> bool {
-    letters(name).eq(letters(other))
+    normalized_chars(name).eq(normalized_chars(other))
 }
 
 /// True if a name begins with a prefix, apart from case, hyphens and underscores.
 pub fn name_begins_with(name: &str, prefix: &str) -> bool {
-    let mut own = letters(name);
-    letters(prefix).all(|letter| own.next() == Some(letter))
+    let mut name_chars = normalized_chars(name);
+    normalized_chars(prefix).all(|prefix_char| name_chars.next() == Some(prefix_char))
 }
 
-fn letters(name: &str) -> impl Iterator<Item = char> {
-    let kept = name.chars().filter(|letter| !matches!(letter, '-' | '_'));
-    kept.flat_map(char::to_lowercase)
+/// Returns the characters of a name in lower case, without hyphens and underscores.
+fn normalized_chars(name: &str) -> impl Iterator<Item = char> {
+    name.chars()
+        .filter(|character| !matches!(character, '-' | '_'))
+        .flat_map(char::to_lowercase)
 }
 
 #[cfg(test)]
@@ -28,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_letters_and_digits_tell_names_apart() {
+    fn name_comparison_ignores_case_hyphens_and_underscores() {
         for spelling in ["cut-power", "CutPower", "CUT_POWER", "-cutpower-"] {
             assert_eq!(plain(spelling), "cutpower");
             assert!(is_same_name(spelling, "cut-power"));

@@ -1,43 +1,50 @@
-//! Other processes: how they start and end, and what they may use.
+//! Starts and kills child processes, and queries resource usage and limits.
 
 use std::io;
 use std::process::{Child, ChildStdin, ChildStdout, Command, ExitStatus};
 
 use sysinfo::{Pid, ProcessRefreshKind, ProcessesToUpdate, System};
 
-/// A process and all processes that it starts. They end when this is dropped, and not by Ctrl-C.
+/// A child process and all its descendants. Dropping the group kills them. Ctrl-C does not reach
+/// them.
 pub struct ProcessGroup {
-    first: Child,
-    /// `None` if Windows refuses a job. Then only the first process is ended.
+    root_process: Child,
+    /// `None` if Windows refuses to create a job object. Then only the root process is killed.
     #[cfg(windows)]
     _job: Option<win32job::Job>,
 }
 
 impl ProcessGroup {
-    /// Starts a command in a group of its own.
+    /// Starts a command in a new process group.
     pub fn spawn(mut command: Command) -> io::Result<Self> {
         detach(&mut command);
-        let first = command.spawn()?;
+        let root_process = command.spawn()?;
         Ok(Self {
             #[cfg(windows)]
-            _job: job_of(&first).ok(),
-            first,
+            _job: create_kill_on_close_job(&root_process).ok(),
+            root_process,
         })
     }
 
-    /// Takes the pipes of the first process, if the command has asked for both.
+    /// Takes the stdin and stdout pipes of the root process. Returns `None` unless both are piped.
     pub fn take_pipes(&mut self) -> Option<(ChildStdin, ChildStdout)> {
-        self.first.stdin.take().zip(self.first.stdout.take())
+        let stdin = self.root_process.stdin.take();
+        let stdout = self.root_process.stdout.take();
+        stdin.zip(stdout)
     }
 
-    /// Returns the resident memory of the first process in bytes.
+    /// Returns the resident memory of the root process in bytes.
     pub fn memory(&self) -> Option<u64> {
-        memory_of(self.first.id())
+        memory_of(self.root_process.id())
     }
 
-    /// Says how the first process ended, without a subject. Returns `None` while it runs.
+    /// Describes how the root process exited, e.g. `ended with exit code 1`. Returns `None` while
+    /// it is running. This neither waits for the process nor kills it.
     pub fn end(&mut self) -> Option<String> {
-        self.first.try_wait().ok()?.map(describe)
+        match self.root_process.try_wait() {
+            Ok(Some(status)) => Some(describe_exit_status(status)),
+            Ok(None) | Err(_) => None,
+        }
     }
 }
 
@@ -46,17 +53,18 @@ impl Drop for ProcessGroup {
         // Errors mean that the processes have ended already.
         #[cfg(unix)]
         {
-            let group = rustix::process::Pid::from_child(&self.first);
+            let group = rustix::process::Pid::from_child(&self.root_process);
             let _ = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
         }
-        let _ = self.first.kill();
-        let _ = self.first.wait();
+        let _ = self.root_process.kill();
+        let _ = self.root_process.wait();
     }
 }
 
-/// Returns a job that ends a process and its children when it is closed, also if raft-play is killed.
+/// Puts a process into a Windows job object that kills it and its children when the job is closed.
+/// That also happens if raft-play itself is killed.
 #[cfg(windows)]
-fn job_of(child: &Child) -> Result<win32job::Job, win32job::JobError> {
+fn create_kill_on_close_job(child: &Child) -> Result<win32job::Job, win32job::JobError> {
     use std::os::windows::io::AsRawHandle as _;
     let job =
         win32job::Job::create_with_limit_info(win32job::ExtendedLimitInfo::new().limit_kill_on_job_close())?;
@@ -64,18 +72,20 @@ fn job_of(child: &Child) -> Result<win32job::Job, win32job::JobError> {
     Ok(job)
 }
 
-fn describe(status: ExitStatus) -> String {
+/// Returns e.g. `ended with exit code 1` or `was ended by signal 9`.
+fn describe_exit_status(status: ExitStatus) -> String {
     #[cfg(unix)]
     if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
         return format!("was ended by signal {signal}");
     }
+
     match status.code() {
         Some(code) => format!("ended with exit code {code}"),
         None => "ended".to_owned(),
     }
 }
 
-/// Gives a process a group of its own, which does not get the Ctrl-C of the terminal.
+/// Makes a command start in a new process group, so that the terminal's Ctrl-C does not reach it.
 pub fn detach(command: &mut Command) {
     #[cfg(windows)]
     const CREATE_NEW_PROCESS_GROUP: u32 = 0x200;
@@ -86,17 +96,26 @@ pub fn detach(command: &mut Command) {
 }
 
 /// Returns the resident memory of a process in bytes, or `None` if there is no such process.
-pub fn memory_of(process: u32) -> Option<u64> {
-    let (mut system, process) = (System::new(), Pid::from_u32(process));
-    let wanted = ProcessRefreshKind::nothing().without_tasks().with_memory();
-    system.refresh_processes_specifics(ProcessesToUpdate::Some(&[process]), false, wanted);
-    system.process(process).map(sysinfo::Process::memory)
+pub fn memory_of(process_id: u32) -> Option<u64> {
+    const REMOVE_DEAD_PROCESSES: bool = false;
+
+    let pid = Pid::from_u32(process_id);
+    let only_memory = ProcessRefreshKind::nothing().without_tasks().with_memory();
+
+    let mut system = System::new();
+    system.refresh_processes_specifics(
+        ProcessesToUpdate::Some(&[pid]),
+        REMOVE_DEAD_PROCESSES,
+        only_memory,
+    );
+    system.process(pid).map(sysinfo::Process::memory)
 }
 
-/// Raises the limit of open files towards `wanted`, and returns the new limit. macOS begins at 256.
-pub fn allow_open_files(wanted: u64) -> u64 {
-    // If the limit is unknown, opening a file will tell.
-    rlimit::increase_nofile_limit(wanted).unwrap_or(wanted)
+/// Raises the limit of open files as close to `desired_limit` as possible, and returns the new
+/// limit. The default on macOS is only 256.
+pub fn allow_open_files(desired_limit: u64) -> u64 {
+    // If the limit is unknown, assume that it is enough. Otherwise, opening a file will fail later.
+    rlimit::increase_nofile_limit(desired_limit).unwrap_or(desired_limit)
 }
 
 #[cfg(test)]
@@ -105,8 +124,8 @@ mod tests {
 
     #[test]
     fn memory_counts_written_bytes() {
-        let written = std::hint::black_box(vec![1_u8; 32 << 20]);
-        assert!(memory_of(std::process::id()).unwrap() >= written.len() as u64);
+        let buffer = std::hint::black_box(vec![1_u8; 32 << 20]);
+        assert!(memory_of(std::process::id()).unwrap() >= buffer.len() as u64);
         assert_eq!(memory_of(0x7fff_fff0), None);
     }
 }

@@ -1,5 +1,7 @@
-//! Commands and paths, as the shells and terminals of each system write them.
+//! Splits and quotes command lines and paths by the rules of each system's shell.
 
+use std::iter::Peekable;
+use std::str::Chars;
 use std::sync::LazyLock;
 
 /// Rules for quotes and backslashes.
@@ -19,7 +21,8 @@ pub const SHELL: Shell = if cfg!(windows) {
 };
 
 impl Shell {
-    /// Splits a command into words. Returns `None` if a closing quote is missing.
+    /// Splits a command line into words, e.g. `python "my raft.py"` into `python` and `my raft.py`.
+    /// Returns `None` if a closing quote is missing.
     pub fn split(self, command: &str) -> Option<Vec<String>> {
         match self {
             Self::Posix => shell_words::split(command).ok(),
@@ -29,67 +32,128 @@ impl Shell {
 
     /// Returns the command that [`split`](Self::split) turns into these words.
     pub fn join(self, words: &[String]) -> String {
-        let words: Vec<String> = words.iter().map(|word| self.quote(word)).collect();
-        words.join(" ")
+        let quoted_words: Vec<String> = words.iter().map(|word| self.quote(word)).collect();
+        quoted_words.join(" ")
     }
 
-    /// Returns a text as one word of a command.
+    /// Quotes a text if necessary, so that the shell reads it as one word.
     pub fn quote(self, word: &str) -> String {
-        let is_plain = |letter: char| letter.is_alphanumeric() || r"\/.:-_=+".contains(letter);
         match self {
             Self::Posix => shell_words::quote(word).into_owned(),
-            Self::Windows if !word.is_empty() && word.chars().all(is_plain) => word.to_owned(),
-            Self::Windows => format!("\"{}\"", word.replace('"', "\"\"")),
+            Self::Windows => quote_for_windows(word),
         }
     }
 
-    /// Returns the path that a terminal means if it pastes this text after drag and drop. Other
-    /// texts stay as they are.
-    pub fn dropped_path(self, text: &str) -> String {
+    /// Decodes the text that a terminal pastes when a file is dropped on it, e.g. `'/a b/c.ron'` or
+    /// `file:///a%20b/c.ron`, into a path. Other texts are only trimmed.
+    pub fn dropped_path(self, pasted_text: &str) -> String {
         // For PowerShell, editors put its call operator in front.
-        let text = text.strip_prefix("& ").unwrap_or(text).trim();
-        let is_quoted = text.starts_with(['\'', '"']) || self == Self::Posix && text.contains('\\');
-        let words = self.split(text).filter(|words| is_quoted && words.len() == 1);
-        let path = words.as_ref().map_or(text, |words| &words[0]);
-        let Some(address) = path.strip_prefix("file://") else {
-            return path.to_owned();
-        };
-        let address = address.strip_prefix("localhost").unwrap_or(address);
-        let path = percent_encoding::percent_decode_str(address).decode_utf8_lossy();
+        let text = pasted_text.strip_prefix("& ").unwrap_or(pasted_text).trim();
+
+        let path = self.unquote_single_word(text).unwrap_or_else(|| text.to_owned());
+        match path.strip_prefix("file://") {
+            Some(host_and_path) => self.decode_file_url(host_and_path),
+            None => path,
+        }
+    }
+
+    /// Removes the quotes or escapes from a text such as `'a b'`. Returns `None` unless the text is
+    /// exactly one quoted or escaped word.
+    fn unquote_single_word(self, text: &str) -> Option<String> {
+        let is_quoted = text.starts_with(['\'', '"']);
+        let is_escaped = self == Self::Posix && text.contains('\\');
+        if !is_quoted && !is_escaped {
+            return None;
+        }
+
+        let mut words = self.split(text)?;
+        if words.len() != 1 {
+            return None;
+        }
+        words.pop()
+    }
+
+    /// Converts the part of a URL after `file://`, e.g. `/a%20b.ron`, to a path.
+    fn decode_file_url(self, host_and_path: &str) -> String {
+        let encoded_path = host_and_path.strip_prefix("localhost").unwrap_or(host_and_path);
+        let path = percent_encoding::percent_decode_str(encoded_path).decode_utf8_lossy();
+
         match (self, path.strip_prefix('/')) {
             (Self::Posix, _) => path.into_owned(),
-            (Self::Windows, Some(with_drive)) => with_drive.to_owned(),
+            // `/C:/a.ron` is on a local drive.
+            (Self::Windows, Some(path_with_drive)) => path_with_drive.to_owned(),
+            // `host/share/a.ron` is on a network share.
             (Self::Windows, None) => format!("//{path}"),
         }
     }
 }
 
-/// An apostrophe quotes only at the beginning of a word, so that `C:\Users\O'Brien` needs no quotes.
-/// Inside quotes, a doubled quote stands for itself.
+/// Returns e.g. `"a b"` for `a b`, but leaves a word such as `C:\raft.py` unquoted.
+fn quote_for_windows(word: &str) -> String {
+    let is_safe_unquoted = |character: char| character.is_alphanumeric() || r"\/.:-_=+".contains(character);
+    if !word.is_empty() && word.chars().all(is_safe_unquoted) {
+        return word.to_owned();
+    }
+
+    // Inside quotes, a quote is escaped by doubling it.
+    format!("\"{}\"", word.replace('"', "\"\""))
+}
+
+/// Splits a Windows command line, e.g. `"C:\Program Files\py.exe" raft.py`, into words. Returns
+/// `None` if a closing quote is missing.
 fn split_for_windows(command: &str) -> Option<Vec<String>> {
-    let (mut words, mut word) = (Vec::new(), None::<String>);
-    let mut letters = command.chars().peekable();
-    while let Some(letter) = letters.next() {
-        if letter.is_whitespace() {
-            words.extend(word.take());
-        } else if letter == '"' || letter == '\'' && word.is_none() {
-            let word = word.get_or_insert_default();
-            loop {
-                let quoted = letters.next()?;
-                if quoted == letter && letters.next_if_eq(&letter).is_none() {
-                    break;
-                }
-                word.push(quoted);
+    let mut words = Vec::new();
+    // `None` between words. That differs from an empty word, which is written `""`.
+    let mut current_word: Option<String> = None;
+
+    let mut characters = command.chars().peekable();
+    while let Some(character) = characters.next() {
+        if character.is_whitespace() {
+            if let Some(word) = current_word.take() {
+                words.push(word);
             }
+            continue;
+        }
+
+        // An apostrophe quotes only at the start of a word, so `C:\Users\O'Brien` needs no quotes.
+        let is_opening_quote = character == '"' || (character == '\'' && current_word.is_none());
+        let word = current_word.get_or_insert_default();
+        if is_opening_quote {
+            append_until_closing_quote(word, &mut characters, character)?;
         } else {
-            word.get_or_insert_default().push(letter);
+            word.push(character);
         }
     }
-    words.extend(word);
+
+    if let Some(word) = current_word {
+        words.push(word);
+    }
     Some(words)
 }
 
-/// Names of Python 3, the best first. Windows has a `python` and a `python3` that only open its store.
+/// Appends characters to `word` up to the closing `quote`, and consumes that quote. Returns `None`
+/// if it is missing.
+fn append_until_closing_quote(
+    word: &mut String,
+    characters: &mut Peekable<Chars<'_>>,
+    quote: char,
+) -> Option<()> {
+    loop {
+        let character = characters.next()?;
+        if character == quote {
+            // A doubled quote stands for one literal quote.
+            let is_doubled = characters.peek() == Some(&quote);
+            if !is_doubled {
+                return Some(());
+            }
+            characters.next();
+        }
+        word.push(character);
+    }
+}
+
+/// Command names for Python 3, in order of preference. On Windows, `python` and `python3` may be
+/// stubs that only open the Microsoft Store.
 pub const PYTHONS: [&str; 3] = if cfg!(windows) {
     ["py", "python", "python3"]
 } else {
@@ -98,15 +162,16 @@ pub const PYTHONS: [&str; 3] = if cfg!(windows) {
 
 /// Returns the command that starts Python on this computer, if there is one.
 pub fn python() -> Option<&'static str> {
-    static FOUND: LazyLock<Option<&str>> =
+    static PYTHON_ON_PATH: LazyLock<Option<&str>> =
         LazyLock::new(|| PYTHONS.into_iter().find(|name| which::which(name).is_ok()));
-    *FOUND
+    *PYTHON_ON_PATH
 }
 
-/// Replaces `python3` in a hint with the command of this computer.
+/// Replaces `python3` in a hint with the command that starts Python on this computer.
 pub fn with_python(hint: &str) -> String {
-    let usual = if cfg!(windows) { "python" } else { "python3" };
-    hint.replace("python3", python().unwrap_or(usual))
+    let default_command = if cfg!(windows) { "python" } else { "python3" };
+    let python_command = python().unwrap_or(default_command);
+    hint.replace("python3", python_command)
 }
 
 #[cfg(test)]
@@ -132,14 +197,14 @@ mod tests {
     #[test]
     fn split_undoes_join() {
         let mut random = fastrand::Rng::with_seed(1);
-        let letters: Vec<char> = "aü \t'\"\\#$&".chars().collect();
+        let alphabet: Vec<char> = "aü \t'\"\\#$&".chars().collect();
         for _ in 0..2_000 {
-            let word = |_| {
+            let random_word = |_| {
                 (0..random.usize(..5))
-                    .filter_map(|_| random.choice(&letters))
+                    .filter_map(|_| random.choice(&alphabet))
                     .collect()
             };
-            let words: Vec<String> = (0..3).map(word).collect();
+            let words: Vec<String> = (0..3).map(random_word).collect();
             for shell in [Shell::Posix, Shell::Windows] {
                 assert_eq!(shell.split(&shell.join(&words)).as_ref(), Some(&words));
             }

@@ -15,7 +15,7 @@ pub enum Signal {
     Suspend,
     /// The shell resumes the process.
     Continue,
-    /// The terminal has another size.
+    /// The terminal was resized.
     Resize,
 }
 
@@ -24,7 +24,7 @@ impl Signal {
     pub const STOPPING: &[Self] = &[Self::Interrupt, Self::Terminate];
 
     /// Returns the exit code of a process that this signal ends: 128 plus its number, as in shells.
-    /// Returns `None` if it ends no process.
+    /// Returns `None` for signals that don't end a process.
     pub const fn exit_code(self) -> Option<i32> {
         match self {
             Self::HangUp => Some(129),
@@ -34,13 +34,13 @@ impl Signal {
         }
     }
 
-    /// Ends the process at once.
+    /// Exits the process immediately, with this signal's exit code.
     pub fn exit(self) -> ! {
         std::process::exit(self.exit_code().unwrap_or(1))
     }
 
     #[cfg(unix)]
-    const fn number(self) -> i32 {
+    const fn unix_number(self) -> i32 {
         use signal_hook::consts::{SIGCONT, SIGHUP, SIGINT, SIGTERM, SIGTSTP, SIGWINCH};
         match self {
             Self::Interrupt => SIGINT,
@@ -59,19 +59,27 @@ pub fn listen(
     signals: &'static [Signal],
     mut handler: impl FnMut(Signal) + Send + 'static,
 ) -> io::Result<()> {
-    let mut numbers = signal_hook::iterator::Signals::new(signals.iter().map(|signal| signal.number()))?;
-    let signal_of = |number| signals.iter().copied().find(|signal| signal.number() == number);
-    let listen = move || numbers.forever().filter_map(signal_of).for_each(&mut handler);
+    let signal_numbers = signals.iter().map(|signal| signal.unix_number());
+    let mut incoming_signals = signal_hook::iterator::Signals::new(signal_numbers)?;
+
+    let handle_signals_forever = move || {
+        for number in incoming_signals.forever() {
+            if let Some(signal) = signals.iter().find(|signal| signal.unix_number() == number) {
+                handler(*signal);
+            }
+        }
+    };
+
     std::thread::Builder::new()
         .name("signals".to_owned())
-        .spawn(listen)
+        .spawn(handle_signals_forever)
         .map(drop)
 }
 
 /// Replaces the default reaction to these signals with `handler`, which runs on another thread.
 ///
-/// When its window is closed, Windows ends a process as soon as the system's own handler returns. That of
-/// Tokio never returns, which leaves about five seconds to save and to clean up.
+/// When the window is closed, Windows ends the process as soon as its console handler returns.
+/// Tokio's handler never returns, which leaves about five seconds to save and to clean up.
 #[cfg(windows)]
 pub fn listen(
     signals: &'static [Signal],
@@ -84,14 +92,16 @@ pub fn listen(
         return Ok(());
     }
 
+    // Tokio's listeners must be created inside a runtime.
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    let entered = runtime.enter();
+    let runtime_guard = runtime.enter();
     let mut interrupts = ctrl_c()?;
     let mut breaks = ctrl_break()?;
     let mut closes = ctrl_close()?;
-    drop(entered);
+    drop(runtime_guard);
 
-    let forever = std::future::poll_fn(move |context| {
+    // All three console events count as an interrupt.
+    let handle_signals_forever = std::future::poll_fn(move |context| {
         while interrupts.poll_recv(context).is_ready()
             || breaks.poll_recv(context).is_ready()
             || closes.poll_recv(context).is_ready()
@@ -103,25 +113,34 @@ pub fn listen(
 
     std::thread::Builder::new()
         .name("signals".to_owned())
-        .spawn(move || runtime.block_on(forever))
+        .spawn(move || runtime.block_on(handle_signals_forever))
         .map(drop)
 }
 
-/// True under `nohup`. Only Linux tells. Elsewhere, this goes by whether the output is a terminal, which
-/// `nohup` redirects.
+/// True if the process ignores `SIGHUP`, as it does under `nohup`. The result is exact on Linux,
+/// and a guess elsewhere.
 pub fn is_hang_up_ignored() -> bool {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    match mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()) {
-        Some(mask) => mask & 1 == 1,
+    const SIGHUP_BIT: u64 = 1;
+
+    match read_ignored_signal_mask() {
+        Some(mask) => mask & SIGHUP_BIT != 0,
+        // `nohup` redirects the output, so assume it if stdout is not a terminal.
         None => !io::IsTerminal::is_terminal(&io::stdout()),
     }
+}
+
+/// Returns the bit mask of the signals that this process ignores, or `None` outside Linux.
+fn read_ignored_signal_mask() -> Option<u64> {
+    // The line looks like `SigIgn: 0000000000001001`.
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    let hex_mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
+    u64::from_str_radix(hex_mask.trim(), 16).ok()
 }
 
 /// Stops the process until the shell resumes it.
 #[cfg(unix)]
 pub const SUSPEND: Option<fn() -> io::Result<()>> =
-    Some(|| signal_hook::low_level::emulate_default_handler(Signal::Suspend.number()));
+    Some(|| signal_hook::low_level::emulate_default_handler(Signal::Suspend.unix_number()));
 /// Windows has no job control.
 #[cfg(windows)]
 pub const SUSPEND: Option<fn() -> io::Result<()>> = None;

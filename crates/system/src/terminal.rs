@@ -3,7 +3,8 @@
 #[cfg(unix)]
 use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 
-/// The modes of standard input. Dropping this restores them. The shells of Windows do that themselves.
+/// Saved terminal modes of standard input, which are restored on drop. On Windows this does
+/// nothing, because the shell restores them.
 #[derive(Debug)]
 pub struct TerminalModes {
     #[cfg(unix)]
@@ -11,7 +12,7 @@ pub struct TerminalModes {
 }
 
 impl TerminalModes {
-    /// Returns the current modes.
+    /// Saves the current modes.
     pub fn current() -> Self {
         Self {
             #[cfg(unix)]
@@ -20,8 +21,10 @@ impl TerminalModes {
     }
 }
 
-/// Makes the terminal hold back typed characters, until a line editor reads and shows them. Otherwise it would
-/// echo a paste into the middle of an answer. Keys such as `Ctrl-C` still send their signals.
+/// Turns off the terminal's echo and line buffering, so that typed characters appear only when the
+/// line editor reads them. Otherwise, pasted text would be echoed into the middle of the output.
+///
+/// Keys such as `Ctrl-C` still send their signals.
 pub fn hold_typed_input() {
     #[cfg(unix)]
     if let Ok(mut modes) = tcgetattr(std::io::stdin()) {
@@ -31,24 +34,25 @@ pub fn hold_typed_input() {
     }
 }
 
-/// Sets whether this thread, and those that it starts later, get the signal for a resized terminal.
+/// Unblocks or blocks `SIGWINCH` (terminal resized) for this thread and those that it starts later.
 ///
-/// The system delivers a signal to any one thread that accepts it. A line editor notices it only on its own thread.
-pub fn accept_resize_signal(accepts: bool) {
+/// The system delivers a signal to any one thread that accepts it, but the line editor notices it
+/// only on its own thread.
+pub fn accept_resize_signal(should_accept: bool) {
     #[cfg(unix)]
     {
         use nix::sys::signal::{SigSet, Signal};
 
-        let resize = SigSet::from(Signal::SIGWINCH);
+        let resize_signal = SigSet::from(Signal::SIGWINCH);
         // This fails only for an invalid argument.
-        let _ = if accepts {
-            resize.thread_unblock()
+        let _ = if should_accept {
+            resize_signal.thread_unblock()
         } else {
-            resize.thread_block()
+            resize_signal.thread_block()
         };
     }
     #[cfg(not(unix))]
-    let _ = accepts;
+    let _ = should_accept;
 }
 
 #[cfg(unix)]

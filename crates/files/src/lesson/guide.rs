@@ -1,4 +1,4 @@
-//! Decides when a waiting note is over.
+//! Decides when a step that waits for a condition is finished.
 
 use raft_consensus::types::{NodeId, Term};
 use raft_simulator::playground::{ClusterView, TimedCommand};
@@ -9,33 +9,37 @@ use crate::language::condition::{Condition, Watch, latest_leader};
 /// Follows the user through the steps, and decides when a waiting step is done.
 #[derive(Clone, Debug, Default)]
 pub struct Guide {
-    /// The current step, and its condition.
-    at: Option<(usize, Option<Watch>)>,
-    /// True while the condition has been met since before the step was shown.
+    /// Index of the current step. It is `None` before the first call of `follow`.
+    step_index: Option<usize>,
+    /// Evaluates the current step's condition, if it has one.
+    watch: Option<Watch>,
+    /// True if the condition was met at the previous check. It starts as true for a revisited
+    /// step, so that a condition that still holds doesn't finish the step at once.
     was_met: bool,
-    /// True if an event has ended the step since the last call of `follow`.
-    is_over: bool,
-    /// The last step so far.
-    reached: usize,
-    /// Number of commands before the current step.
-    commands_before: usize,
+    /// True if an event has finished the step since the last call of `follow`.
+    is_step_finished: bool,
+    /// The highest step index so far.
+    furthest_step_index: usize,
+    /// Number of commands that were executed before the current step began.
+    commands_before_step: usize,
     /// Leader of the highest term so far.
-    leader: Option<(Term, NodeId)>,
+    latest_leader: Option<(Term, NodeId)>,
 }
 
 impl Guide {
-    /// Records the leader, for steps that begin after it was stopped.
+    /// Records the cluster's latest leader, so that a later step can refer to it even after it has
+    /// crashed.
     pub fn look(&mut self, cluster: &ClusterView) {
-        self.leader = latest_leader(cluster).max(self.leader);
+        self.latest_leader = latest_leader(cluster).max(self.latest_leader);
     }
 
     /// Returns true if the current step waits for something that has not happened yet.
     pub fn is_waiting(&self) -> bool {
-        let waits = self.at.as_ref().is_some_and(|(_, watch)| watch.is_some());
-        waits && !self.was_met
+        self.watch.is_some() && !self.was_met
     }
 
-    /// Checks the current step. Returns true if its condition is met.
+    /// Makes `steps[step_index]` the current step and checks it. Returns true, once, when its
+    /// condition becomes met.
     ///
     /// If the user returns to a step whose condition is already met, the step stays until the
     /// condition is met again, for example after the user went back in time.
@@ -44,45 +48,60 @@ impl Guide {
     pub fn follow(
         &mut self,
         steps: &[Step],
-        current: usize,
+        step_index: usize,
         cluster: &ClusterView,
         commands: &[TimedCommand],
     ) -> bool {
-        let Some(step) = steps.get(current) else {
+        let Some(step) = steps.get(step_index) else {
             return false;
         };
-        if self.at.as_ref().is_none_or(|(at, _)| *at != current) {
-            let watch = |condition| Watch::new(condition).led_by(self.leader);
-            self.at = Some((current, step.until.clone().map(watch)));
-            self.commands_before = commands.len();
-            self.was_met = current < self.reached;
-            self.is_over = false;
-            self.reached = self.reached.max(current);
+        if self.step_index != Some(step_index) {
+            self.begin_step(step, step_index, commands.len());
         }
 
-        self.check(cluster, commands);
-        std::mem::take(&mut self.is_over)
+        self.check_condition(cluster, commands);
+        std::mem::take(&mut self.is_step_finished)
     }
 
-    fn check(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) {
-        let since = commands.get(self.commands_before..).unwrap_or_default();
-        let is_met = match &mut self.at {
-            Some((_, Some(watch))) => watch.is_met(cluster, since),
-            Some((_, None)) | None => false,
+    fn begin_step(&mut self, step: &Step, step_index: usize, command_count: usize) {
+        let new_watch = |condition| Watch::new(condition).led_by(self.latest_leader);
+        self.watch = step.until.clone().map(new_watch);
+        self.step_index = Some(step_index);
+        self.commands_before_step = command_count;
+        self.is_step_finished = false;
+
+        // A revisited step must not finish at once because its condition still holds.
+        let is_revisited = step_index < self.furthest_step_index;
+        self.was_met = is_revisited;
+        self.furthest_step_index = self.furthest_step_index.max(step_index);
+    }
+
+    /// Marks the step as finished if its condition has changed from unmet to met.
+    fn check_condition(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) {
+        let commands_in_step = commands.get(self.commands_before_step..).unwrap_or_default();
+        let is_met = match &mut self.watch {
+            Some(watch) => watch.is_met(cluster, commands_in_step),
+            None => false,
         };
-        self.is_over |= is_met && !self.was_met;
+
+        if is_met && !self.was_met {
+            self.is_step_finished = true;
+        }
         self.was_met = is_met;
     }
 }
 
-/// Returns the condition for which the current step waits, unless an event has met it already.
+/// Returns the condition that the current step waits for, unless an event has already met it.
 pub fn watches(guide: &Guide) -> Option<&Condition> {
-    let (_, watch) = guide.at.as_ref().filter(|_| !guide.is_over)?;
-    watch.as_ref().map(Watch::condition)
+    if guide.is_step_finished {
+        return None;
+    }
+    guide.watch.as_ref().map(Watch::condition)
 }
 
-/// Checks the current step after an event. If this returns true, so does the next call of [`Guide::follow`].
+/// Checks the current step's condition after an event, and returns true if the step is finished. In
+/// that case, the next call of [`Guide::follow`] returns true as well.
 pub fn is_step_over(guide: &mut Guide, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
-    guide.check(cluster, commands);
-    guide.is_over
+    guide.check_condition(cluster, commands);
+    guide.is_step_finished
 }

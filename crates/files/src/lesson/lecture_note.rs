@@ -65,18 +65,19 @@ pub(super) struct LectureNoteFile {
 }
 
 impl LectureNoteFile {
-    /// Returns the note with those of its commands that do not depend on the cluster, and all its orders.
-    pub(super) fn split(self) -> (LectureNote, Vec<StoredCommand>) {
+    /// Converts to a note, and also returns all its commands as they were written.
+    ///
+    /// The note lacks the parts that depend on the cluster: typed commands such as `"crash leader"`,
+    /// and a condition with custom server names.
+    pub(super) fn into_note_and_commands(self) -> (LectureNote, Vec<StoredCommand>) {
         let StoredCommands(stored_commands) = self.commands;
+        let serialized_commands = stored_commands.iter().filter_map(StoredCommand::released);
+
         let note = LectureNote {
             show: self.show,
             say: self.say,
             again: self.again,
-            commands: stored_commands
-                .iter()
-                .filter_map(StoredCommand::released)
-                .cloned()
-                .collect(),
+            commands: serialized_commands.cloned().collect(),
             until: self.until.as_ref().and_then(WrittenCondition::usual),
             for_ms: self.for_ms,
             then: self.then,
@@ -103,21 +104,24 @@ impl TryFrom<LectureNoteFile> for LectureNote {
     type Error = String;
 
     fn try_from(file: LectureNoteFile) -> Result<Self, String> {
+        // A standalone note has no cluster, so its condition must use the default server names.
         if let Some(until) = &file.until {
             until
                 .named(ServerNameResolver::usual())
                 .map_err(|error| error.to_string())?;
         }
 
-        let (note, stored_commands) = file.split();
-        if note.commands.len() < stored_commands.len() {
+        // Typed commands can't be resolved without a cluster either.
+        let (note, stored_commands) = file.into_note_and_commands();
+        let has_typed_commands = note.commands.len() < stored_commands.len();
+        if has_typed_commands {
             return Err(NEEDS_SCENE.to_owned());
         }
         Ok(note)
     }
 }
 
-/// The error for a note that is read without its cluster.
+/// Error message for a note that has typed commands, but no cluster to resolve them in.
 pub(crate) const NEEDS_SCENE: &str = "only the notes of a scene can have this `do`";
 
 #[expect(
@@ -129,12 +133,16 @@ fn is_false(value: &bool) -> bool {
 }
 
 impl LectureNote {
-    /// Returns what a lecture shows for a step that says nothing about lectures: its text, its
-    /// answer, and what it waits for. Conditions about the user's actions can't be met by waiting, so
-    /// they are left out.
+    /// Creates the default lecture note for a step that has none, from the step's text, answer and
+    /// condition. Backticks are removed from the texts.
     pub fn of(step: &Step) -> Self {
-        let needs_user = |fact: &Fact| matches!(fact, Fact::You(_));
-        let until = step.until.clone().filter(|until| !until.facts().any(needs_user));
+        // Waiting can't meet a condition about the user's actions, such as `you crash`.
+        let is_user_action = |fact: &Fact| matches!(fact, Fact::You(_));
+        let until = match &step.until {
+            Some(condition) if !condition.facts().any(is_user_action) => Some(condition.clone()),
+            Some(_) | None => None,
+        };
+
         Self {
             show: step.text.replace('`', ""),
             until,
@@ -143,18 +151,19 @@ impl LectureNote {
         }
     }
 
-    /// Returns true if the cluster changes when the lecturer goes on.
+    /// Returns true if the note restarts the scene, executes commands or advances time when the
+    /// lecturer continues.
     pub fn plays(&self) -> bool {
         self.again || !self.commands.is_empty() || self.until.is_some() || self.for_ms.is_some()
     }
 
-    /// Returns true if the cluster or the text changes when the lecturer goes on.
+    /// Returns true if the note has a second phase: the cluster or the text changes when the
+    /// lecturer continues.
     pub fn has_end(&self) -> bool {
         self.plays() || self.then.is_some()
     }
 
-    /// Returns the note as the audience sees it. If time runs until a condition, the step waits for
-    /// it.
+    /// Converts the note to the step that the audience sees. The step waits for the same condition.
     pub fn step(&self) -> Step {
         Step {
             text: self.show.clone(),
@@ -166,13 +175,13 @@ impl LectureNote {
         }
     }
 
-    /// Returns the note with changed texts.
+    /// Returns a copy of the note with `reword` applied to each of its texts.
     #[must_use]
-    pub fn reworded(&self, change: impl Fn(&str) -> String + Copy) -> Self {
+    pub fn reworded(&self, reword: impl Fn(&str) -> String + Copy) -> Self {
         Self {
-            show: change(&self.show),
-            say: self.say.iter().map(|point| change(point)).collect(),
-            then: self.then.as_deref().map(change),
+            show: reword(&self.show),
+            say: self.say.iter().map(|point| reword(point)).collect(),
+            then: self.then.as_deref().map(reword),
             ..self.clone()
         }
     }

@@ -1,4 +1,4 @@
-//! Values that people write as a text, or as a struct with named fields.
+//! Deserializes values that authors can write either as a string or as a struct.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -7,33 +7,36 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-/// Reads a value that people write as a text, or as a struct `F` with named fields.
-pub(crate) fn text_or_fields<'de, T, F: Deserialize<'de>, D: Deserializer<'de>>(
+/// Deserializes a `T` from either a string, e.g. `"Who wins?"`, or a struct `Fields`, e.g.
+/// `(text: "Who wins?", answer: "S3")`.
+///
+/// `expected` describes both forms, for the error message about any other input.
+pub(crate) fn text_or_fields<'de, T, Fields: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
     expected: &'static str,
-    of_text: impl FnOnce(&str) -> Result<T, String>,
-    of_fields: impl FnOnce(F) -> Result<T, &'static str>,
+    from_text: impl FnOnce(&str) -> Result<T, String>,
+    from_fields: impl FnOnce(Fields) -> Result<T, &'static str>,
 ) -> Result<T, D::Error> {
     deserializer.deserialize_any(TextOrFieldsVisitor {
         expected,
-        of_text,
-        of_fields,
+        from_text,
+        from_fields,
         fields: PhantomData,
     })
 }
 
-struct TextOrFieldsVisitor<A, B, F> {
+struct TextOrFieldsVisitor<FromText, FromFields, Fields> {
     expected: &'static str,
-    of_text: A,
-    of_fields: B,
-    fields: PhantomData<F>,
+    from_text: FromText,
+    from_fields: FromFields,
+    fields: PhantomData<Fields>,
 }
 
-impl<'de, T, A, B, F> Visitor<'de> for TextOrFieldsVisitor<A, B, F>
+impl<'de, T, FromText, FromFields, Fields> Visitor<'de> for TextOrFieldsVisitor<FromText, FromFields, Fields>
 where
-    A: FnOnce(&str) -> Result<T, String>,
-    B: FnOnce(F) -> Result<T, &'static str>,
-    F: Deserialize<'de>,
+    FromText: FnOnce(&str) -> Result<T, String>,
+    FromFields: FnOnce(Fields) -> Result<T, &'static str>,
+    Fields: Deserialize<'de>,
 {
     type Value = T;
 
@@ -42,11 +45,11 @@ where
     }
 
     fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<T, E> {
-        (self.of_text)(text).map_err(E::custom)
+        (self.from_text)(text).map_err(E::custom)
     }
 
     fn visit_map<M: MapAccess<'de>>(self, map: M) -> Result<T, M::Error> {
-        let fields = F::deserialize(MapAccessDeserializer::new(map))?;
-        (self.of_fields)(fields).map_err(M::Error::custom)
+        let fields = Fields::deserialize(MapAccessDeserializer::new(map))?;
+        (self.from_fields)(fields).map_err(M::Error::custom)
     }
 }

@@ -22,7 +22,8 @@ pub struct Step {
     pub lecture: Option<Box<LectureNote>>,
     /// True for the step that the screen showed when the cluster was saved.
     pub is_current: bool,
-    /// True if the question builds on what is committed. Other hidden answers also hide that.
+    /// True if the screen shows which entries are committed while the answer is hidden. By default,
+    /// it hides that too.
     pub shows_commits: bool,
 }
 
@@ -43,30 +44,37 @@ impl Step {
     /// True if the step asks a question that is answered later: by its hidden answer, or by the cluster
     /// for which it waits.
     pub fn is_question(&self) -> bool {
-        self.asks() || self.until.is_some() && self.text.contains(['?', '？', '؟'])
+        /// The Latin, full-width and Arabic question marks.
+        const QUESTION_MARKS: [char; 3] = ['?', '？', '؟'];
+
+        let is_answered_by_cluster = self.until.is_some() && self.text.contains(QUESTION_MARKS);
+        self.asks() || is_answered_by_cluster
     }
 
     /// Returns true if the step adds servers to the cluster in a lecture.
     pub fn adds_servers(&self) -> bool {
-        let commands = self.lecture.iter().flat_map(|note| &note.commands);
-        let mut kinds = commands.map(CommandKind::of);
-        kinds.any(|kind| kind == CommandKind::Join)
+        let Some(note) = &self.lecture else {
+            return false;
+        };
+        note.commands
+            .iter()
+            .any(|command| CommandKind::of(command) == CommandKind::Join)
     }
 
     /// Returns the conditions that the step waits for, on the screen and in a lecture.
     pub fn conditions(&self) -> impl Iterator<Item = &Condition> {
-        let in_lecture = self.lecture.iter().filter_map(|note| note.until.as_ref());
-        self.until.iter().chain(in_lecture)
+        let lecture_condition = self.lecture.as_ref().and_then(|note| note.until.as_ref());
+        self.until.iter().chain(lecture_condition)
     }
 
-    /// Returns the step with changed texts.
+    /// Returns a copy of the step with `reword` applied to each text, also in its lecture note.
     #[must_use]
-    pub fn reworded(&self, change: impl Fn(&str) -> String + Copy) -> Self {
+    pub fn reworded(&self, reword: impl Fn(&str) -> String + Copy) -> Self {
         Self {
-            text: change(&self.text),
-            answer: self.answer.as_deref().map(change),
+            text: reword(&self.text),
+            answer: self.answer.as_deref().map(reword),
             until: self.until.clone(),
-            lecture: self.lecture.as_ref().map(|note| Box::new(note.reworded(change))),
+            lecture: self.lecture.as_ref().map(|note| Box::new(note.reworded(reword))),
             is_current: self.is_current,
             shows_commits: self.shows_commits,
         }
@@ -116,27 +124,32 @@ impl Serialize for Step {
             answer,
             until,
             lecture,
-            is_current: current,
+            is_current,
             shows_commits,
         } = self.clone();
-        if answer.is_none() && until.is_none() && lecture.is_none() && !current {
+
+        // A step that has only a text is written as a plain string.
+        if answer.is_none() && until.is_none() && lecture.is_none() && !is_current {
             return text.serialize(serializer);
         }
-        StepFields {
+
+        let fields = StepFields {
             text,
             answer,
             until: until.map(WrittenCondition::Usual),
             lecture: lecture.map(|note| Box::new(LectureNoteFile::from(*note))),
-            current,
+            current: is_current,
             shows_commits,
-        }
-        .serialize(serializer)
+        };
+        fields.serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut file = StepFile::deserialize(deserializer)?;
+
+        // A standalone step has no cluster, so it can't use custom server names or typed commands.
         file.name_servers(ServerNameResolver::usual())
             .map_err(serde::de::Error::custom)?;
         if file.is_typed() {
@@ -146,34 +159,72 @@ impl<'de> Deserialize<'de> for Step {
     }
 }
 
-/// A step of a save. If it has typed commands, the step lacks them until its scene is rehearsed.
+/// A step as it is read from a save, before the parts that depend on the cluster are resolved.
+///
+/// `step` lacks typed commands until its scene is rehearsed, and lacks conditions with custom
+/// server names until those names are known.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(transparent)]
 pub(crate) struct StepFile {
     pub(crate) step: Step,
-    /// All commands of its lecture note.
+    /// All commands of the step's lecture note, as they were written.
     #[serde(skip)]
     pub(crate) orders: Vec<StoredCommand>,
-    /// Its `until`, and that of its lecture note. The step lacks one with own names until they are known.
     #[serde(skip)]
-    conditions: [Option<WrittenCondition>; 2],
+    conditions: UnresolvedConditions,
+}
+
+/// The conditions of a step, as they were written.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct UnresolvedConditions {
+    /// The `until` of the step.
+    on_screen: Option<WrittenCondition>,
+    /// The `until` of its lecture note.
+    in_lecture: Option<WrittenCondition>,
 }
 
 impl StepFile {
-    /// Gives the step its conditions, for servers with these names.
-    pub(crate) fn name_servers(&mut self, names: ServerNameResolver<'_>) -> Result<(), ConditionError> {
-        let [on_screen, in_lecture] = &self.conditions;
-        if let Some(until) = on_screen {
-            self.step.until = Some(until.named(names)?);
+    fn from_fields(fields: StepFields) -> Result<Self, &'static str> {
+        if fields.answer.is_some() && fields.until.is_some() {
+            return Err("a note can have an answer or an `until`, not both");
         }
-        if let (Some(until), Some(note)) = (in_lecture, &mut self.step.lecture) {
-            note.until = Some(until.named(names)?);
+
+        let mut step_file = Self::from(Step {
+            text: fields.text,
+            answer: fields.answer,
+            until: fields.until.as_ref().and_then(WrittenCondition::usual),
+            lecture: None,
+            is_current: fields.current,
+            shows_commits: fields.shows_commits,
+        });
+        step_file.conditions.on_screen = fields.until;
+
+        if let Some(note_file) = fields.lecture {
+            step_file.conditions.in_lecture.clone_from(&note_file.until);
+            let (note, stored_commands) = note_file.into_note_and_commands();
+            step_file.step.lecture = Some(Box::new(note));
+            step_file.orders = stored_commands;
+        }
+        Ok(step_file)
+    }
+
+    /// Resolves the server names in the written conditions, and stores the results in the step.
+    pub(crate) fn name_servers(&mut self, names: ServerNameResolver<'_>) -> Result<(), ConditionError> {
+        if let Some(condition) = &self.conditions.on_screen {
+            self.step.until = Some(condition.named(names)?);
+        }
+        if let Some(condition) = &self.conditions.in_lecture
+            && let Some(note) = &mut self.step.lecture
+        {
+            note.until = Some(condition.named(names)?);
         }
         Ok(())
     }
 
+    /// True if the lecture note has a typed command, e.g. `"crash leader"`, whose meaning depends
+    /// on the cluster.
     pub(crate) fn is_typed(&self) -> bool {
-        self.orders.iter().any(|stored| stored.released().is_none())
+        self.orders.iter().any(|command| command.released().is_none())
     }
 }
 
@@ -182,7 +233,7 @@ impl From<Step> for StepFile {
         Self {
             step,
             orders: Vec::new(),
-            conditions: [None, None],
+            conditions: UnresolvedConditions::default(),
         }
     }
 }
@@ -190,31 +241,7 @@ impl From<Step> for StepFile {
 impl<'de> Deserialize<'de> for StepFile {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let expected = "a note: a text, or (text: \"…\", answer: \"…\"), or (text: \"…\", until: \"…\")";
-        text_or_fields(
-            deserializer,
-            expected,
-            |text| Ok(Step::from(text).into()),
-            |fields: StepFields| {
-                if fields.answer.is_some() && fields.until.is_some() {
-                    return Err("a note can have an answer or an `until`, not both");
-                }
-
-                let in_lecture = fields.lecture.as_ref().and_then(|file| file.until.clone());
-                let (lecture, stored_commands) = fields.lecture.map(|file| file.split()).unzip();
-                let step = Step {
-                    text: fields.text,
-                    answer: fields.answer,
-                    until: fields.until.as_ref().and_then(WrittenCondition::usual),
-                    lecture: lecture.map(Box::new),
-                    is_current: fields.current,
-                    shows_commits: fields.shows_commits,
-                };
-                Ok(Self {
-                    step,
-                    orders: stored_commands.unwrap_or_default(),
-                    conditions: [fields.until, in_lecture],
-                })
-            },
-        )
+        let from_text = |text: &str| Ok(Self::from(Step::from(text)));
+        text_or_fields(deserializer, expected, from_text, Self::from_fields)
     }
 }

@@ -18,12 +18,12 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::seconds;
 
-/// True if the field can be left out.
+/// True if a field has its default value, for `#[serde(skip_serializing_if)]`.
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// Writes an optional value without `Some`, which RON would add to raw numbers.
+/// Serializes an optional value without `Some`, which RON would add to raw numbers.
 #[expect(clippy::ref_option, reason = "serde requires this signature")]
 pub(crate) fn plain<T: Serialize, S: Serializer>(
     value: &Option<T>,
@@ -37,8 +37,8 @@ pub(crate) fn plain<T: Serialize, S: Serializer>(
 
 /// A time in seconds, exact to the nanosecond. It is at most [`COUNT_MAX`] nanoseconds.
 ///
-/// Reading and writing check the same limits here, in [`List`] and in `BoundedMap`. So every save that
-/// was written can be read.
+/// Like [`List`] and `BoundedMap`, it checks its limit when serializing as well as when
+/// deserializing. So every save that was written can be read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seconds(VirtualTime);
 
@@ -91,48 +91,54 @@ impl<'de> Deserialize<'de> for Seconds {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Milliseconds(pub(crate) Duration);
 
-/// Milliseconds are read and written as a time that is a thousand times as long, in seconds.
-const THOUSAND: u64 = 1000;
+/// Scales a duration so that the code for seconds can parse and format it: 1.5 ms becomes 1.5 s.
+const MILLIS_PER_SECOND: u64 = 1000;
 
 impl Serialize for Milliseconds {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let nanos = u64::try_from(self.0.as_nanos()).unwrap_or(u64::MAX);
-        let text = seconds::text(VirtualTime::from_nanos(nanos.saturating_mul(THOUSAND)));
+
+        // Scale up to reuse the format of seconds: 1.5 ms becomes `1.5`, and 2 ms becomes `2`.
+        let scaled_time = VirtualTime::from_nanos(nanos.saturating_mul(MILLIS_PER_SECOND));
+        let text = seconds::text(scaled_time);
         let text = text.strip_suffix(".0").unwrap_or(&text);
-        let raw = RawValue::from_boxed_ron(text.into());
-        raw.map_err(S::Error::custom)?.serialize(serializer)
+
+        let raw_number = RawValue::from_boxed_ron(text.into()).map_err(S::Error::custom)?;
+        raw_number.serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for Milliseconds {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let raw = Box::<RawValue>::deserialize(deserializer)?;
-        let text = raw.trim().get_ron();
-        let nanos = seconds::parse(text).ok().map(VirtualTime::nanos);
-        let nanos = nanos.filter(|nanos| nanos % THOUSAND == 0);
-        let error = || {
-            let start: String = text.chars().take(24).filter(|c| !c.is_control()).collect();
-            D::Error::custom(format!(
-                "`{start}` is not a time in milliseconds. Write digits, with up to six decimals"
-            ))
-        };
-        nanos
-            .map(|nanos| Self(Duration::from_nanos(nanos / THOUSAND)))
-            .ok_or_else(error)
+        let raw_number = Box::<RawValue>::deserialize(deserializer)?;
+        let text = raw_number.trim().get_ron();
+
+        // Parse e.g. `1.5` as seconds and scale it down. A remainder would be less than a nanosecond.
+        if let Ok(scaled_time) = seconds::parse(text)
+            && scaled_time.nanos() % MILLIS_PER_SECOND == 0
+        {
+            let nanos = scaled_time.nanos() / MILLIS_PER_SECOND;
+            return Ok(Self(Duration::from_nanos(nanos)));
+        }
+
+        let excerpt = seconds::excerpt_for_error(text);
+        Err(D::Error::custom(format!(
+            "`{excerpt}` is not a time in milliseconds. Write digits, with up to six decimals"
+        )))
     }
 }
 
 /// A list with a maximum length.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct List<T, const MOST: usize>(pub(crate) Vec<T>);
+pub struct List<T, const MAX_LEN: usize>(pub(crate) Vec<T>);
 
-impl<T, const MOST: usize> Default for List<T, MOST> {
+impl<T, const MAX_LEN: usize> Default for List<T, MAX_LEN> {
     fn default() -> Self {
         Self(Vec::new())
     }
 }
 
-impl<T, const MOST: usize> Deref for List<T, MOST> {
+impl<T, const MAX_LEN: usize> Deref for List<T, MAX_LEN> {
     type Target = [T];
 
     fn deref(&self) -> &[T] {
@@ -140,19 +146,19 @@ impl<T, const MOST: usize> Deref for List<T, MOST> {
     }
 }
 
-impl<T, const MOST: usize> std::ops::DerefMut for List<T, MOST> {
+impl<T, const MAX_LEN: usize> std::ops::DerefMut for List<T, MAX_LEN> {
     fn deref_mut(&mut self) -> &mut [T] {
         &mut self.0
     }
 }
 
-impl<T, const MOST: usize> FromIterator<T> for List<T, MOST> {
+impl<T, const MAX_LEN: usize> FromIterator<T> for List<T, MAX_LEN> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
         Self(items.into_iter().collect())
     }
 }
 
-impl<T, const MOST: usize> IntoIterator for List<T, MOST> {
+impl<T, const MAX_LEN: usize> IntoIterator for List<T, MAX_LEN> {
     type Item = T;
     type IntoIter = std::vec::IntoIter<T>;
 
@@ -161,47 +167,47 @@ impl<T, const MOST: usize> IntoIterator for List<T, MOST> {
     }
 }
 
-impl<T, const MOST: usize> List<T, MOST> {
-    /// Checks the length, so that the list can be read again.
+impl<T, const MAX_LEN: usize> List<T, MAX_LEN> {
+    /// Returns an error if the list is too long to be deserialized again.
     pub(crate) fn check(&self) -> Result<(), String> {
-        if self.0.len() > MOST {
-            return Err(too_long(MOST));
+        if self.0.len() > MAX_LEN {
+            return Err(format_list_too_long_error(MAX_LEN));
         }
         Ok(())
     }
 }
 
-impl<T: Serialize, const MOST: usize> Serialize for List<T, MOST> {
+impl<T: Serialize, const MAX_LEN: usize> Serialize for List<T, MAX_LEN> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.check().map_err(S::Error::custom)?;
         self.0.serialize(serializer)
     }
 }
 
-impl<'de, T: Deserialize<'de>, const MOST: usize> Deserialize<'de> for List<T, MOST> {
+impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Deserialize<'de> for List<T, MAX_LEN> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_seq(ListVisitor(PhantomData))
     }
 }
 
-fn too_long(most: usize) -> String {
-    format!("this list can have at most {most}")
+fn format_list_too_long_error(max_len: usize) -> String {
+    format!("this list can have at most {max_len}")
 }
 
-struct ListVisitor<T, const MOST: usize>(PhantomData<T>);
+struct ListVisitor<T, const MAX_LEN: usize>(PhantomData<T>);
 
-impl<'de, T: Deserialize<'de>, const MOST: usize> Visitor<'de> for ListVisitor<T, MOST> {
-    type Value = List<T, MOST>;
+impl<'de, T: Deserialize<'de>, const MAX_LEN: usize> Visitor<'de> for ListVisitor<T, MAX_LEN> {
+    type Value = List<T, MAX_LEN>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "a list of at most {MOST}")
+        write!(formatter, "a list of at most {MAX_LEN}")
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut sequence: A) -> Result<Self::Value, A::Error> {
         let mut items = Vec::new();
         while let Some(item) = sequence.next_element()? {
-            if items.len() == MOST {
-                return Err(A::Error::custom(too_long(MOST)));
+            if items.len() == MAX_LEN {
+                return Err(A::Error::custom(format_list_too_long_error(MAX_LEN)));
             }
             items.push(item);
         }
@@ -211,62 +217,65 @@ impl<'de, T: Deserialize<'de>, const MOST: usize> Visitor<'de> for ListVisitor<T
 
 /// A map with unique keys and a maximum length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct BoundedMap<const MOST: usize>(pub(crate) BTreeMap<String, String>);
+pub(crate) struct BoundedMap<const MAX_LEN: usize>(pub(crate) BTreeMap<String, String>);
 
-impl<const MOST: usize> Serialize for BoundedMap<MOST> {
+impl<const MAX_LEN: usize> Serialize for BoundedMap<MAX_LEN> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.0.len() > MOST {
-            return Err(S::Error::custom(too_many_keys(MOST)));
+        if self.0.len() > MAX_LEN {
+            return Err(S::Error::custom(format_too_many_keys_error(MAX_LEN)));
         }
         self.0.serialize(serializer)
     }
 }
 
-fn too_many_keys(most: usize) -> String {
-    format!("there can be at most {most} keys")
+fn format_too_many_keys_error(max_len: usize) -> String {
+    format!("there can be at most {max_len} keys")
 }
 
-impl<'de, const MOST: usize> Deserialize<'de> for BoundedMap<MOST> {
+impl<'de, const MAX_LEN: usize> Deserialize<'de> for BoundedMap<MAX_LEN> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(BoundedMapVisitor::<MOST>)
+        deserializer.deserialize_map(BoundedMapVisitor::<MAX_LEN>)
     }
 }
 
-struct BoundedMapVisitor<const MOST: usize>;
+struct BoundedMapVisitor<const MAX_LEN: usize>;
 
-impl<'de, const MOST: usize> Visitor<'de> for BoundedMapVisitor<MOST> {
-    type Value = BoundedMap<MOST>;
+impl<'de, const MAX_LEN: usize> Visitor<'de> for BoundedMapVisitor<MAX_LEN> {
+    type Value = BoundedMap<MAX_LEN>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "at most {MOST} keys and values: {{\"x\": \"1\"}}")
+        write!(formatter, "at most {MAX_LEN} keys and values: {{\"x\": \"1\"}}")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<BoundedMap<MOST>, A::Error> {
-        let mut values = BTreeMap::new();
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<BoundedMap<MAX_LEN>, A::Error> {
+        let mut entries = BTreeMap::new();
         while let Some((key, value)) = map.next_entry::<String, String>()? {
-            if values.len() == MOST {
-                return Err(A::Error::custom(too_many_keys(MOST)));
+            if entries.len() == MAX_LEN {
+                return Err(A::Error::custom(format_too_many_keys_error(MAX_LEN)));
             }
-            if values.contains_key(&key) {
+            if entries.contains_key(&key) {
                 let key = brief(&key);
                 return Err(A::Error::custom(format!(
                     "the key `{key}` appears twice. Delete one of them"
                 )));
             }
-            values.insert(key, value);
+            entries.insert(key, value);
         }
-        Ok(BoundedMap(values))
+        Ok(BoundedMap(entries))
     }
 }
 
-/// Returns the beginning of a text on one line, for an error message.
+/// Shortens a user's text for an error message: one line, safe to print, and cut with `…` after 40
+/// characters.
 pub fn brief(text: &str) -> String {
-    let whole = neutralised(text).replace('\n', " ");
-    let mut brief: String = whole.chars().take(40).collect();
-    if brief.len() < whole.len() {
-        brief.push('…');
+    const EXCERPT_CHARS: usize = 40;
+
+    let line = neutralised(text).replace('\n', " ");
+    let mut excerpt: String = line.chars().take(EXCERPT_CHARS).collect();
+    if excerpt.len() < line.len() {
+        excerpt.push('…');
     }
-    brief
+    excerpt
 }
 
 /// A command. It is written as text, or as a byte string if it is not valid UTF-8.
@@ -315,10 +324,14 @@ impl TryFrom<String> for TraceHash {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let is_plain = text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let hash = u128::from_str_radix(&text, 16).ok().filter(|_| is_plain);
-        hash.map(Self)
-            .ok_or_else(|| "a trace's hash is 32 hexadecimal digits".to_owned())
+        const HEX_DIGITS: usize = 32;
+
+        // `from_str_radix` alone would also accept fewer digits, or a leading `+`.
+        let is_well_formed = text.len() == HEX_DIGITS && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match u128::from_str_radix(&text, 16) {
+            Ok(hash) if is_well_formed => Ok(Self(hash)),
+            _ => Err("a trace's hash is 32 hexadecimal digits".to_owned()),
+        }
     }
 }
 
@@ -328,16 +341,17 @@ impl From<TraceHash> for String {
     }
 }
 
-/// Replaces characters that could disturb a terminal.
+/// Makes a text safe to print in a terminal: control and invisible characters become U+FFFD. Line
+/// breaks are kept.
 pub fn neutralised(text: &str) -> String {
-    let replaced = |character: char| {
+    let replace_if_unsafe = |character: char| {
         if is_unsafe(character) {
             char::REPLACEMENT_CHARACTER
         } else {
             character
         }
     };
-    text.chars().map(replaced).collect()
+    text.chars().map(replace_if_unsafe).collect()
 }
 
 /// True for control characters, and for characters that are invisible or change the direction of

@@ -2,98 +2,132 @@
 
 use raft_consensus::types::VirtualTime;
 
-use super::PlayableCluster;
+use super::{ALL_EVENTS, PlayableCluster};
 use crate::language::condition::{ChangeLevel, Condition, Watch};
 use crate::language::time_of;
 
 #[derive(Clone, Debug)]
 pub(super) enum PlaybackGoal {
-    /// A time, and the number of events at that time.
-    Moment(VirtualTime, u32),
-    /// The number of events that are still to be executed.
-    Events(u64),
+    /// Reached after the first `event_count` events at `time`.
+    Moment {
+        time: VirtualTime,
+        event_count: u32,
+    },
+    /// Reached after this many more events.
+    Events {
+        remaining: u64,
+    },
     Condition(Box<AwaitedCondition>),
     Reached,
 }
 
-/// The first step from some time on that meets a condition.
+/// A goal that is reached at the first step, from `earliest_time` on, that meets a condition.
 #[derive(Clone, Debug)]
 pub(super) struct AwaitedCondition {
-    /// Without one, only the time counts.
+    /// Evaluates the condition. If it is `None`, the goal only waits for `earliest_time`.
     watch: Option<Watch>,
-    earliest: VirtualTime,
-    /// The number of commands that the condition is not about.
-    skipped: usize,
-    /// An event with smaller news needs no check.
-    least_news: ChangeLevel,
-    /// True if the watch has seen the cluster since the last step. A further check between two events would
-    /// make a duration depend on the frames of the screen.
+    earliest_time: VirtualTime,
+    /// The number of earlier commands that a claim such as `you crash` ignores.
+    ignored_commands: usize,
+    /// Events below this level can't affect the condition, so they need no check.
+    min_change_level: ChangeLevel,
+    /// True if the watch has seen the cluster since the last step. Checking again between two
+    /// events would make a condition with a duration depend on the screen's frame rate.
     is_checked: bool,
 }
 
 impl PlaybackGoal {
-    pub(super) fn condition(watch: Option<Watch>, earliest: VirtualTime, skipped: usize) -> Self {
+    pub(super) fn from_watch(
+        watch: Option<Watch>,
+        earliest_time: VirtualTime,
+        ignored_commands: usize,
+    ) -> Self {
         let condition = watch.as_ref().map(Watch::condition);
+        let min_change_level = condition.map_or(ChangeLevel::Message, Condition::least_news);
+
+        // A condition such as `time 2 s` can't be met before the time that it names.
+        let time_in_condition = condition.and_then(time_of).unwrap_or_default();
+
         Self::Condition(Box::new(AwaitedCondition {
-            earliest: earliest.max(condition.and_then(time_of).unwrap_or_default()),
-            least_news: condition.map_or(ChangeLevel::Message, Condition::least_news),
             watch,
-            skipped,
+            earliest_time: earliest_time.max(time_in_condition),
+            ignored_commands,
+            min_change_level,
             is_checked: false,
         }))
     }
 
-    pub(super) fn time(&self) -> Option<VirtualTime> {
+    /// Returns the earliest time at which the goal can be reached, if it depends on a time.
+    pub(super) fn earliest_time(&self) -> Option<VirtualTime> {
         match self {
-            Self::Moment(time, _) => Some(*time),
-            Self::Condition(awaited) => Some(awaited.earliest),
-            Self::Events(_) | Self::Reached => None,
+            Self::Moment { time, .. } => Some(*time),
+            Self::Condition(awaited) => Some(awaited.earliest_time),
+            Self::Events { .. } | Self::Reached => None,
         }
     }
 
-    /// Returns the moment to which time must move if no event leads there.
-    pub(super) fn moment(&self, now: VirtualTime) -> Option<(VirtualTime, u32)> {
+    /// Returns the time and event count that the cluster must reach, even if no event happens then.
+    pub(super) fn target_moment(&self, now: VirtualTime) -> Option<(VirtualTime, u32)> {
         match self {
-            Self::Moment(time, events) => Some((*time, *events)),
-            Self::Condition(awaited) if now < awaited.earliest => Some((awaited.earliest, u32::MAX)),
-            Self::Condition(_) | Self::Events(_) | Self::Reached => None,
+            Self::Moment { time, event_count } => Some((*time, *event_count)),
+            Self::Condition(awaited) if now < awaited.earliest_time => {
+                Some((awaited.earliest_time, ALL_EVENTS))
+            }
+            Self::Condition(_) | Self::Events { .. } | Self::Reached => None,
         }
     }
 
-    pub(super) fn forget_check(&mut self) {
+    /// Makes the next [`check_reached`](Self::check_reached) evaluate the condition again.
+    pub(super) fn request_recheck(&mut self) {
         if let Self::Condition(awaited) = self {
             awaited.is_checked = false;
         }
     }
 
-    /// Notes an event. It `counts` if it comes after the last command.
-    pub(super) fn note_event(&mut self, counts: bool, level: ChangeLevel) {
+    /// Updates the goal after the cluster has executed an event.
+    pub(super) fn record_event(&mut self, is_after_last_command: bool, change_level: ChangeLevel) {
         match self {
-            Self::Events(left) if counts => *left -= 1,
-            Self::Condition(awaited) if level >= awaited.least_news => awaited.is_checked = false,
-            Self::Events(_) | Self::Condition(_) | Self::Moment(..) | Self::Reached => {}
+            // Counting starts once all commands are executed.
+            Self::Events { remaining } if is_after_last_command => *remaining -= 1,
+            // The event may have affected the condition, so it must be checked again.
+            Self::Condition(awaited) if change_level >= awaited.min_change_level => {
+                awaited.is_checked = false;
+            }
+            Self::Events { .. } | Self::Condition(_) | Self::Moment { .. } | Self::Reached => {}
         }
     }
 
-    /// Notes that time was moved towards the [moment](Self::moment). Returns false if the goal is out of reach,
-    /// because manual mode has stopped time.
-    pub(super) fn note_time(&mut self, now: VirtualTime) -> bool {
-        match self {
-            // In manual mode, all that a script has planned happens at the present time.
-            Self::Moment(..) => *self = Self::Reached,
-            Self::Condition(awaited) if now < awaited.earliest => return false,
-            Self::Condition(_) | Self::Events(_) | Self::Reached => self.forget_check(),
+    /// Updates the goal after the player has tried to advance the clock to the
+    /// [`target_moment`](Self::target_moment). Returns false if the goal is unreachable.
+    pub(super) fn record_time_advance(&mut self, now: VirtualTime) -> bool {
+        // If the clock is still too early for the condition, manual mode has stopped it.
+        if let Self::Condition(awaited) = self
+            && now < awaited.earliest_time
+        {
+            return false;
+        }
+
+        // A moment counts as reached even if the clock did not move: in manual mode, everything
+        // that a script has planned happens at the current time.
+        if let Self::Moment { .. } = self {
+            *self = Self::Reached;
+        } else {
+            self.request_recheck();
         }
         true
     }
 
-    pub(super) fn is_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
+    /// Returns true if the cluster has reached the goal. From then on, the goal stays reached.
+    pub(super) fn check_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         let is_reached = match self {
-            Self::Moment(time, events) => cluster.now() >= *time && !cluster.is_due_before(*time, *events),
-            Self::Events(left) => *left == 0,
-            Self::Condition(awaited) => awaited.is_met(cluster),
+            Self::Moment { time, event_count } => {
+                cluster.now() >= *time && !cluster.is_due_before(*time, *event_count)
+            }
+            Self::Events { remaining } => *remaining == 0,
+            Self::Condition(awaited) => awaited.check_condition(cluster),
             Self::Reached => true,
         };
+
         if is_reached {
             *self = Self::Reached;
         }
@@ -102,19 +136,24 @@ impl PlaybackGoal {
 }
 
 impl AwaitedCondition {
-    fn is_met(&mut self, cluster: &mut impl PlayableCluster) -> bool {
-        if self.is_checked || cluster.now() < self.earliest {
+    /// Returns true if the condition is met. Evaluates it at most once per step, and never before
+    /// `earliest_time`.
+    fn check_condition(&mut self, cluster: &mut impl PlayableCluster) -> bool {
+        if self.is_checked || cluster.now() < self.earliest_time {
             return false;
         }
         self.is_checked = true;
 
+        // Without a condition, reaching the time is enough.
         let Some(watch) = &mut self.watch else {
             return true;
         };
-        let snapshot = cluster.snapshot();
-        watch.is_met(
-            &snapshot,
-            cluster.commands().get(self.skipped..).unwrap_or_default(),
-        )
+
+        let view = cluster.snapshot();
+        let new_commands = cluster
+            .commands()
+            .get(self.ignored_commands..)
+            .unwrap_or_default();
+        watch.is_met(&view, new_commands)
     }
 }

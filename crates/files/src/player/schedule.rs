@@ -1,4 +1,4 @@
-//! The commands that a save has scheduled. They belong to the cluster, so each counts as one of its events.
+//! The commands that a save has scheduled. Each counts as one of the cluster's events.
 
 use std::collections::VecDeque;
 
@@ -11,16 +11,16 @@ use super::PlayableCluster;
 /// The scheduled commands of a world.
 #[derive(Clone, Debug, Default)]
 pub struct CommandSchedule {
-    /// In order of time.
+    /// The pending commands, ordered by time.
     commands: VecDeque<TimedCommand>,
-    /// The time at which the last one was taken.
-    taken_at: VirtualTime,
-    /// The number of those that were taken at that time.
-    taken: u32,
+    /// The time at which the latest command was taken from the queue.
+    last_taken_at: VirtualTime,
+    /// The number of commands that were taken at `last_taken_at`.
+    taken_count: u32,
 }
 
 impl CommandSchedule {
-    /// Schedules these commands. They must be in order of time.
+    /// Creates a schedule. The commands must be ordered by time.
     pub fn new(commands: impl IntoIterator<Item = TimedCommand>) -> Self {
         Self {
             commands: commands.into_iter().collect(),
@@ -28,52 +28,68 @@ impl CommandSchedule {
         }
     }
 
-    /// Schedules further commands. At the same moment, they come after the others.
+    /// Schedules more commands. They run after existing commands that have the same moment.
     pub fn add(&mut self, commands: &[TimedCommand]) {
         self.commands.extend(commands.iter().cloned());
-        let all = self.commands.make_contiguous();
-        all.sort_by_key(|timed| (timed.at, timed.after));
+        self.commands
+            .make_contiguous()
+            .sort_by_key(|command| (command.at, command.after));
     }
 
-    /// Returns the commands that are still to come.
+    /// Returns the pending commands.
     pub fn commands(&self) -> impl Iterator<Item = &TimedCommand> {
         self.commands.iter()
     }
 
-    /// Returns the next command. In manual mode time stands still, so only one for the current time counts.
-    fn next<M: Inspect + Default>(&self, world: &World<M>) -> Option<&TimedCommand> {
-        let is_to_come = |next: &&TimedCommand| next.at <= world.now() || !world.is_manual();
-        self.commands.front().filter(is_to_come)
+    /// Returns the first pending command, unless the world can't reach its time.
+    fn peek_reachable_command<M: Inspect + Default>(&self, world: &World<M>) -> Option<&TimedCommand> {
+        let command = self.commands.front()?;
+
+        // Time stands still in manual mode, so a future command never becomes due.
+        if command.at > world.now() && world.is_manual() {
+            return None;
+        }
+        Some(command)
     }
 
-    /// Returns the time of the next event or command.
+    /// Returns the time of the world's next event or of the next command, whichever is earlier.
     pub fn next_event_at<M: Inspect + Default>(&self, world: &World<M>) -> Option<VirtualTime> {
-        let command = self.next(world).map(|next| next.at);
-        world.next_event_at().into_iter().chain(command).min()
+        let command_time = self.peek_reachable_command(world).map(|command| command.at);
+        let event_time = world.next_event_at();
+        [event_time, command_time].into_iter().flatten().min()
     }
 
-    /// Returns the number of events and commands that were executed at the current time.
+    /// Returns the number of events and scheduled commands that were executed at the current time.
     pub fn carried_out<M: Inspect + Default>(&self, world: &World<M>) -> u32 {
-        let taken = if self.taken_at == world.now() {
-            self.taken
+        let commands_at_current_time = if self.last_taken_at == world.now() {
+            self.taken_count
         } else {
             0
         };
-        world.carried_out() + taken
+        world.carried_out() + commands_at_current_time
     }
 
-    /// If a command comes before the next event, moves time there and returns it. The caller must give it.
+    /// If the next command is due before the world's next event, advances time to the command and
+    /// removes it from the queue. The caller must execute the returned command.
     pub fn take_due<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Option<TimedCommand> {
-        let next = self.next(world)?;
-        if world.is_halted() || PlayableCluster::is_due_before(world, next.at, next.after) {
+        let command = self.peek_reachable_command(world)?;
+        if world.is_halted() {
+            return None;
+        }
+        let has_earlier_event = PlayableCluster::is_due_before(world, command.at, command.after);
+        if has_earlier_event {
             return None;
         }
 
-        world.run_into(next.at, next.after);
-        if self.taken_at != world.now() {
-            (self.taken_at, self.taken) = (world.now(), 0);
+        world.run_into(command.at, command.after);
+
+        // The count of taken commands restarts whenever time has advanced.
+        if self.last_taken_at != world.now() {
+            self.last_taken_at = world.now();
+            self.taken_count = 0;
         }
-        self.taken += 1;
+        self.taken_count += 1;
+
         self.commands.pop_front()
     }
 }

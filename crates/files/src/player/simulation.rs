@@ -20,7 +20,7 @@ pub trait PlayableCluster {
     /// Executes the next event. Returns false if that is impossible.
     fn step(&mut self) -> bool;
 
-    /// Moves time forward. No event may be scheduled before `time`.
+    /// Advances the clock to `time`. No event may be scheduled before `time`.
     fn move_to(&mut self, time: VirtualTime);
 
     /// Executes a command now.
@@ -40,27 +40,31 @@ pub trait PlayableCluster {
         self.snapshot()
     }
 
-    /// Returns the commands so far, if it records them.
+    /// Returns the commands executed so far. The default is for clusters that don't record them.
     fn commands(&self) -> &[TimedCommand] {
         &[]
     }
 
-    /// Returns how much the last event can have changed. Most conditions need no check after small news.
+    /// Returns how much the last event can have changed. Most conditions need no check after a
+    /// minor event, such as a delivered message.
     fn news(&self) -> ChangeLevel {
         ChangeLevel::Anything
     }
 
-    /// True if the next event is before `time`, or is one of the first `events` at `time`.
-    fn is_due_before(&self, time: VirtualTime, events: u32) -> bool {
-        let done = if self.now() == time { self.carried_out() } else { 0 };
-        self.next_event_at()
-            .is_some_and(|at| at < time || at == time && done < events)
+    /// True if the next event is before `time`, or among the first `event_count` events at `time`.
+    fn is_due_before(&self, time: VirtualTime, event_count: u32) -> bool {
+        let executed_at_time = if self.now() == time { self.carried_out() } else { 0 };
+        let Some(next_event_time) = self.next_event_at() else {
+            return false;
+        };
+
+        next_event_time < time || (next_event_time == time && executed_at_time < event_count)
     }
 }
 
 impl<M: Inspect + Default> PlayableCluster for World<M> {
     fn now(&self) -> VirtualTime {
-        self.now()
+        World::now(self)
     }
 
     fn carried_out(&self) -> u32 {
@@ -68,7 +72,7 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        self.next_event_at()
+        World::next_event_at(self)
     }
 
     fn step(&mut self) -> bool {
@@ -84,7 +88,7 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
     }
 
     fn is_halted(&self) -> bool {
-        self.is_halted()
+        World::is_halted(self)
     }
 
     fn go_on(&mut self) {
@@ -92,6 +96,6 @@ impl<M: Inspect + Default> PlayableCluster for World<M> {
     }
 
     fn snapshot(&mut self) -> ClusterView {
-        self.snapshot()
+        World::snapshot(self)
     }
 }

@@ -5,7 +5,7 @@ use raft_simulator::playground::{Command, HostKind, Settings, Switch, World, Wor
 use super::*;
 use crate::teaching::without::Story;
 
-fn world() -> World<KeyValue> {
+fn new_world() -> World<KeyValue> {
     let options = WorldOptions {
         nodes: 3,
         seed: 5,
@@ -16,42 +16,45 @@ fn world() -> World<KeyValue> {
     World::new(options).unwrap()
 }
 
-fn at(millis: u64) -> VirtualTime {
+fn at_millis(millis: u64) -> VirtualTime {
     VirtualTime::from_nanos(millis * 1_000_000)
 }
 
-fn timed(millis: u64, command: Command) -> TimedCommand {
+fn command_at(millis: u64, command: Command) -> TimedCommand {
     TimedCommand {
-        at: at(millis),
+        at: at_millis(millis),
         after: 0,
         command,
     }
 }
 
-fn until(text: &str) -> CommandPlayer {
-    CommandPlayer::until(text.parse().unwrap(), None, 0, at(0))
+fn player_until(text: &str) -> CommandPlayer {
+    CommandPlayer::until(text.parse().unwrap(), None, 0, at_millis(0))
 }
 
 const S1: NodeId = NodeId::new(1);
 
 #[test]
-fn reports_a_refused_command_and_goes_on() {
-    let commands = [timed(100, Command::Restart(S1)), timed(700, Command::Crash(S1))];
-    let mut player = CommandPlayer::through(at(1_000)).after(commands.clone());
-    let mut cluster = world();
+fn reports_refused_command_and_then_resumes() {
+    let commands = [
+        command_at(100, Command::Restart(S1)),
+        command_at(700, Command::Crash(S1)),
+    ];
+    let mut player = CommandPlayer::through(at_millis(1_000)).after(commands.clone());
+    let mut cluster = new_world();
     assert!(
         matches!(player.play(&mut cluster), PlayerStopReason::Refused(command, _) if command == commands[0])
     );
-    assert_eq!((cluster.now(), player.commands_left()), (at(100), 1));
+    assert_eq!((cluster.now(), player.commands_left()), (at_millis(100), 1));
     assert_eq!(player.play(&mut cluster), PlayerStopReason::Goal);
 
-    let mut expected = world();
-    expected.run_into(at(700), 0);
+    let mut expected = new_world();
+    expected.run_into(at_millis(700), 0);
     expected.command(Command::Crash(S1)).unwrap();
-    expected.run_until(at(1_000));
+    expected.run_until(at_millis(1_000));
     assert_eq!(
         (cluster.now(), cluster.trace_hash()),
-        (at(1_000), expected.trace_hash())
+        (at_millis(1_000), expected.trace_hash())
     );
 }
 
@@ -65,73 +68,87 @@ fn frames_and_interruptions_do_not_move_the_goal() {
         "a leader, for 130 ms",
         "time 333 ms",
     ] {
-        let mut whole = world();
-        assert_eq!(until(text).play(&mut whole), PlayerStopReason::Goal, "{text}");
+        let mut uninterrupted = new_world();
+        assert_eq!(
+            player_until(text).play(&mut uninterrupted),
+            PlayerStopReason::Goal,
+            "{text}"
+        );
 
-        let mut framed = world();
-        let mut player = until(text);
-        let mut frame = 0;
+        let mut framed = new_world();
+        let mut player = player_until(text);
+        let mut frame_millis = 0;
         while !player.is_done() {
-            player = player.up_to(at(frame));
+            player = player.up_to(at_millis(frame_millis));
             if player.play_while(&mut framed, |_, _| false) == PlayerStopReason::Limit {
-                framed.run_until(at(frame));
-                frame += 7;
+                framed.run_until(at_millis(frame_millis));
+                frame_millis += 7;
             }
         }
-        let end = |world: &World<KeyValue>| (world.now(), world.carried_out(), world.trace_hash());
-        assert_eq!(end(&framed), end(&whole), "{text}");
+        let end_state = |world: &World<KeyValue>| (world.now(), world.carried_out(), world.trace_hash());
+        assert_eq!(end_state(&framed), end_state(&uninterrupted), "{text}");
     }
 }
 
 #[test]
 fn stays_at_the_last_event_before_the_limit() {
-    let mut played = world();
+    let mut world = new_world();
     assert_eq!(
-        until("term 9").up_to(at(900)).play(&mut played),
+        player_until("term 9").up_to(at_millis(900)).play(&mut world),
         PlayerStopReason::Limit
     );
-    assert!(played.now() <= at(900) && played.next_event_at() > Some(at(900)));
+    assert!(world.now() <= at_millis(900) && world.next_event_at() > Some(at_millis(900)));
 }
 
 #[test]
 fn counts_events_after_the_last_command() {
-    let mut events_at = Vec::new();
-    let mut player = CommandPlayer::events(3).after([timed(900, Command::Crash(S1))]);
-    player.play_while(&mut world(), |world, step| {
-        events_at.extend((step == PlayerStep::Event).then(|| world.now()));
+    let mut event_times = Vec::new();
+    let mut player = CommandPlayer::events(3).after([command_at(900, Command::Crash(S1))]);
+    player.play_while(&mut new_world(), |world, step| {
+        if step == PlayerStep::Event {
+            event_times.push(world.now());
+        }
         true
     });
-    assert_eq!(events_at.iter().filter(|time| **time >= at(900)).count(), 3);
+    assert_eq!(
+        event_times.iter().filter(|time| **time >= at_millis(900)).count(),
+        3
+    );
 }
 
 #[test]
 fn stops_at_a_violation_only_if_asked() {
     let scene = Story::of(Rule::OneVotePerTerm).scene().unwrap().save;
-    let begin = || World::<KeyValue>::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
-    let player = CommandPlayer::through(at(2_000)).after(scene.then.clone());
+    let restore_world = || World::<KeyValue>::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
+    let player = CommandPlayer::through(at_millis(2_000)).after(scene.then.clone());
 
-    let mut stopped = begin();
+    let mut stopped = restore_world();
     let stop = player.clone().stopping_at_violations(true).play(&mut stopped);
     assert_eq!(stop, PlayerStopReason::Violation);
-    assert!(stopped.is_halted() && stopped.now() < at(2_000));
+    assert!(stopped.is_halted() && stopped.now() < at_millis(2_000));
 
-    let mut continued = begin();
+    let mut continued = restore_world();
     assert_eq!(player.clone().play(&mut continued), PlayerStopReason::Goal);
-    assert!(!continued.violations().is_empty() && continued.now() == at(2_000));
+    assert!(!continued.violations().is_empty() && continued.now() == at_millis(2_000));
 }
 
 #[test]
-fn in_manual_mode_commands_come_at_once_and_a_time_never_comes() {
-    let mut played = world();
+fn manual_mode_executes_commands_at_once_and_never_reaches_a_later_time() {
+    let mut world = new_world();
     let commands = [
-        timed(10, Command::Manual(Switch::On)),
-        timed(500, Command::Crash(S1)),
+        command_at(10, Command::Manual(Switch::On)),
+        command_at(500, Command::Crash(S1)),
     ];
     assert_eq!(
-        CommandPlayer::through(at(900)).after(commands).play(&mut played),
+        CommandPlayer::through(at_millis(900))
+            .after(commands)
+            .play(&mut world),
         PlayerStopReason::Goal
     );
-    assert_eq!(played.now(), at(10));
-    assert!(!played.snapshot().nodes[0].is_up());
-    assert_eq!(until("time 20 ms").play(&mut played), PlayerStopReason::Limit);
+    assert_eq!(world.now(), at_millis(10));
+    assert!(!world.snapshot().nodes[0].is_up());
+    assert_eq!(
+        player_until("time 20 ms").play(&mut world),
+        PlayerStopReason::Limit
+    );
 }

@@ -1,12 +1,12 @@
-//! Tells the events that can change a fact from the far more frequent ones that can't.
+//! Separates the events that can affect a condition from the far more frequent ones that can't.
 
 use raft_consensus::{Event, RoleName};
 use raft_simulator::playground::{Record, TraceEvent};
 
 use crate::language::ChangeLevel;
 
-/// Returns how much a record can have changed.
-pub(super) fn of(record: &Record) -> ChangeLevel {
+/// Returns how much of the cluster's state the recorded event can have changed.
+pub(super) fn classify_record(record: &Record) -> ChangeLevel {
     match &record.what {
         TraceEvent::Sent { .. }
         | TraceEvent::Delivered { .. }
@@ -24,6 +24,7 @@ pub(super) fn of(record: &Record) -> ChangeLevel {
             | Event::Flushed { .. }
             | Event::Ignored { .. } => ChangeLevel::Message,
             Event::ElectionStarted { .. } => ChangeLevel::Term,
+            // A leader that adopts a term also steps down, which changes more than the term.
             Event::AdoptedTerm { role, .. } if *role != RoleName::Leader => ChangeLevel::Term,
             _ => ChangeLevel::Anything,
         },

@@ -11,89 +11,108 @@ use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, empty_link}
 use crate::lesson::{self, CommandKind};
 use crate::player::{CommandPlayer, PlayableCluster};
 
-/// Nothing more follows if nothing has changed for this number of election timeouts. A split vote needs two.
-const QUIET_TIMEOUTS: u32 = 4;
-/// A cluster that still changes after this number of quiet times has a workload.
-const BUSY_TIMES: u32 = 4;
+/// The cluster has settled after this many election timeouts without a change. A split vote takes
+/// two.
+const TIMEOUTS_PER_QUIET_PERIOD: u32 = 4;
+/// A cluster that still changes after this many quiet periods has a workload, and won't settle.
+const QUIET_PERIODS_BEFORE_GIVING_UP: u32 = 4;
 
 /// The part of a server's state that an audience follows.
 #[derive(PartialEq, Eq)]
 struct VisibleServerState {
     condition: Condition,
-    led: Option<Term>,
-    /// Its term, and the number of servers that have answered its campaign.
-    election: Option<(Term, usize)>,
-    /// As a leader, what it knows of the logs of its followers.
-    matched: Vec<LogIndex>,
-    last: LogPosition,
-    durable: LogIndex,
-    applied: LogIndex,
-    snapshot: Option<LogPosition>,
+    /// The server's term, if it is a leader.
+    leader_term: Option<Term>,
+    /// The server's term and the number of vote responses that it has counted, if elections are
+    /// tracked.
+    election_progress: Option<(Term, usize)>,
+    /// The match index of each follower, if the server is a leader.
+    match_indices: Vec<LogIndex>,
+    last_log_position: LogPosition,
+    durable_index: LogIndex,
+    applied_index: LogIndex,
+    snapshot_position: Option<LogPosition>,
 }
 
 impl VisibleServerState {
-    fn of(node: &NodeView, follows_votes: bool) -> Self {
-        let answers = match &node.role {
+    fn from_node(node: &NodeView, tracks_elections: bool) -> Self {
+        let is_leader = matches!(node.role, RoleView::Leader { .. });
+        let vote_response_count = match &node.role {
             RoleView::Candidate { granted, refused } | RoleView::PreCandidate { granted, refused } => {
                 granted.len() + refused.len()
             }
             RoleView::Follower { .. } | RoleView::Leader { .. } => 0,
         };
+        let match_indices = match &node.role {
+            RoleView::Leader { peers, .. } => peers.values().map(|peer| peer.matched).collect(),
+            _ => Vec::new(),
+        };
+
         Self {
             condition: node.condition,
-            led: matches!(node.role, RoleView::Leader { .. }).then_some(node.term),
-            election: follows_votes.then_some((node.term, answers)),
-            matched: match &node.role {
-                RoleView::Leader { peers, .. } => peers.values().map(|peer| peer.matched).collect(),
-                _ => Vec::new(),
-            },
-            last: node.log.last_position(),
-            durable: node.durable,
-            applied: node.applied,
-            snapshot: node.snapshot.map(|snapshot| snapshot.last),
+            leader_term: is_leader.then_some(node.term),
+            election_progress: tracks_elections.then_some((node.term, vote_response_count)),
+            match_indices,
+            last_log_position: node.log.last_position(),
+            durable_index: node.durable,
+            applied_index: node.applied,
+            snapshot_position: node.snapshot.map(|snapshot| snapshot.last),
         }
     }
 }
 
 /// True if the next event is the election timeout of a server.
-fn is_before_timeout(cluster: &ClusterView, next: VirtualTime) -> bool {
-    let times_out = |node: &NodeView| {
-        let is_due = node.timer.is_some_and(|timer| timer.deadline <= next);
-        is_due && node.is_up() && !matches!(node.role, RoleView::Leader { .. })
-    };
-    // A timer that a command has just set to now belongs to that command.
-    next > cluster.now && cluster.nodes.iter().any(times_out)
+fn is_next_event_election_timeout(cluster: &ClusterView, next_event_time: VirtualTime) -> bool {
+    // If a command has just made a timer expire now, that timeout is part of the command's effect.
+    if next_event_time <= cluster.now {
+        return false;
+    }
+
+    cluster.nodes.iter().any(|node| {
+        let is_timer_due = node.timer.is_some_and(|timer| timer.deadline <= next_event_time);
+        let is_leader = matches!(node.role, RoleView::Leader { .. });
+        is_timer_due && node.is_up() && !is_leader
+    })
 }
 
-/// True for a command that asks the servers to do something. A fault or a setting is there at once.
+/// True for a command that the servers need time to act on, such as a write or an election. A fault
+/// or a setting takes effect immediately.
 pub(crate) fn takes_time(command: &Command) -> bool {
     use CommandKind::{Join, Propose, Read, Reconfigure, Retry, Session, Transfer};
 
-    let is_request = matches!(
-        CommandKind::of(command),
-        Propose | Read | Retry | Session | Join | Reconfigure | Transfer
-    );
-    is_request && !matches!(command, Command::Load(_))
-        || matches!(command, Command::FireTimer(_) | Command::TieTimers(_))
+    match command {
+        // The workload is a setting, not a single request.
+        Command::Load(_) => false,
+        Command::FireTimer(_) | Command::TieTimers(_) => true,
+        _ => matches!(
+            CommandKind::of(command),
+            Propose | Read | Retry | Session | Join | Reconfigure | Transfer
+        ),
+    }
 }
 
-/// True if a command has its effect before the next line of a block. People read `elect S1` and `write x=1`
-/// as one after the other. But two elections are a split vote, and `drop` is about the messages of the first
-/// line.
-pub fn comes_first(command: &Command, next: CommandKind) -> bool {
+/// True if `command` must take full effect before the next line of its block runs. For example,
+/// readers expect `elect S1` to finish before `write x=1`.
+pub fn comes_first(command: &Command, next_kind: CommandKind) -> bool {
     use CommandKind::{Deliver, Drop, Duplicate, Hold, Propose, Time};
 
-    let is_series = CommandKind::of(command) == next && matches!(next, Time | Propose);
-    takes_time(command) && !is_series && !matches!(next, Drop | Hold | Deliver | Duplicate)
+    // Consecutive writes or elections start together. Two `elect` lines describe a split vote.
+    let is_concurrent = CommandKind::of(command) == next_kind && matches!(next_kind, Time | Propose);
+
+    // A line such as `drop` acts on the messages of `command`, so they must still be in flight.
+    let next_acts_on_messages = matches!(next_kind, Drop | Hold | Deliver | Duplicate);
+
+    takes_time(command) && !is_concurrent && !next_acts_on_messages
 }
 
-/// True if the election after a timeout belongs to the effect of these commands, as it does for a lost
-/// leader. After `elect`, a further election would be another story.
+/// True if an election after a timeout counts as part of the effect of these commands, as it does
+/// after the leader crashes.
 pub fn awaits_elections<'a>(mut commands: impl Iterator<Item = &'a Command>) -> bool {
+    // After a timer command such as `elect`, any further election is a separate matter.
     commands.all(|command| CommandKind::of(command) != CommandKind::Time)
 }
 
-/// Something that must be there before a command is possible. Time runs until it is.
+/// Something that must exist before a command can be executed. The caller advances time until then.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommandPrerequisite {
     /// Any leader.
@@ -103,93 +122,120 @@ pub enum CommandPrerequisite {
 }
 
 impl CommandPrerequisite {
-    /// Returns the message that a command is about, if none is on its link yet.
+    /// Returns the message that a command such as `drop 1>3` must wait for, because its link is
+    /// still empty. Returns `None` if the command needs no message, or if one is in flight.
     pub fn message(verb: &ClusterCommandSpec, arguments: &str, context: &ParseContext<'_>) -> Option<Self> {
         use CommandKind::{Deliver, Drop, Duplicate, Hold};
 
-        if !matches!(verb.kind, Drop | Hold | Deliver | Duplicate) || verb.name == "release" {
+        let acts_on_message = matches!(verb.kind, Drop | Hold | Deliver | Duplicate);
+        if !acts_on_message || verb.name == "release" {
             return None;
         }
-        empty_link(arguments, context).map(|(from, to)| Self::Message(from, to))
+
+        let (sender, receiver) = empty_link(arguments, context)?;
+        Some(Self::Message(sender, receiver))
     }
 
-    /// Returns the wait that meets it.
+    /// Returns the command that waits until the prerequisite is met.
     pub fn wait(self) -> WaitCommand {
-        WaitCommand::Until(match self {
+        let condition = match self {
             Self::Leader => "a leader".parse().expect("this is a condition"),
-            Self::Message(from, to) => lesson::Condition::message(from, to),
-        })
+            Self::Message(sender, receiver) => lesson::Condition::message(sender, receiver),
+        };
+        WaitCommand::Until(condition)
     }
 }
 
-/// True if a line names the leader, but no server leads.
+/// True if a typed line has the word `leader`, as in `crash leader`, but the cluster has no leader.
 pub fn misses_leader(line: &str, cluster: &ClusterView) -> bool {
-    let mut words = line.split(|sign: char| !sign.is_alphabetic());
-    words.any(|word| word == "leader") && cluster.leaders().is_empty()
+    let mut words = line.split(|character: char| !character.is_alphabetic());
+    let mentions_leader = words.any(|word| word == "leader");
+    mentions_leader && cluster.leaders().is_empty()
 }
 
-/// Returns the time that commands get if their effect has no known end: enough for an election to begin.
+/// Returns how long to run after commands whose effect has no known end. This is long enough for an
+/// election to begin.
 pub fn usual_effect(cluster: &ClusterView) -> Duration {
     cluster.settings.election_timeout.max() + cluster.settings.link.latency.max()
 }
 
-/// Returns the moment of the last change that the latest commands cause. With `awaits_elections`, that
-/// includes elections after a timeout. Otherwise it is before the first timeout.
+/// Returns the time and event count of the last visible change that the latest commands cause.
 ///
-/// Only the future tells which change is the last one, so `step` takes the cluster beyond that moment.
+/// If `includes_elections` is true, elections after a timeout count as such changes. Otherwise, the
+/// search stops before the first election timeout.
+///
+/// A change is only known to be the last one after a quiet period, so `execute_event` takes the
+/// cluster beyond the returned moment.
 pub fn end_of_effect<S: PlayableCluster, E>(
     cluster: &mut S,
-    awaits_elections: bool,
-    requests: impl Fn(&mut S) -> Requests,
-    mut step: impl FnMut(&mut S) -> Result<(), E>,
+    includes_elections: bool,
+    count_requests: impl Fn(&mut S) -> Requests,
+    mut execute_event: impl FnMut(&mut S) -> Result<(), E>,
 ) -> Result<(VirtualTime, u32), E> {
-    let mut cluster_view = cluster.view_without_contents();
-    let timeout = usual_effect(&cluster_view);
-    let quiet = (timeout * QUIET_TIMEOUTS).min(super::WAIT_MAX);
-    let start = cluster_view.now;
+    let mut view = cluster.view_without_contents();
+    let start_time = view.now;
+    let default_duration = usual_effect(&view);
+    let quiet_period = (default_duration * TIMEOUTS_PER_QUIET_PERIOD).min(super::WAIT_MAX);
 
-    // A minority campaigns forever, so single votes count only if no timeout is awaited.
-    let visible = |cluster_view: &ClusterView, cluster: &mut S| {
-        let nodes = cluster_view
+    // A minority campaigns forever. So terms and votes only count as changes if the search stops
+    // at the first timeout anyway.
+    let tracks_elections = !includes_elections;
+    let capture_visible_state = |view: &ClusterView, cluster: &mut S| {
+        let servers = view
             .nodes
             .iter()
-            .map(|node| VisibleServerState::of(node, !awaits_elections));
-        (nodes.collect::<Vec<_>>(), requests(cluster))
+            .map(|node| VisibleServerState::from_node(node, tracks_elections));
+        (servers.collect::<Vec<_>>(), count_requests(cluster))
     };
 
-    let mut seen = visible(&cluster_view, cluster);
-    let mut end = (cluster.now(), cluster.carried_out());
-    while let Some(next) = cluster.next_event_at().filter(|next| *next <= end.0.after(quiet)) {
-        if !awaits_elections && is_before_timeout(&cluster_view, next) {
+    let mut previous_state = capture_visible_state(&view, cluster);
+    let mut last_change_time = cluster.now();
+    let mut last_change_event_count = cluster.carried_out();
+
+    while let Some(next_event_time) = cluster.next_event_at() {
+        let has_settled = next_event_time > last_change_time.after(quiet_period);
+        if has_settled {
             break;
         }
-        if next > start.after(quiet * BUSY_TIMES) {
-            return Ok((start.after(timeout), 0));
+        if !includes_elections && is_next_event_election_timeout(&view, next_event_time) {
+            break;
         }
 
-        step(cluster)?;
-        cluster_view = cluster.view_without_contents();
-        let now = visible(&cluster_view, cluster);
-        if now != seen {
-            seen = now;
-            end = (cluster.now(), cluster.carried_out());
+        // A cluster with a workload never settles, so fall back to a fixed duration.
+        let give_up_time = start_time.after(quiet_period * QUIET_PERIODS_BEFORE_GIVING_UP);
+        if next_event_time > give_up_time {
+            return Ok((start_time.after(default_duration), 0));
+        }
+
+        execute_event(cluster)?;
+        view = cluster.view_without_contents();
+
+        let state = capture_visible_state(&view, cluster);
+        if state != previous_state {
+            previous_state = state;
+            last_change_time = cluster.now();
+            last_change_event_count = cluster.carried_out();
         }
     }
-    Ok(end)
+    Ok((last_change_time, last_change_event_count))
 }
 
 impl<M: Inspect + Default> Rehearsal<M> {
-    /// Runs up to the [`end_of_effect`].
-    pub(crate) fn settle(&mut self, awaits_elections: bool) -> Result<(), RehearsalError> {
-        let Some(mark) = self.mark() else {
-            let time = usual_effect(&self.world.snapshot());
-            return self.run_into(self.now().after(time), 0);
+    /// Runs until the latest commands have taken full effect. See [`end_of_effect`].
+    pub(crate) fn settle(&mut self, includes_elections: bool) -> Result<(), RehearsalError> {
+        // Looking ahead needs a checkpoint to return to. Without one, run for a fixed duration.
+        let Some(checkpoint) = self.mark() else {
+            let default_duration = usual_effect(&self.world.snapshot());
+            return self.run_into(self.now().after(default_duration), 0);
         };
 
-        let step = |this: &mut Self| this.play(CommandPlayer::events(1)).map(drop);
-        let (time, events) = end_of_effect(self, awaits_elections, |this| this.world.requests(), step)?;
+        // Run ahead to find the last change.
+        let count_requests = |rehearsal: &mut Self| rehearsal.world.requests();
+        let execute_event = |rehearsal: &mut Self| rehearsal.play(CommandPlayer::events(1)).map(drop);
+        let (end_time, event_count) = end_of_effect(self, includes_elections, count_requests, execute_event)?;
 
-        self.return_to(&mark);
-        self.run_into(time, events)
+        // The search has overshot, so rewind and replay up to that change.
+        self.return_to(&checkpoint);
+        self.run_into(end_time, event_count)
     }
 }

@@ -1,4 +1,4 @@
-//! Tells an author the state of a cluster in a few words.
+//! Short descriptions of a cluster's state, for the authors of lectures and scripts.
 
 use raft_consensus::types::ProposalRefusal;
 use raft_server::node::ClientAnswer;
@@ -10,76 +10,95 @@ use raft_simulator::playground::{
 use super::RehearsalError;
 use crate::language::condition::{Condition, Fact, has_entry};
 
-/// Names the leaders, the candidates, the faults, and what is wrong with the logs.
-pub(super) fn summary(cluster: &ClusterView, names: &ServerNames) -> String {
+/// Lists the leaders, the candidates, differences between logs, and faults.
+///
+/// Returns e.g. `S1 leads term 2, logs differ, S4 S5 down`.
+pub(super) fn summarize_cluster(cluster: &ClusterView, names: &ServerNames) -> String {
+    let mut clauses = Vec::new();
+
     let leaders = cluster.leaders();
-    let mut facts: Vec<String> = leaders
-        .iter()
-        .map(|leader| format!("{} leads term {}", names.of(leader.id), leader.term))
-        .collect();
-    if facts.is_empty() {
-        facts.push("no server leads".to_owned());
+    if leaders.is_empty() {
+        clauses.push("no server leads".to_owned());
+    }
+    for leader in leaders {
+        clauses.push(format!("{} leads term {}", names.of(leader.id), leader.term));
     }
 
-    let running = || {
+    let running_nodes = || {
         cluster
             .nodes
             .iter()
             .filter(|node| node.condition != NodeCondition::Down)
     };
-    let candidates = running().filter(|node| matches!(node.role, RoleView::Candidate { .. }));
-    facts.extend(candidates.map(|node| format!("{} campaigns in term {}", names.of(node.id), node.term)));
-
-    let mut pairs = running().zip(running().skip(1));
-    if pairs.any(|(one, other)| one.log.last_position() != other.log.last_position()) {
-        facts.push("logs differ".to_owned());
+    for node in running_nodes() {
+        if matches!(node.role, RoleView::Candidate { .. }) {
+            clauses.push(format!("{} campaigns in term {}", names.of(node.id), node.term));
+        }
     }
 
-    for (condition, word) in [(NodeCondition::Down, "down"), (NodeCondition::Frozen, "frozen")] {
-        facts.extend(
-            those(cluster, names, |node| node.condition == condition).map(|ids| format!("{ids} {word}")),
-        );
+    let mut adjacent_nodes = running_nodes().zip(running_nodes().skip(1));
+    let logs_differ =
+        adjacent_nodes.any(|(node, next_node)| node.log.last_position() != next_node.log.last_position());
+    if logs_differ {
+        clauses.push("logs differ".to_owned());
+    }
+
+    for (condition, adjective) in [(NodeCondition::Down, "down"), (NodeCondition::Frozen, "frozen")] {
+        if let Some(servers) = format_matching_servers(cluster, names, |node| node.condition == condition) {
+            clauses.push(format!("{servers} {adjective}"));
+        }
     }
     if !cluster.cut.is_empty() {
-        facts.push("links are cut".to_owned());
+        clauses.push("links are cut".to_owned());
     }
     if !cluster.broken.is_empty() {
-        facts.push("a guarantee is violated".to_owned());
+        clauses.push("a guarantee is violated".to_owned());
     }
-    facts.join(", ")
+
+    clauses.join(", ")
 }
 
-/// Explains why a condition is not met in a cluster.
+/// Builds the error for a wait that did not reach its condition. The error says that the condition
+/// is impossible, or describes the actual state, e.g. `x=1 is in no log, no server leads`.
 pub fn why_unmet(
     condition: Option<&Condition>,
     cluster: &ClusterView,
     names: &ServerNames,
 ) -> RehearsalError {
-    let servers = cluster.nodes.len() as u64;
-    if let Some(problem) = condition.and_then(|condition| condition.impossible_with(&(servers..=servers))) {
-        return RehearsalError::Unreadable(format!(
-            "This can't happen: {}",
-            names.replace_usual_names(&problem)
-        ));
+    let mut clauses = Vec::new();
+
+    if let Some(condition) = condition {
+        // Some conditions can never hold in a cluster of this size.
+        let server_count = cluster.nodes.len() as u64;
+        if let Some(reason) = condition.impossible_with(&(server_count..=server_count)) {
+            let reason = names.replace_usual_names(&reason);
+            return RehearsalError::Unreadable(format!("This can't happen: {reason}"));
+        }
+
+        // Start with the parts of the state that the condition is about.
+        for fact in condition.facts() {
+            if let Some(clause) = describe_state_relevant_to(fact, cluster, names)
+                && !clauses.contains(&clause)
+            {
+                clauses.push(clause);
+            }
+        }
     }
 
-    let mut parts = Vec::new();
-    for fact in condition.into_iter().flat_map(Condition::facts) {
-        let new = detail(fact, cluster, names).filter(|detail| !parts.contains(detail));
-        parts.extend(new);
-    }
-    parts.push(summary(cluster, names));
+    clauses.push(summarize_cluster(cluster, names));
     RehearsalError::Unmet {
-        instead: parts.join(", "),
+        instead: clauses.join(", "),
     }
 }
 
-/// Describes a server's refusal of a request, if a record has one.
-pub(super) fn refusal_in(record: &Record) -> Option<String> {
+/// Returns e.g. `S2 refuses this, because it does not lead`, or `None` if the record is not a
+/// server's refusal of a request.
+pub(super) fn describe_refusal(record: &Record) -> Option<String> {
     let TraceEvent::Answered { node, answer, .. } = &record.what else {
         return None;
     };
-    Some(match answer {
+
+    let message = match answer {
         ClientAnswer::Refused(ProposalRefusal::NotLeader { .. }) => {
             format!("{node} refuses this, because it does not lead")
         }
@@ -87,40 +106,56 @@ pub(super) fn refusal_in(record: &Record) -> Option<String> {
         ClientAnswer::ChangeRefused(reason) => format!("{node} refuses this: {reason}"),
         ClientAnswer::TransferRefused(reason) => format!("{node} refuses this: {reason}"),
         _ => return None,
-    })
+    };
+    Some(message)
 }
 
-fn detail(fact: &Fact, cluster: &ClusterView, names: &ServerNames) -> Option<String> {
-    Some(match fact {
-        Fact::Entry(command, _) => match those(cluster, names, |node| has_entry(node, command)) {
-            Some(holders) => format!("{command} is in the log of {holders}"),
-            None => format!("{command} is in no log"),
-        },
-        Fact::Commit(_, id) => format!(
-            "{} has committed up to {}",
-            names.of(*id),
-            cluster.node(*id)?.commit
-        ),
-        Fact::Value { key, node, .. } => {
-            let mut contents = cluster.node(*node)?.contents.iter();
-            let node = names.of(*node);
-            match contents.find(|(known, _)| known == key) {
-                Some((_, value)) => format!("{key} is {value} at {node}"),
-                None => format!("{node} has no value of {key}"),
+/// Describes the actual value of whatever `fact` tests, e.g. `x=1 is in the log of S1 S2` or
+/// `S3 is in term 2`. Returns `None` for other kinds of fact, or if the server doesn't exist.
+fn describe_state_relevant_to(fact: &Fact, cluster: &ClusterView, names: &ServerNames) -> Option<String> {
+    let description = match fact {
+        Fact::Entry(command, _) => {
+            match format_matching_servers(cluster, names, |node| has_entry(node, command)) {
+                Some(servers) => format!("{command} is in the log of {servers}"),
+                None => format!("{command} is in no log"),
             }
         }
-        Fact::ReachedAt(_, id) => format!("{} is in term {}", names.of(*id), cluster.node(*id)?.term),
-        Fact::Reached(_) => format!(
-            "the highest term is {}",
-            cluster.nodes.iter().map(|node| node.term).max()?
-        ),
+        Fact::Commit(_, id) => {
+            let commit_index = cluster.node(*id)?.commit;
+            format!("{} has committed up to {commit_index}", names.of(*id))
+        }
+        Fact::Value { key, node: id, .. } => {
+            let contents = &cluster.node(*id)?.contents;
+            let server = names.of(*id);
+            match contents.iter().find(|(stored_key, _)| stored_key == key) {
+                Some((_, value)) => format!("{key} is {value} at {server}"),
+                None => format!("{server} has no value of {key}"),
+            }
+        }
+        Fact::ReachedAt(_, id) => {
+            let term = cluster.node(*id)?.term;
+            format!("{} is in term {term}", names.of(*id))
+        }
+        Fact::Reached(_) => {
+            let highest_term = cluster.nodes.iter().map(|node| node.term).max()?;
+            format!("the highest term is {highest_term}")
+        }
         _ => return None,
-    })
+    };
+    Some(description)
 }
 
-/// Names the servers that pass a test, or returns `None` if all fail it.
-fn those(cluster: &ClusterView, names: &ServerNames, test: impl Fn(&NodeView) -> bool) -> Option<String> {
-    let nodes = cluster.nodes.iter().filter(|node| test(node));
-    let ids: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
-    (!ids.is_empty()).then(|| ids.join(" "))
+/// Returns the names of the servers that satisfy `predicate`, e.g. `S1 S3`, or `None` if none does.
+fn format_matching_servers(
+    cluster: &ClusterView,
+    names: &ServerNames,
+    predicate: impl Fn(&NodeView) -> bool,
+) -> Option<String> {
+    let matching_nodes = cluster.nodes.iter().filter(|node| predicate(node));
+    let server_names: Vec<String> = matching_nodes.map(|node| names.of(node.id).to_string()).collect();
+
+    if server_names.is_empty() {
+        return None;
+    }
+    Some(server_names.join(" "))
 }

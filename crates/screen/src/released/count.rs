@@ -1,4 +1,4 @@
-//! Counts in the notation of earlier screens.
+//! Deprecated methods that format a count of votes or acknowledgements.
 
 use crate::describe::prediction::{Count, QuorumCount};
 
@@ -7,56 +7,62 @@ impl Count {
     /// voters.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
     pub fn short(&self) -> String {
-        let share = |count: QuorumCount| format!("{}/{}", count.has, count.of);
+        let format_fraction = |count: QuorumCount| format!("{}/{}", count.has, count.of);
         match self.outgoing {
-            None => share(self.voters),
-            Some(old) => format!("{}>{}", share(old), share(self.voters)),
+            None => format_fraction(self.voters),
+            Some(old_voters) => format!("{}>{}", format_fraction(old_voters), format_fraction(self.voters)),
         }
     }
 
     /// Formats the count as `2 votes`, or as `2/3 of old, 1/2 of new` during joint consensus.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
-    pub fn counted(&self, one: &str, many: &str) -> String {
+    pub fn counted(&self, singular: &str, plural: &str) -> String {
         if self.is_joint() {
             return self.shares();
         }
-        let what = if self.voters.has == 1 { one } else { many };
-        format!("{} {what}", self.voters.has)
+
+        let count = self.voters.has;
+        let noun = if count == 1 { singular } else { plural };
+        format!("{count} {noun}")
     }
 
     /// Formats the count as `2 votes, needs 3`, or as `2/3 of old, 1/2 of new` during joint
     /// consensus.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
-    pub fn full(&self, one: &str, many: &str) -> String {
-        let counted = self.counted(one, many);
+    pub fn full(&self, singular: &str, plural: &str) -> String {
+        let count_text = self.counted(singular, plural);
         if self.is_joint() {
-            return counted;
+            return count_text;
         }
-        format!("{counted}, {}", self.needed())
+        format!("{count_text}, {}", self.needed())
     }
 
     /// Formats the count as `2 of 5`, or as `2/3 of old, 1/2 of new` during joint consensus.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
     pub fn shares(&self) -> String {
-        let QuorumCount { has, of, .. } = self.voters;
+        let count = self.voters.has;
+        let voter_count = self.voters.of;
         match self.outgoing {
-            None => format!("{has} of {of}"),
-            Some(old) => format!("{}/{} of old, {has}/{of} of new", old.has, old.of),
+            None => format!("{count} of {voter_count}"),
+            Some(old_voters) => format!(
+                "{}/{} of old, {count}/{voter_count} of new",
+                old_voters.has, old_voters.of
+            ),
         }
     }
 
     /// Formats the required majority as `needs 3`, or as `needs 2 and 2` during joint consensus.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
     pub fn needed(&self) -> String {
-        let needs = self.voters.needs;
+        let majority = self.voters.needs;
         match self.outgoing {
-            None => format!("needs {needs}"),
-            Some(old) => format!("needs {} and {needs}", old.needs),
+            None => format!("needs {majority}"),
+            Some(old_voters) => format!("needs {} and {majority}", old_voters.needs),
         }
     }
 
-    /// Formats the majority as `majority: 3`. During joint consensus, explains the two counts
-    /// instead.
+    /// Formats the majority as `majority: 3`. During joint consensus, returns a legend for the
+    /// `2/3>1/2` of [`short`](Self::short) instead.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
     pub fn majority(&self) -> String {
         match self.outgoing {

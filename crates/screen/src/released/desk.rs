@@ -1,4 +1,4 @@
-//! The released ways to use a [`Desk`].
+//! The deprecated API of [`Desk`].
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Command, HostKind};
 
 use super::library::{Library, Opened};
-use super::pictures::export;
+use super::pictures::export_screenshot;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
@@ -39,12 +39,8 @@ type Cluster = NarratedWorld<KeyValue>;
 /// Returns a message for the user if the cluster can't start, or if there is no such save.
 #[deprecated = "use `App::showing`"]
 pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    released(begin_with(
-        MachineVtable::key_value(),
-        begun,
-        BTreeMap::new(),
-        host,
-    ))
+    let opened = begin_with(MachineVtable::key_value(), begun, BTreeMap::new(), host);
+    to_released_result(opened)
 }
 
 /// Returns the command that runs the same cluster from its beginning without a screen.
@@ -53,11 +49,15 @@ pub fn headless(begun: &Begun) -> String {
     headless_of(MachineVtable::key_value(), begun)
 }
 
-fn released(opened: Result<files::OpenedCluster<Cluster>, FileError>) -> Result<Opened<Cluster>, String> {
-    Ok(opened?.into())
+/// Converts the result of opening a cluster to the types of the deprecated API.
+fn to_released_result(
+    opened: Result<files::OpenedCluster<Cluster>, FileError>,
+) -> Result<Opened<Cluster>, String> {
+    opened.map(Opened::from).map_err(String::from)
 }
 
-const fn rerun(recording: Recording<'_>) -> RunToReplay<'_> {
+/// Wraps a recording for an export, without labels and without a lecture slide.
+const fn unlabelled_replay(recording: Recording<'_>) -> RunToReplay<'_> {
     RunToReplay {
         recording,
         labels: None,
@@ -76,15 +76,15 @@ impl<S: Store> Desk<S> {
         self.open_run(save.into(), name)
     }
 
-    /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the
-    /// user continues it.
+    /// Opens a run that was loaded by this name. The screen rebuilds its history. If it is a task,
+    /// the user continues it.
     ///
     /// # Errors
     ///
     /// Returns a message for the user if the run can't be opened.
     #[deprecated = "use `App::open`"]
     pub fn open_run(&mut self, run: SavedRun, name: &str) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-        released(self.continue_run(run, name))
+        to_released_result(self.continue_run(run, name))
     }
 }
 
@@ -98,23 +98,29 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        released(SaveFiles::open(self, ClusterSource::Name(name.to_owned())))
+        to_released_result(SaveFiles::open(self, ClusterSource::Name(name.to_owned())))
     }
 
     fn peek(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        released(SaveFiles::peek(self, name))
+        to_released_result(SaveFiles::peek(self, name))
     }
 
-    fn new_cluster(&mut self, nodes: u64) -> Result<Opened<Cluster>, String> {
-        released(SaveFiles::open(self, ClusterSource::New { nodes, seed: None }))
+    fn new_cluster(&mut self, node_count: u64) -> Result<Opened<Cluster>, String> {
+        to_released_result(SaveFiles::open(
+            self,
+            ClusterSource::New {
+                nodes: node_count,
+                seed: None,
+            },
+        ))
     }
 
     fn open_for(&mut self, student: &str) -> Result<Opened<Cluster>, String> {
-        released(SaveFiles::open(self, ClusterSource::Student(student.to_owned())))
+        to_released_result(SaveFiles::open(self, ClusterSource::Student(student.to_owned())))
     }
 
     fn open_state(&mut self, save: Save) -> Result<Opened<Cluster>, String> {
-        released(SaveFiles::open(self, ClusterSource::state(save, None)))
+        to_released_result(SaveFiles::open(self, ClusterSource::state(save, None)))
     }
 
     fn begin_past(&self, past: &Past) -> Result<Cluster, String> {
@@ -161,8 +167,8 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         SaveFiles::<Cluster>::has_last(self)
     }
 
-    fn update_progress(&mut self, recording: Recording<'_>, note: usize) {
-        SaveFiles::<Cluster>::update_progress(self, recording, note);
+    fn update_progress(&mut self, recording: Recording<'_>, note_index: usize) {
+        SaveFiles::<Cluster>::update_progress(self, recording, note_index);
     }
 
     fn replace_notes(&mut self, notes: &[Step]) {
@@ -193,8 +199,12 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         TaskFiles::permitted(self)
     }
 
-    fn permits(&self, command: &Command, given: usize) -> Result<(), String> {
-        Ok(TaskFiles::permits(self, AttemptedCommands::of(command), given)?)
+    fn permits(&self, command: &Command, commands_before: usize) -> Result<(), String> {
+        Ok(TaskFiles::permits(
+            self,
+            AttemptedCommands::of(command),
+            commands_before,
+        )?)
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
@@ -237,14 +247,9 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         &mut self,
         name: &str,
         recording: Recording<'_>,
-        state: Fingerprint,
+        final_state: Fingerprint,
     ) -> Result<PathBuf, Refusal> {
-        Ok(ExportFiles::<Cluster>::script(
-            self,
-            name,
-            recording,
-            Some(state),
-        )?)
+        ExportFiles::<Cluster>::script(self, name, recording, Some(final_state)).map_err(Refusal::from)
     }
 
     fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
@@ -255,27 +260,19 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         &mut self,
         name: &str,
         recording: Recording<'_>,
-        stretch: (VirtualTime, VirtualTime),
+        time_range: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, Refusal> {
-        Ok(ExportFiles::<Cluster>::diagram(
-            self,
-            name,
-            rerun(recording),
-            stretch,
-        )?)
+        let run = unlabelled_replay(recording);
+        Ok(ExportFiles::<Cluster>::diagram(self, name, run, time_range)?)
     }
 
     fn record(&mut self, name: &str, recording: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
-        Ok(ExportFiles::<Cluster>::animation(
-            self,
-            name,
-            rerun(recording),
-            shot,
-        )?)
+        let run = unlabelled_replay(recording);
+        Ok(ExportFiles::<Cluster>::animation(self, name, run, shot)?)
     }
 
     fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
-        export::<Cluster>(self, name, input, size)
+        export_screenshot::<Cluster>(self, name, input, size)
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {

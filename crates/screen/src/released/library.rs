@@ -1,10 +1,10 @@
-//! The released interface to files.
+//! The deprecated interface through which the screen reads and writes files.
 
 use std::path::PathBuf;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
-use raft_play_files::lesson::CommandKind;
+use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_simulator::playground::Command;
 
@@ -37,17 +37,17 @@ pub trait Library<W> {
     /// Returns a message for the user that says what is wrong with the save.
     fn open(&mut self, name: &str) -> Result<Opened<W>, String>;
 
-    /// Like [`open`](Self::open), but the current cluster stays the one that is saved and shared.
+    /// Like [`open`](Self::open), but saving and sharing still apply to the current cluster.
     fn peek(&mut self, name: &str) -> Result<Opened<W>, String> {
         self.open(name)
     }
 
-    /// Returns a cluster at the start of the opened cluster's past.
+    /// Creates the cluster from which the opened save's history (its [`Past`]) starts.
     fn begin_past(&self, _past: &Past) -> Result<W, String> {
         Err("this library has no starts".to_owned())
     }
 
-    /// Called when the past of the opened cluster is recovered, or with `None` if it is given up.
+    /// Called when the opened cluster's history is rebuilt, or with `None` if it is discarded.
     fn adopt_past(&mut self, _past: Option<&Past>) {}
 
     /// Creates a new cluster of this size.
@@ -55,7 +55,7 @@ pub trait Library<W> {
     /// # Errors
     ///
     /// Returns a message for the user if the cluster can't start.
-    fn new_cluster(&mut self, _nodes: u64) -> Result<Opened<W>, String> {
+    fn new_cluster(&mut self, _node_count: u64) -> Result<Opened<W>, String> {
         Err("This library has saved clusters only.".to_owned())
     }
 
@@ -63,7 +63,7 @@ pub trait Library<W> {
     ///
     /// # Errors
     ///
-    /// [`Refusal::Exists`] if the file exists and `overwrite` doesn't permit to replace it.
+    /// [`Refusal::Exists`] if the file exists and `overwrite` doesn't allow replacing it.
     fn save(&mut self, world: &mut W, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal>;
 
     /// Writes the save named `last`, and replaces the previous one.
@@ -73,7 +73,7 @@ pub trait Library<W> {
     /// Returns a message for the user if the save can't be written.
     fn save_last(&mut self, world: &mut W) -> Result<PathBuf, String>;
 
-    /// Returns the sentence for the user who has left the screen, after
+    /// Returns the message to print when the user quits, after
     /// [`save_last`](Self::save_last).
     fn farewell(&self) -> String {
         "To continue: raft-play --load last".to_owned()
@@ -94,12 +94,12 @@ pub trait Library<W> {
         Err("This library has no save `previous`.".to_owned())
     }
 
-    /// Like [`current`](Self::current), with the past.
+    /// Like [`current`](Self::current), but includes the cluster's history.
     fn current_run(&mut self, world: &mut W) -> Option<SavedRun> {
         self.current(world).map(SavedRun::from)
     }
 
-    /// Like [`save_previous`](Self::save_previous), with the past.
+    /// Like [`save_previous`](Self::save_previous), but includes the cluster's history.
     fn keep_previous(&mut self, run: &SavedRun) -> Result<(), String> {
         self.save_previous(&run.save)
     }
@@ -114,17 +114,17 @@ pub trait Library<W> {
         false
     }
 
-    /// Like [`script`](Self::script). A solution also records the state that it has reached.
+    /// Like [`script`](Self::script), but a task's solution also records its final state.
     fn script_reaching(
         &mut self,
         name: &str,
         recording: Recording<'_>,
-        _state: Fingerprint,
+        _final_state: Fingerprint,
     ) -> Result<PathBuf, Refusal> {
         self.script(name, recording)
     }
 
-    /// Returns a share code for the current state and its past, or `None` if they are too large.
+    /// Returns a share code for the current state and its history, or `None` if they are too large.
     fn share_run(&mut self, _world: &mut W) -> Option<String> {
         None
     }
@@ -138,7 +138,7 @@ pub trait Library<W> {
 
     /// Updates the user's progress: the solution of the current task, and the current note. Called
     /// before a save or a share code is created, because it contains them.
-    fn update_progress(&mut self, _recording: Recording<'_>, _note: usize) {}
+    fn update_progress(&mut self, _recording: Recording<'_>, _note_index: usize) {}
 
     /// Returns the run to repeat if the user continues a task. Returns it only once.
     fn take_run(&mut self) -> Option<Repeat> {
@@ -173,7 +173,7 @@ pub trait Library<W> {
         Err("Sharing is not available here".to_owned())
     }
 
-    /// Reports the progress of long work to this watcher, which can stop the work.
+    /// Sets the watcher that receives the progress of long operations, and can cancel them.
     fn watch(&mut self, _watcher: &Watcher) {}
 
     /// Writes a text to a file.
@@ -194,7 +194,7 @@ pub trait Library<W> {
         &mut self,
         _name: &str,
         _recording: Recording<'_>,
-        _stretch: (VirtualTime, VirtualTime),
+        _time_range: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, Refusal> {
         Err(Refusal::Failed("Files can't be written here".to_owned()))
     }
@@ -213,12 +213,12 @@ pub trait Library<W> {
         None
     }
 
-    /// Checks if the current task permits another command after `given` ones.
+    /// Checks that the current task permits this command, given the number of commands before it.
     ///
     /// # Errors
     ///
     /// Returns a message for the user if the command is not permitted.
-    fn permits(&self, _command: &Command, _given: usize) -> Result<(), String> {
+    fn permits(&self, _command: &Command, _commands_before: usize) -> Result<(), String> {
         Ok(())
     }
 
@@ -255,7 +255,7 @@ pub trait Library<W> {
     }
 
     /// Replaces the notes that the current cluster is saved with.
-    fn replace_notes(&mut self, _notes: &[raft_play_files::lesson::Step]) {}
+    fn replace_notes(&mut self, _notes: &[Step]) {}
 
     /// Returns the stored progress in the course, or `None` if there is none.
     fn course_progress(&self) -> Option<Result<String, String>> {
@@ -285,7 +285,7 @@ pub trait Library<W> {
         None
     }
 
-    /// Shows what the lecturer has to know in another window.
+    /// Sends the speaker notes to the lecturer's second window.
     ///
     /// # Errors
     ///
@@ -311,25 +311,25 @@ pub struct Opened<W> {
     /// The title of the save.
     pub title: Option<String>,
     /// The notes of the save.
-    pub notes: Vec<raft_play_files::lesson::Step>,
+    pub notes: Vec<Step>,
 }
 
 impl<W> From<files::OpenedCluster<W>> for Opened<W> {
-    fn from(
-        files::OpenedCluster {
-            world, title, notes, ..
-        }: files::OpenedCluster<W>,
-    ) -> Self {
-        Self { world, title, notes }
+    fn from(opened: files::OpenedCluster<W>) -> Self {
+        Self {
+            world: opened.world,
+            title: opened.title,
+            notes: opened.notes,
+        }
     }
 }
 
 impl<W> From<Opened<W>> for files::OpenedCluster<W> {
-    fn from(Opened { world, title, notes }: Opened<W>) -> Self {
+    fn from(opened: Opened<W>) -> Self {
         Self {
-            title,
-            notes,
-            ..Self::bare(world)
+            title: opened.title,
+            notes: opened.notes,
+            ..Self::bare(opened.world)
         }
     }
 }

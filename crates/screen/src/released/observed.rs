@@ -1,11 +1,11 @@
-//! The released way to use an [`ObservedDesk`].
+//! The deprecated API of [`ObservedDesk`].
 
 use std::path::PathBuf;
 
 use raft_play_files::save::past::Pose;
 
 use super::library::{Library, Opened};
-use super::pictures::export;
+use super::pictures::export_screenshot;
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
 use crate::state::action::Size;
@@ -20,11 +20,17 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<ObservedWorld>, String> {
-        Ok(SaveFiles::open(self, ClusterSource::Name(name.to_owned()))?.into())
+        let cluster = SaveFiles::open(self, ClusterSource::Name(name.to_owned()))?;
+        Ok(Opened::from(cluster))
     }
 
-    fn new_cluster(&mut self, nodes: u64) -> Result<Opened<ObservedWorld>, String> {
-        Ok(SaveFiles::open(self, ClusterSource::New { nodes, seed: None })?.into())
+    fn new_cluster(&mut self, node_count: u64) -> Result<Opened<ObservedWorld>, String> {
+        let source = ClusterSource::New {
+            nodes: node_count,
+            seed: None,
+        };
+        let cluster = SaveFiles::open(self, source)?;
+        Ok(Opened::from(cluster))
     }
 
     fn save(
@@ -53,6 +59,6 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     }
 
     fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
-        export(self, name, input, size)
+        export_screenshot(self, name, input, size)
     }
 }

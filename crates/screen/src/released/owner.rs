@@ -1,40 +1,40 @@
 //! The owner of a screen's files.
 //!
-//! A plain `Box<dyn Files<W>>` would do, but it can hold an [`Adapter`] only if `W` is `'static`. The released
-//! `App::new` does not ask for that.
+//! A plain `Box<dyn ScreenFiles<W>>` would do, but it can hold a [`LibraryAdapter`] only if `W` is
+//! `'static`. The deprecated `App::new` does not require that.
 
-use super::adapter::Adapter;
+use super::adapter::LibraryAdapter;
 use crate::cluster::session::Playable;
 use crate::store::files::ScreenFiles;
 
-/// Owns the files of a screen.
-pub(crate) struct Owner<W>(Owned<W>);
+/// Owns the [`ScreenFiles`] implementation that a screen uses.
+pub(crate) struct Owner<W>(FilesStorage<W>);
 
-enum Owned<W> {
+enum FilesStorage<W> {
     Boxed(Box<dyn ScreenFiles<W>>),
-    Inline(Adapter<W>),
+    Adapter(LibraryAdapter<W>),
 }
 
 impl<W: Playable> Owner<W> {
     pub(crate) fn new(files: impl ScreenFiles<W> + 'static) -> Self {
-        Self(Owned::Boxed(Box::new(files)))
+        Self(FilesStorage::Boxed(Box::new(files)))
     }
 
-    pub(super) const fn of_adapter(adapter: Adapter<W>) -> Self {
-        Self(Owned::Inline(adapter))
+    pub(super) const fn from_adapter(adapter: LibraryAdapter<W>) -> Self {
+        Self(FilesStorage::Adapter(adapter))
     }
 
     pub(crate) fn get(&self) -> &dyn ScreenFiles<W> {
         match &self.0 {
-            Owned::Boxed(files) => &**files,
-            Owned::Inline(files) => files,
+            FilesStorage::Boxed(files) => &**files,
+            FilesStorage::Adapter(adapter) => adapter,
         }
     }
 
     pub(crate) fn get_mut(&mut self) -> &mut dyn ScreenFiles<W> {
         match &mut self.0 {
-            Owned::Boxed(files) => &mut **files,
-            Owned::Inline(files) => files,
+            FilesStorage::Boxed(files) => &mut **files,
+            FilesStorage::Adapter(adapter) => adapter,
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The palette for a [`Context`], which knows neither the names of servers nor the state machine.
+//! Deprecated functions of the command palette. They assume the default server names and the
+//! key-value store, because a [`Context`] has neither.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::{MachineVtable, ServerNames};
@@ -40,23 +41,24 @@ impl<'a> From<&Context<'a>> for CommandScope<'a> {
     }
 }
 
-/// Reads a command. Its name may be an alias or a unique prefix; its arguments are taken as they are.
+/// Parses a command, e.g. `crash 3`. Its name may be an alias or a unique prefix. Its arguments are
+/// not completed.
 ///
 /// # Errors
 ///
-/// Says what is wrong, and what to type instead.
+/// Returns a message for the user that says what is wrong, and what to type instead.
 #[deprecated = "give `Action::Words` to `App::update`"]
 pub fn parse(line: &str, context: &Context<'_>) -> Result<Action, String> {
     palette::action_in(line, &context.into())
 }
 
-/// Returns a palette with this text typed already.
+/// Creates a palette whose input line already contains `prefix`.
 #[deprecated = "give `Action::Ask` to `App::update`"]
 pub fn open(prefix: &str, context: &Context<'_>) -> Palette {
     palette::begun_with(prefix, &context.into())
 }
 
-/// Finds the candidates for the typed line. Nothing is selected afterwards.
+/// Recomputes the completion candidates for the typed line, and clears the selection.
 #[deprecated = "`App::update` does this after each edit"]
 pub fn refresh(palette: &mut Palette, context: &Context<'_>) {
     palette::list_candidates(palette, &context.into());

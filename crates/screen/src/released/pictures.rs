@@ -1,4 +1,5 @@
-//! Pictures of a [`PaneInput`] alone. They lack what only a frame has, such as the fault of one disk.
+//! Deprecated functions for drawing and hit-testing. They take a [`PaneInput`], so they lack what
+//! only a [`FrameInput`] has, such as the fault of a single disk.
 
 use std::ops::{Range, RangeInclusive};
 use std::path::PathBuf;
@@ -14,23 +15,34 @@ use crate::state::view::PaneInput;
 use crate::store::files::{ExportFiles, Screenshot};
 use crate::store::host::Refusal;
 
-/// Draws a scene. `keys` are the rows of the help. `bar` are the hints of the key bar, most
-/// important first. The last hint of `bar` is always shown.
+/// Draws the screen. `help_rows` fill the help window. `bar_hints` fill the key bar, most important
+/// first, but the last hint is always shown.
 #[deprecated = "use `App::draw`, which shows everything"]
-pub fn draw(input: &PaneInput<'_>, keys: &[KeyHint], bar: &[KeyHint], frame: &mut ratatui::Frame<'_>) {
-    draw_frame(&FrameInput::plain(*input), keys, bar, frame);
+pub fn draw(
+    input: &PaneInput<'_>,
+    help_rows: &[KeyHint],
+    bar_hints: &[KeyHint],
+    frame: &mut ratatui::Frame<'_>,
+) {
+    draw_frame(&FrameInput::plain(*input), help_rows, bar_hints, frame);
 }
 
-/// Returns the name of the key at a position of the key bar. `bar` must be the one that was drawn.
+/// Returns the name of the key at a position of the key bar. `bar_hints` must be the hints that
+/// were drawn.
 #[deprecated = "a scene lacks the slide of a lecture. Give `App::update` the actions of the mouse"]
-pub fn key_at(input: &PaneInput<'_>, bar: &[KeyHint], area: Rect, place: Position) -> Option<String> {
-    key_in(&FrameInput::plain(*input), bar, area, place)
+pub fn key_at(
+    input: &PaneInput<'_>,
+    bar_hints: &[KeyHint],
+    area: Rect,
+    position: Position,
+) -> Option<String> {
+    key_in(&FrameInput::plain(*input), bar_hints, area, position)
 }
 
-/// Returns what a position on a screen of this size shows.
+/// Returns the element that is drawn at `position`, on a screen that covers `area`.
 #[deprecated = "a scene lacks the slide of a lecture. Give `App::update` the actions of the mouse"]
-pub fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
-    hit_in(&FrameInput::plain(*input), area, place)
+pub fn hit(input: &PaneInput<'_>, area: Rect, position: Position) -> Hit {
+    hit_in(&FrameInput::plain(*input), area, position)
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
@@ -51,15 +63,19 @@ pub fn writes_in_view(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
     visible_writes(&FrameInput::plain(*input), area)
 }
 
-/// Writes a picture of a scene.
-pub(super) fn export<W>(
+/// Renders the screen as an SVG image, and writes it to the file `name`.
+pub(super) fn export_screenshot<W>(
     files: &mut impl ExportFiles<W>,
     name: &str,
     input: &PaneInput<'_>,
     size: Size,
 ) -> Result<PathBuf, Refusal> {
-    let (help, bar) = (keymap::help(), keymap::bar(input, size.width));
-    let svg = screenshot::svg(size, input.view.theme, |canvas| draw(input, &help, &bar, canvas));
+    let help_rows = keymap::help();
+    let bar_hints = keymap::bar(input, size.width);
+    let svg = screenshot::svg(size, input.view.theme, |frame| {
+        draw(input, &help_rows, &bar_hints, frame);
+    });
+
     let screenshot = Screenshot {
         svg: &svg,
         becomes_png: false,

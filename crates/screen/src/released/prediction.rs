@@ -1,4 +1,5 @@
-//! Predictions from a `ClusterView` alone. The inspector asks a `ClusterOutlook`, which also has the record.
+//! Deprecated predictions of commits and elections, based on a `ClusterView` alone. The inspector
+//! uses a `ClusterOutlook`, which also has the record of earlier events.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -31,8 +32,8 @@ pub enum CommitOutlook {
         /// True if the leader has a different entry at this index, or none.
         differs: bool,
     },
-    /// The server leads, and the entry is from an earlier term. Copies do not commit it: the leader
-    /// commits it together with an entry of its own term (§5.4.2).
+    /// The server leads, and the entry is from an earlier term. Counting replicas does not commit
+    /// it: the leader commits it together with an entry of its current term (§5.4.2).
     EarlierTerm {
         /// The term of the entry.
         term: Term,
@@ -56,7 +57,7 @@ pub enum CommitOutlook {
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Missing {
-    /// The server writes the entry to its disk. This takes this much longer.
+    /// The server is writing the entry to its disk. The write finishes after this time.
     Disk(Duration),
     /// The response is in flight. It arrives after this time.
     Answer(Duration),
@@ -101,14 +102,19 @@ pub struct ElectionOutlook {
 /// Returns why the first entry after the server's commit index is not committed.
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
 pub fn commit(node: &NodeView, cluster: &ClusterView) -> CommitOutlook {
-    let index = node.commit.next();
+    let entry_index = node.commit.next();
+    let has_committed_entry = |id| {
+        cluster
+            .node(id)
+            .is_some_and(|server| server.commit >= entry_index)
+    };
+    let count_acknowledgements = |index| known(node, index, cluster);
+
     match ClusterOutlook::of(cluster).commit(node) {
         NextCommitStatus::Complete => CommitOutlook::AllCommitted,
         NextCommitStatus::Down => CommitOutlook::Down,
         NextCommitStatus::NoLeader => CommitOutlook::NoLeader,
-        NextCommitStatus::Unannounced(leader)
-            if cluster.node(leader).is_some_and(|own| own.commit >= index) =>
-        {
+        NextCommitStatus::Unannounced(leader) if has_committed_entry(leader) => {
             CommitOutlook::LeaderKnows { leader }
         }
         NextCommitStatus::Unannounced(leader) | NextCommitStatus::AtLeader(leader) => {
@@ -121,27 +127,28 @@ pub fn commit(node: &NodeView, cluster: &ClusterView) -> CommitOutlook {
             leader,
             differs: true,
         },
-        NextCommitStatus::EarlierTerm(own) => CommitOutlook::EarlierTerm {
-            term: node.log.term_at(index).unwrap_or(node.term),
-            known: known(node, index, cluster),
-            own: own.map(|own| (own, known(node, own, cluster))),
-            is_committed: cluster.is_committed(node, index),
+        NextCommitStatus::EarlierTerm(first_index_of_current_term) => CommitOutlook::EarlierTerm {
+            term: node.log.term_at(entry_index).unwrap_or(node.term),
+            known: count_acknowledgements(entry_index),
+            own: first_index_of_current_term.map(|index| (index, count_acknowledgements(index))),
+            is_committed: cluster.is_committed(node, entry_index),
         },
         NextCommitStatus::Awaits(stages) => CommitOutlook::Waits {
-            known: known(node, index, cluster),
+            known: count_acknowledgements(entry_index),
             missing: stages
                 .into_iter()
-                .map(|(id, stage)| (id, missing(stage)))
+                .map(|(id, stage)| (id, to_missing_reason(stage)))
                 .collect(),
         },
     }
 }
 
-const fn missing(stage: ReplicationStage) -> Missing {
+/// Converts a replication stage to the coarser reason of the deprecated API.
+const fn to_missing_reason(stage: ReplicationStage) -> Missing {
     match stage {
-        ReplicationStage::Disk(left) => Missing::Disk(left),
-        ReplicationStage::Answer(left) => Missing::Answer(left),
-        ReplicationStage::Request(left) => Missing::Request(left),
+        ReplicationStage::Disk(time_left) => Missing::Disk(time_left),
+        ReplicationStage::Answer(time_left) => Missing::Answer(time_left),
+        ReplicationStage::Request(time_left) => Missing::Request(time_left),
         ReplicationStage::Held
         | ReplicationStage::Lost
         | ReplicationStage::Unsent
@@ -159,30 +166,30 @@ const fn missing(stage: ReplicationStage) -> Missing {
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
 pub fn election(candidate: &NodeView, cluster: &ClusterView) -> ElectionOutlook {
     let forecast = ClusterOutlook::of(cluster).forecast_election(candidate);
-    let (term, is_running) = (
-        forecast.term,
-        matches!(candidate.role, RoleView::Candidate { .. }),
-    );
+    let term = forecast.term;
+    let is_campaigning = matches!(candidate.role, RoleView::Candidate { .. });
 
     let mut outlook = ElectionOutlook {
         term,
         ..ElectionOutlook::default()
     };
-    for (id, prospect) in forecast.prospects {
-        let has_voted = cluster
-            .node(id)
-            .is_some_and(|own| (own.term, own.vote) == (term, Some(candidate.id)));
+    for (voter_id, prospect) in forecast.prospects {
+        let has_voted_for_candidate = cluster
+            .node(voter_id)
+            .is_some_and(|voter| voter.term == term && voter.vote == Some(candidate.id));
+
         let group = match prospect {
             VoteProspect::Counted => &mut outlook.granting,
             VoteProspect::Unheard | VoteProspect::Unreached => &mut outlook.unreachable,
             VoteProspect::Loyal => &mut outlook.loyal,
             VoteProspect::NewerLog => &mut outlook.ahead,
             VoteProspect::Taken => &mut outlook.taken,
-            _ if !is_running => &mut outlook.granting,
-            _ if has_voted => &mut outlook.unreceived,
+            // The remaining voters have no reason to refuse, but their vote is not counted yet.
+            _ if !is_campaigning => &mut outlook.granting,
+            _ if has_voted_for_candidate => &mut outlook.unreceived,
             _ => &mut outlook.asked,
         };
-        group.insert(id);
+        group.insert(voter_id);
     }
     outlook
 }
@@ -196,17 +203,18 @@ mod tests {
     use crate::testing::fixture::{id, ids, minority_leader, stable};
 
     #[test]
-    fn the_minority_leader_waits_for_its_own_disk_and_is_cut_off_from_two() {
+    fn minority_leader_waits_for_its_disk_and_for_cut_off_followers() {
         let cluster = minority_leader();
         let leader = cluster.node(id(3)).unwrap();
         let CommitOutlook::Waits { known, missing } = commit(leader, &cluster) else {
             panic!("S3 leads and has an entry to commit");
         };
         assert_eq!(known.has(), 0);
-        let of = |node| missing.iter().find(|(other, _)| *other == id(node)).unwrap().1;
-        assert!(matches!(of(3), Missing::Disk(_)));
-        assert!(matches!(of(4), Missing::Request(_)));
-        assert_eq!(of(1), Missing::CutOff);
+
+        let reason_for = |number| missing.iter().find(|(voter, _)| *voter == id(number)).unwrap().1;
+        assert!(matches!(reason_for(3), Missing::Disk(_)));
+        assert!(matches!(reason_for(4), Missing::Request(_)));
+        assert_eq!(reason_for(1), Missing::CutOff);
     }
 
     #[test]
@@ -230,15 +238,17 @@ mod tests {
     }
 
     #[test]
-    fn with_check_quorum_nobody_votes_while_there_is_a_leader() {
+    fn check_quorum_prevents_votes_while_the_leader_is_heard() {
         let mut cluster = stable(5);
         let outlook = |cluster: &ClusterView| election(cluster.node(id(2)).unwrap(), cluster);
         assert_eq!(outlook(&cluster).granting, ids([1, 2, 3, 4, 5]));
+
         cluster.settings.protections.check_quorum = true;
         for timer in cluster.nodes.iter_mut().filter_map(|node| node.timer.as_mut()) {
             timer.deadline = cluster.now.after(timer.duration);
         }
         assert_eq!(outlook(&cluster).loyal, ids([1, 2, 3, 4, 5]));
+
         // S1 crashes, and S3 has not heard from it for the shortest election timeout.
         let timeout = cluster.settings.election_timeout.min();
         cluster.nodes[0].condition = Condition::Down;
@@ -250,20 +260,28 @@ mod tests {
     }
 
     #[test]
-    fn who_stands_may_still_win_in_the_term_that_it_stands_in() {
+    fn running_election_groups_voters_by_their_vote_in_the_candidates_term() {
         let mut cluster = stable(5);
         for node in &mut cluster.nodes {
             node.role = RoleView::Follower { leader: None };
         }
+
+        // S2 campaigns, and has received the vote of S3.
         let candidate = &mut cluster.nodes[1];
-        (candidate.term, candidate.vote) = (candidate.term.next(), Some(candidate.id));
+        candidate.term = candidate.term.next();
+        candidate.vote = Some(candidate.id);
         candidate.role = RoleView::Candidate {
             granted: ids([2, 3]),
             refused: BTreeSet::new(),
         };
         let term = candidate.term;
-        (cluster.nodes[3].term, cluster.nodes[3].vote) = (term, Some(id(2)));
-        (cluster.nodes[4].term, cluster.nodes[4].vote) = (term, Some(id(1)));
+
+        // In the same term, S4 has voted for S2, and S5 for S1.
+        cluster.nodes[3].term = term;
+        cluster.nodes[3].vote = Some(id(2));
+        cluster.nodes[4].term = term;
+        cluster.nodes[4].vote = Some(id(1));
+
         let outlook = election(cluster.node(id(2)).unwrap(), &cluster);
         assert_eq!(outlook.term, term);
         assert_eq!(outlook.granting, ids([2, 3]));
@@ -273,21 +291,24 @@ mod tests {
     }
 
     #[test]
-    fn a_shorter_log_gets_no_vote_from_a_longer_one_while_the_rule_is_kept() {
+    fn voters_with_newer_logs_refuse_unless_the_up_to_date_check_is_off() {
         let mut cluster = minority_leader();
         cluster.cut.clear();
         cluster.partition.clear();
-        let ahead = |cluster: &ClusterView| election(cluster.node(id(2)).unwrap(), cluster);
+        let outlook = |cluster: &ClusterView| election(cluster.node(id(2)).unwrap(), cluster);
+
         // S2 would start an election in term 4, but S3, S4 and S5 have voted for S3 in that term.
-        assert_eq!(ahead(&cluster).taken, ids([3, 4, 5]));
+        assert_eq!(outlook(&cluster).taken, ids([3, 4, 5]));
+
         cluster.nodes[1].term = Term::new(7);
-        assert_eq!(ahead(&cluster).ahead, ids([3, 4, 5]));
+        assert_eq!(outlook(&cluster).ahead, ids([3, 4, 5]));
+
         cluster.settings.rules = cluster.settings.rules.without(Rule::UpToDateCheck);
-        assert_eq!(ahead(&cluster).granting, ids([1, 2, 3, 4, 5]));
+        assert_eq!(outlook(&cluster).granting, ids([1, 2, 3, 4, 5]));
     }
 
     #[test]
-    fn where_all_is_committed_nothing_is_asked() {
+    fn every_server_of_a_stable_cluster_reports_all_committed() {
         let cluster = stable(5);
         assert!(
             cluster

@@ -1,4 +1,5 @@
-//! Texts that call the servers `S1`, `S2` and so on, even if a lecturer has named them.
+//! Deprecated functions whose texts call the servers `S1`, `S2` and so on, even if a lecturer has
+//! named them.
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::__private::ServerNames;
@@ -21,14 +22,18 @@ pub fn state(message: &MessageView, now: VirtualTime) -> String {
     whereabouts(message, now, ServerNames::usual())
 }
 
-/// Finds the cause of a thing's state. `passed` is the story up to now.
+/// Finds the event in the story that explains the current state of `subject`.
 ///
 /// # Errors
 ///
-/// Returns a message for the user if the thing doesn't exist.
+/// Returns a message for the user if `subject` doesn't exist.
 #[deprecated = "it does not know the names of the servers; `App` does"]
-pub fn find(thing: Explainable, cluster: &ClusterView, passed: &[StoryLine]) -> Result<Because, String> {
-    explain(thing, cluster, ServerNames::usual(), passed)
+pub fn find(
+    subject: Explainable,
+    cluster: &ClusterView,
+    story_so_far: &[StoryLine],
+) -> Result<Because, String> {
+    explain(subject, cluster, ServerNames::usual(), story_so_far)
 }
 
 /// Returns the command that toggles a link: cuts it, or restores it if it is cut.
