@@ -1,15 +1,18 @@
-//! The one account of a run: what has happened, why, and what is possible now.
+//! Explains a run: what has happened, why, and what is possible now.
 //!
-//! This module decides all that as data. Panes, levels and the page only choose from it, and word it.
+//! This module computes the explanations as data. Panes, levels and the web page only select and
+//! format them.
 //!
-//! - `memory` is the one state that is rebuilt from the trace. It holds the `faults`, the delivery problems of
-//!   messages, and the ballots of each `election`.
-//! - The `narrator` turns each event into a line, with its `line_facts`, its `cause` and its `words`. The
-//!   `story` sorts the lines into rows. Levels read the `effects` instead, which need no words.
-//! - The `outlook` answers questions about the present.
+//! - `memory` is the only state that is rebuilt from the trace. It holds the `faults`, the delivery
+//!   problems of messages, and the vote exchanges of each `election`.
+//! - The `narrator` turns each event into a line, with its `line_facts`, its `cause` and its
+//!   `words`. The `story` sorts the lines into rows. Levels read the `effects` instead, which need
+//!   no text.
+//! - The `outlook` answers questions about the current state.
 //!
-//! **A reason comes from the record**: from what has become of a message that the outcome needed. A fault
-//! that is merely on is no reason, unless it stops every message. `tests/explanations.rs` judges each claim.
+//! **A reason comes from the trace**: from what happened to a message that the outcome depended on.
+//! An active fault is not a reason by itself, unless it stops every message.
+//! `tests/explanations.rs` checks each claim.
 
 pub(crate) mod cause;
 mod causes;

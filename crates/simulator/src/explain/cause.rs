@@ -1,8 +1,8 @@
 //! The causes of events, as data.
 //!
-//! A line of the Story names the earlier lines that led to it. Following them ends at a command, or at the
-//! beginning of the run. The narrator finds them, because it also sees the heartbeats that the Story leaves
-//! out.
+//! A line of the Story names the earlier lines that led to it. Such a chain ends at a command, or
+//! at the beginning of the run. The narrator finds the causes, because it also sees the heartbeats
+//! that the Story leaves out.
 
 use std::time::Duration;
 
@@ -11,7 +11,8 @@ use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 use super::faults::reach::LostContactDirection;
 use crate::check::Property;
 
-/// The violations that a client can notice, each with its harm. The others are steps on the way to them.
+/// The violations that a client can notice, each with its harm. Other violations only lead to
+/// these.
 const HARMS: [(Property, &str); 7] = [
     (Property::ElectionSafety, "One term has two leaders"),
     (
@@ -37,10 +38,12 @@ const HARMS: [(Property, &str); 7] = [
     (Property::ClientsSeeOneLog, "A client has got a wrong answer"),
 ];
 
-/// Returns the harm of violating a property, without a full stop. `None` if no client can notice it.
+/// Describes the harm of violating a property, e.g. `One term has two leaders`.
+///
+/// Returns `None` if no client can notice the violation.
 pub fn harm_of(property: Property) -> Option<&'static str> {
-    let found = HARMS.iter().find(|(own, _)| *own == property);
-    found.map(|(_, words)| *words)
+    let (_, harm) = HARMS.iter().find(|(violated, _)| *violated == property)?;
+    Some(harm)
 }
 
 /// The identity of a line of the Story: the position of its event in the trace.
@@ -52,13 +55,13 @@ pub struct StoryLineId(pub u64);
 pub struct StoryLineCause {
     /// The earlier lines that led to it. The main cause is first.
     pub after: Vec<StoryLineId>,
-    /// The facts that those lines don't tell.
+    /// The facts that the earlier lines don't contain.
     pub reason: Option<Box<EventReason>>,
 }
 
 impl StoryLineCause {
-    /// Creates a cause from the lines that are known.
-    pub(crate) fn after(lines: impl IntoIterator<Item = Option<StoryLineId>>) -> Self {
+    /// Creates a cause from earlier lines, main cause first. Skips `None` and duplicates.
+    pub(crate) fn from_lines(lines: impl IntoIterator<Item = Option<StoryLineId>>) -> Self {
         let mut after = Vec::new();
         for line in lines.into_iter().flatten() {
             if !after.contains(&line) {
@@ -68,15 +71,15 @@ impl StoryLineCause {
         Self { after, reason: None }
     }
 
-    pub(crate) fn because(self, reason: EventReason) -> Self {
+    pub(crate) fn with_reason(self, reason: EventReason) -> Self {
         let reason = Some(Box::new(reason));
         Self { reason, ..self }
     }
 
-    /// Returns why an election timer has expired, if that is the event.
+    /// Returns why an election timer has expired, or `None` if the line is about another event.
     pub fn timeout(&self) -> Option<&ElectionTimeoutReasons> {
         match self.reason.as_deref() {
-            Some(EventReason::Timeout(timeout)) => Some(timeout),
+            Some(EventReason::Timeout(reasons)) => Some(reasons),
             _ => None,
         }
     }
@@ -87,9 +90,9 @@ impl StoryLineCause {
 pub enum EventReason {
     /// An election timer has expired.
     Timeout(ElectionTimeoutReasons),
-    /// A server refuses a request, with these words.
+    /// A server refuses a request. The text says why.
     Refusal(String),
-    /// A leader steps down for a term that only this removed server has asked for.
+    /// A leader steps down for a term in which this removed server is the only candidate.
     Outsider(NodeId),
     /// A guarantee is violated.
     Violation(ExplainedViolation),
@@ -102,7 +105,7 @@ pub struct ElectionTimeoutReasons {
     pub waited: Option<Duration>,
     /// Why no leader has restarted the timer. `None` also if the server's term has no leader.
     pub silence: Option<MissedHeartbeatReason>,
-    /// Why the election before this one had no winner.
+    /// Why the previous election had no winner.
     pub failure: Option<ElectionFailure>,
     /// The line of the fault that has decided that failure.
     pub obstacle: Option<StoryLineId>,
@@ -111,7 +114,7 @@ pub struct ElectionTimeoutReasons {
 /// Why a server has not heard from a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MissedHeartbeatReason {
-    /// The cluster has never had one.
+    /// The cluster has never had a leader.
     NoLeaderYet,
     /// A command has ended the timer early.
     Fired,
@@ -144,37 +147,39 @@ pub enum MissedHeartbeatReason {
 /// Why a candidate has not won.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ElectionFailure {
-    /// The server.
+    /// The candidate that has not won.
     pub candidate: NodeId,
-    /// Its obstacle.
+    /// What kept it from winning.
     pub kind: ElectionFailureKind,
 }
 
-/// The obstacle of a candidate. A kind is to blame only if the earlier kinds have left a majority.
+/// What kept a candidate from winning.
+///
+/// The order matters: a variant is blamed only if a majority remains after the earlier variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ElectionFailureKind {
-    /// It is down or frozen.
+    /// The candidate is down or frozen.
     Stopped,
-    /// It can exchange messages with no majority.
+    /// The candidate can't exchange messages with a majority.
     TooFew {
-        /// The voters with which it can, including itself.
+        /// The number of voters that it can exchange messages with, including itself.
         reached: usize,
-        /// All its voters.
+        /// The number of all voters.
         voters: usize,
         /// The direction that fails.
         direction: LostContactDirection,
     },
-    /// The same was true when it asked, but no longer is.
+    /// The candidate was cut off from a majority when it asked for votes, but is connected again.
     WasCutOff,
     /// Voters ignore higher terms, because that rule is off.
     IgnoredTerm,
-    /// Its log is too old, and as it is no member, it gets no more entries.
+    /// The candidate's log is too old, and it gets no more entries because it is not a member.
     Removed,
     /// Too many voters have a newer log.
     OldLog,
     /// Too many voters still hear a leader.
     Ignored,
-    /// Its term is over, or has another winner.
+    /// The candidate's term is over, or has another winner.
     Taken,
     /// Other candidates have got the votes.
     Split,
@@ -199,11 +204,11 @@ pub struct ExplainedViolation {
     pub property: Option<Property>,
     /// The name of the property.
     pub title: String,
-    /// The words of the check.
+    /// The message of the failed check.
     pub detail: String,
     /// The name of the rule that was off.
     pub rule: Option<&'static str>,
-    /// The step in which that mattered.
+    /// The step that the rule would have prevented.
     pub unsafe_step: Option<UnsafeStep>,
     /// The line of that step, or else the latest one that quotes the rule.
     pub line: Option<StoryLineId>,
@@ -212,7 +217,7 @@ pub struct ExplainedViolation {
 }
 
 impl ExplainedViolation {
-    /// Returns what a client can notice of it.
+    /// Describes what a client can notice of the violation, e.g. `One term has two leaders`.
     pub fn harm(&self) -> Option<&'static str> {
         harm_of(self.property?)
     }
@@ -223,27 +228,27 @@ impl ExplainedViolation {
 pub enum UnsafeStep {
     /// A server has voted twice in a term.
     TwoVotes {
-        /// The server.
+        /// The server that has voted twice.
         voter: NodeId,
-        /// The servers that have its votes.
+        /// The candidates that have its votes.
         candidates: [NodeId; 2],
         /// The term of both votes.
         term: Term,
     },
     /// A server has voted for a candidate whose log is older than its own.
     OldLog {
-        /// The server.
+        /// The server with the newer log.
         voter: NodeId,
-        /// The server that has its vote.
+        /// The candidate with the older log.
         candidate: NodeId,
     },
     /// A leader has counted the copies of an entry of an earlier term.
     OldTerm {
-        /// The server.
+        /// The leader that has committed the entry.
         leader: NodeId,
-        /// The entry.
+        /// The entry of the earlier term.
         entry: LogPosition,
     },
-    /// Any other, in the words of the check that has noticed it.
+    /// Any other step, described by the check that has noticed it.
     Other(String),
 }

@@ -1,6 +1,7 @@
-//! Finds the cause of each line. Like the texts, it reads the memory before that has noted the record.
+//! Finds the cause of each line. It reads the memory before the memory is updated with the record.
 //!
-//! It claims only what the records show. A foreign log has no messages, so most of its lines have no cause.
+//! It claims only what the records show. The log of another implementation has no messages, so most
+//! of its lines have no cause.
 
 mod elections;
 mod violations;
@@ -28,130 +29,165 @@ use crate::playground::{ClusterView, Command, Record, Stop, TraceEvent};
 /// Maximum number of remembered requests of one kind.
 const REQUESTS_KEPT: usize = 16;
 
-/// The line of a record.
+/// The Story line that was made from a record.
 #[derive(Clone, Copy)]
 pub(super) struct TraceRecordStoryLine<'a> {
     pub(super) words: &'a StoryLine,
     pub(super) event: &'a StoryEvent,
-    /// The rule that it quotes.
+    /// The rule that the line quotes.
     pub(super) rule: Option<Rule>,
 }
 
-/// Everything that the search for a cause may read.
+/// Everything that the search for the cause of one record may read.
 #[derive(Clone, Copy)]
 struct CauseContext<'a> {
     memory: &'a NarratorMemory,
     faults: &'a FaultHistory,
-    commands: &'a DelayedCommandLineIds,
-    at: VirtualTime,
-    /// The position of the record. A cause names it only if it has a line.
+    commands: &'a CommandLines,
+    now: VirtualTime,
+    /// The position of the record. A cause names it only if the record has a line.
     line: StoryLineId,
 }
 
 impl<'a> CauseContext<'a> {
-    fn of(record: &Record, memory: &'a NarratorMemory, commands: &'a DelayedCommandLineIds) -> Self {
+    fn new(record: &Record, memory: &'a NarratorMemory, commands: &'a CommandLines) -> Self {
         Self {
             memory,
             faults: &memory.faults,
             commands,
-            at: record.at,
+            now: record.at,
             line: StoryLineId(record.ordinal),
         }
     }
 
-    /// Returns the line of a candidate's latest attempt.
-    fn campaign(self, candidate: NodeId) -> Option<StoryLineId> {
-        self.memory.elections.latest(candidate)?.start
+    /// Returns the line at which a candidate started its latest election or pre-vote.
+    fn campaign_start_line(self, candidate: NodeId) -> Option<StoryLineId> {
+        self.memory.elections.latest_attempt(candidate)?.start_line
     }
 
-    /// Returns the fault that keeps a follower from answering, or has hit a message since its last answer.
-    fn obstacle(self, leader: NodeId, follower: NodeId) -> Option<StoryLineId> {
-        let mut blocking = self
-            .faults
-            .blocking(leader, follower)
-            .chain(self.faults.blocking(follower, leader));
-        if let Some(fault) = blocking.next() {
+    /// Returns the line of the fault that keeps a follower from answering its leader.
+    fn find_fault_silencing_follower(self, leader: NodeId, follower: NodeId) -> Option<StoryLineId> {
+        let outbound_faults = self.faults.blocking(leader, follower);
+        let inbound_faults = self.faults.blocking(follower, leader);
+        if let Some(fault) = outbound_faults.chain(inbound_faults).next() {
             return fault.origin;
         }
 
-        if self.memory.node(follower).slow_until > self.at {
+        if self.memory.node(follower).slow_write_end > self.now {
             return self.faults.origin_of_slow_disk(follower);
         }
 
-        let answered = self.memory.node(leader).answered.get(&follower).copied();
+        // Otherwise, blame a fault that has hit a message since the follower's last answer.
+        let answer_times = &self.memory.node(leader).answer_times;
+        let last_answer_time = answer_times.get(&follower).copied().unwrap_or_default();
         self.memory
             .traffic
-            .obstacle(leader, follower, answered.unwrap_or_default())
+            .find_recent_fault(leader, follower, last_answer_time)
     }
 
-    /// Returns the fault that has lost entries which a follower still lacks, and the end of that fault.
-    fn gap(self, follower: NodeId) -> [Option<StoryLineId>; 2] {
-        let last = self.memory.node(follower).last_position();
-        let gaps = self.memory.traffic.gaps.iter().filter(|((_, to), gap)| {
-            *to == follower && gap.first > LogIndex::GENESIS && LogPosition::new(gap.last, gap.term) > last
+    /// Finds the fault that has lost entries which a follower still lacks.
+    ///
+    /// Returns the line that began the fault, and the line that ended it.
+    fn find_fault_behind_log_gap(self, follower: NodeId) -> [Option<StoryLineId>; 2] {
+        let follower_last = self.memory.node(follower).last_position();
+        let open_gaps = self.memory.traffic.gaps.iter().filter(|((_, receiver), gap)| {
+            // The range of a lost answer or snapshot begins at `GENESIS`.
+            let has_lost_entries = gap.first > LogIndex::GENESIS;
+            *receiver == follower && has_lost_entries && LogPosition::new(gap.last, gap.term) > follower_last
         });
-        let origin = gaps
-            .max_by_key(|(_, gap)| gap.incident.at)
-            .and_then(|(_, gap)| gap.incident.origin);
+        let latest_gap = open_gaps.max_by_key(|(_, gap)| gap.incident.time);
+        let Some(fault_start) = latest_gap.and_then(|(_, gap)| gap.incident.origin) else {
+            return [None, None];
+        };
 
-        let mut ended = origin.into_iter().flat_map(|line| self.faults.ended_after(line));
-        [
-            origin,
-            ended
-                .find(|(fault, _)| fault.origin == origin)
-                .map(|(_, end)| end),
-        ]
+        let fault_end = self
+            .faults
+            .ended_after(fault_start)
+            .find(|(fault, _)| fault.origin == Some(fault_start))
+            .map(|(_, end)| end);
+        [Some(fault_start), fault_end]
     }
 }
 
-/// The lines of the latest commands that act later.
-#[derive(Clone, Debug, Default)]
-struct DelayedCommandLineIds {
-    last: Option<(VirtualTime, StoryLineId, Command)>,
-    transfer: Option<StoryLineId>,
+/// A command, with the time and the line at which it was given.
+#[derive(Clone, Debug)]
+struct TimedCommand {
+    time: VirtualTime,
+    line: StoryLineId,
+    command: Command,
+}
 
+/// The lines of the latest commands whose effects show in later records.
+#[derive(Clone, Debug, Default)]
+struct CommandLines {
+    /// The last command of any kind.
+    last: Option<TimedCommand>,
+    transfer: Option<StoryLineId>,
     snapshots: Option<StoryLineId>,
     check_quorum: Option<StoryLineId>,
-    changes: BTreeMap<ProposalId, StoryLineId>,
+    membership_changes: BTreeMap<ProposalId, StoryLineId>,
 }
 
-impl DelayedCommandLineIds {
-    /// Returns the line of the last command, if it was given at this time and fits.
-    fn just_given(&self, now: VirtualTime, fits: impl Fn(&Command) -> bool) -> Option<StoryLineId> {
-        let (at, line, command) = self.last.as_ref()?;
-        (*at == now && fits(command)).then_some(*line)
+impl CommandLines {
+    /// Returns the line of the last command, if it was given at `now` and satisfies `is_match`.
+    fn find_command_given_at(
+        &self,
+        now: VirtualTime,
+        is_match: impl Fn(&Command) -> bool,
+    ) -> Option<StoryLineId> {
+        let last = self.last.as_ref()?;
+        (last.time == now && is_match(&last.command)).then_some(last.line)
     }
 
-    fn note(&mut self, record: &Record, command: &Command) {
-        let line = Some(StoryLineId(record.ordinal));
+    fn remember_command(&mut self, record: &Record, command: &Command) {
+        let line = StoryLineId(record.ordinal);
         match command {
-            Command::Via { command, .. } => return self.note(record, command),
-            Command::Transfer(_) => self.transfer = line,
-
-            Command::Compact { .. } | Command::Snapshot(_) => self.snapshots = line,
-            Command::CheckQuorum(_) | Command::Lease(_) => self.check_quorum = line,
+            Command::Via { command, .. } => return self.remember_command(record, command),
+            Command::Transfer(_) => self.transfer = Some(line),
+            Command::Compact { .. } | Command::Snapshot(_) => self.snapshots = Some(line),
+            Command::CheckQuorum(_) | Command::Lease(_) => self.check_quorum = Some(line),
             _ => {}
         }
-        self.last = Some((record.at, StoryLineId(record.ordinal), command.clone()));
+
+        self.last = Some(TimedCommand {
+            time: record.at,
+            line,
+            command: command.clone(),
+        });
+    }
+
+    /// Remembers the line of `event` if it is a request to change the members.
+    fn remember_membership_request(&mut self, record: &Record, event: &StoryEvent) {
+        if let StoryEvent::Request {
+            id,
+            content: RequestContent::Members(_),
+        } = event
+        {
+            self.membership_changes.insert(*id, StoryLineId(record.ordinal));
+            if self.membership_changes.len() > REQUESTS_KEPT {
+                self.membership_changes.pop_first();
+            }
+        }
     }
 }
 
-/// The earlier events that can still become causes. Its size does not grow with the time of the run.
+/// The earlier events that can still become causes. Its size does not grow with the time of the
+/// run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CauseTracker {
-    commands: DelayedCommandLineIds,
+    commands: CommandLines,
     triggers: ElectionTriggers,
-    unsafe_step_tracker: UnsafeStepTracker,
+    unsafe_steps: UnsafeStepTracker,
     /// The line of the latest entry that has changed the members.
-    members: Option<StoryLineId>,
-    /// The latest forwarded requests for which a server has stopped to wait, each with the leader.
-    given_up: BTreeMap<ProposalId, NodeId>,
+    last_membership_change: Option<StoryLineId>,
+    /// The latest forwarded requests that a server has stopped waiting for, each with the leader.
+    abandoned_forwards: BTreeMap<ProposalId, NodeId>,
 }
 
 impl CauseTracker {
     pub(super) fn of(cluster: &ClusterView) -> Self {
         Self {
-            triggers: ElectionTriggers::of(cluster),
+            triggers: ElectionTriggers::from_view(cluster),
             ..Self::default()
         }
     }
@@ -161,7 +197,9 @@ impl CauseTracker {
         self.commands.last.is_some()
     }
 
-    /// Notes a record, and returns its cause. Must be called for every record in order.
+    /// Updates the tracker with a record, and returns the record's cause.
+    ///
+    /// Must be called for every record in order.
     pub(super) fn note(
         &mut self,
         record: &Record,
@@ -170,39 +208,44 @@ impl CauseTracker {
         names: &ServerNames,
     ) -> StoryLineCause {
         if let TraceEvent::Commanded(command) = &record.what {
-            self.commands.note(record, command);
+            self.commands.remember_command(record, command);
         }
         if let Some(line) = line {
-            self.unsafe_step_tracker.note_line(line, memory);
-            self.note_change(record, line.event);
+            self.unsafe_steps.remember_quoted_rule(line, memory);
+            self.commands.remember_membership_request(record, line.event);
         }
 
-        let cx = CauseContext::of(record, memory, &self.commands);
-        if let Some((envelope, incident)) = DeliveryIncident::of(record, cx.faults) {
-            self.triggers.note_setback(envelope, incident);
+        let context = CauseContext::new(record, memory, &self.commands);
+        if let Some((envelope, incident)) = DeliveryIncident::from_record(record, context.faults) {
+            self.triggers.count_missed_leader_message(envelope, incident);
             if matches!(record.what, TraceEvent::Lost { .. }) {
-                return StoryLineCause::after([incident.origin]);
+                return StoryLineCause::from_lines([incident.origin]);
             }
         }
 
-        let by_command = || self.commands.just_given(record.at, |_| true);
+        let current_command = || self.commands.find_command_given_at(record.at, |_| true);
         match (&record.what, line) {
-            (TraceEvent::Delivered { envelope, .. }, _) => self.triggers.note_delivery(cx, envelope),
-
+            (TraceEvent::Delivered { envelope, .. }, _) => {
+                self.triggers.on_message_delivered(context, envelope);
+                StoryLineCause::default()
+            }
             (TraceEvent::Started { node, .. }, _) => {
-                self.triggers.note_start(cx, *node);
-                return StoryLineCause::after([by_command()]);
+                self.triggers.on_server_started(context, *node);
+                StoryLineCause::from_lines([current_command()])
             }
             (TraceEvent::Stopped { node, how }, _) => {
-                self.triggers.note_stop(cx, *node);
-                let disk = cx.faults.find(&FaultKind::BrokenDisk(*node));
-                let disk = disk.filter(|_| matches!(how, Stop::Failed { .. }));
-                return StoryLineCause::after([disk.and_then(|fault| fault.origin), by_command()]);
+                self.triggers.on_server_stopped(context, *node);
+                let disk_fault = match how {
+                    Stop::Failed { .. } => context.faults.origin_of(&FaultKind::BrokenDisk(*node)),
+                    _ => None,
+                };
+                StoryLineCause::from_lines([disk_fault, current_command()])
             }
             (TraceEvent::Node { node, event }, _) => {
-                self.unsafe_step_tracker.note_event(cx, *node, event);
-                let of_election = self.triggers.note_event(cx, *node, event);
-                return of_election.unwrap_or_else(|| self.of_event(record, memory, *node, event));
+                self.unsafe_steps.detect_unsafe_step(context, *node, event);
+                let election_cause = self.triggers.explain_election_event(context, *node, event);
+                election_cause
+                    .unwrap_or_else(|| self.explain_non_election_event(record, memory, *node, event))
             }
             (
                 TraceEvent::Answered {
@@ -212,142 +255,175 @@ impl CauseTracker {
                 },
                 _,
             ) => {
-                if let Some(leader) = self.given_up.remove(proposal)
+                let silent_leader = self.abandoned_forwards.remove(proposal);
+                if let Some(leader) = silent_leader
                     && matches!(answer, ClientAnswer::Refused(_))
                 {
-                    let words = format!(
-                        "{} has forwarded it, but got no answer from {}",
-                        names.of(*node),
-                        names.of(leader)
-                    );
-                    let incident = memory.traffic.forwards.get(proposal).copied().flatten();
-                    return StoryLineCause::after([incident.and_then(|own| own.origin)])
-                        .because(EventReason::Refusal(words));
+                    return explain_unanswered_forward(memory, *proposal, names.of(*node), names.of(leader));
                 }
-                return self.of_answer(cx, names.of(*node), answer);
+                self.explain_refusal(context, names.of(*node), answer)
             }
             (TraceEvent::Violated { property, .. }, Some(line)) => {
-                return self.unsafe_step_tracker.of_violation(cx, property, line.words);
-            }
-            _ => {}
-        }
-        StoryLineCause::default()
-    }
-
-    fn note_change(&mut self, record: &Record, event: &StoryEvent) {
-        if let StoryEvent::Request {
-            id,
-            content: RequestContent::Members(_),
-        } = event
-        {
-            self.commands.changes.insert(*id, StoryLineId(record.ordinal));
-            if self.commands.changes.len() > REQUESTS_KEPT {
-                self.commands.changes.pop_first();
-            }
-        }
-    }
-
-    /// Returns the cause of an event that is no part of an election.
-    fn of_event(
-        &mut self,
-        record: &Record,
-        memory: &NarratorMemory,
-        own: NodeId,
-        event: &Event,
-    ) -> StoryLineCause {
-        let cx = CauseContext::of(record, memory, &self.commands);
-        match event {
-            Event::ConfigurationAppended {
-                before, after, cause, ..
-            } => {
-                let request = match cause {
-                    ChangeCause::Proposal(id) => self.commands.changes.get(id).copied(),
-                    ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => self.members,
-                };
-                self.members = Some(StoryLineId(record.ordinal));
-
-                // A fault keeps a removed server from learning of its removal.
-                let removed = &before.members() - &after.members();
-                self.triggers.note_removal(&removed, StoryLineId(record.ordinal));
-                let obstacles = removed.iter().map(|id| cx.obstacle(own, *id));
-                StoryLineCause::after([request].into_iter().chain(obstacles))
-            }
-            Event::AnswerLost { id, leader } => {
-                self.given_up.insert(*id, *leader);
-                if self.given_up.len() > REQUESTS_KEPT {
-                    self.given_up.pop_first();
-                }
-                StoryLineCause::default()
-            }
-            Event::RemovedItself { .. } => StoryLineCause::after([self.members]),
-            Event::TransferAborted { target } => {
-                // Without this rule, the voters ignore the term of the target.
-                let rule = cx
-                    .faults
-                    .origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm));
-                StoryLineCause::after([cx.obstacle(own, *target), rule, self.commands.transfer])
-            }
-            Event::SnapshotTaken { .. } => StoryLineCause::after([self.commands.snapshots]),
-            Event::SnapshotNeeded { follower, .. } => {
-                StoryLineCause::after(cx.gap(*follower).into_iter().chain([self.commands.snapshots]))
-            }
-            Event::CheckFailed { .. } | Event::Truncated { .. } | Event::PieceReceived { .. } => {
-                StoryLineCause::after(cx.gap(own))
+                self.unsafe_steps.explain_violation(context, property, line.words)
             }
             _ => StoryLineCause::default(),
         }
     }
 
-    fn of_answer(&self, cx: CauseContext<'_>, name: ServerName<'_>, answer: &ClientAnswer) -> StoryLineCause {
-        let ServerName { id: own, names } = name;
-        let node = cx.memory.node(own);
+    /// Returns the cause of an event about members, transfers, snapshots or log repair.
+    ///
+    /// Also remembers the event if it can cause later ones.
+    fn explain_non_election_event(
+        &mut self,
+        record: &Record,
+        memory: &NarratorMemory,
+        server: NodeId,
+        event: &Event,
+    ) -> StoryLineCause {
+        let context = CauseContext::new(record, memory, &self.commands);
+        match event {
+            Event::ConfigurationAppended {
+                before, after, cause, ..
+            } => {
+                let request_line = match cause {
+                    ChangeCause::Proposal(id) => self.commands.membership_changes.get(id).copied(),
+                    ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => self.last_membership_change,
+                };
+                self.last_membership_change = Some(context.line);
 
-        let (words, line) = match *answer {
-            ClientAnswer::Refused(reason @ ProposalRefusal::Transferring { .. }) => {
-                (refusal(names, reason), self.commands.transfer)
+                let removed_servers = &before.members() - &after.members();
+                self.triggers.remember_removal(&removed_servers, context.line);
+
+                // A fault can keep a removed server from learning of its removal.
+                let fault_lines = removed_servers
+                    .iter()
+                    .map(|removed| context.find_fault_silencing_follower(server, *removed));
+                StoryLineCause::from_lines([request_line].into_iter().chain(fault_lines))
             }
-            ClientAnswer::Refused(ProposalRefusal::NotLeader { leader: None }) => {
-                match node.members.as_ref().filter(|_| node.role() == RoleName::Leader) {
-                    Some(members) => (
-                        format!("{name} can't confirm in time that it still leads"),
-                        cx.faults.reach(own, members).origins.first().copied(),
-                    ),
-                    None => (
-                        format!("{name} knows of no leader"),
-                        self.triggers.why_no_leader(cx, own),
-                    ),
+            Event::AnswerLost { id, leader } => {
+                self.abandoned_forwards.insert(*id, *leader);
+                if self.abandoned_forwards.len() > REQUESTS_KEPT {
+                    self.abandoned_forwards.pop_first();
                 }
+                StoryLineCause::default()
             }
-            ClientAnswer::Refused(ProposalRefusal::NotLeader { leader: Some(leader) }) => (
-                format!(
-                    "{name} is a follower, and believes that {} leads",
-                    names.of(leader)
-                ),
-                cx.faults.blocking(leader, own).find_map(|fault| fault.origin),
-            ),
-            ClientAnswer::Refused(ProposalRefusal::NotAMember) => (
-                format!("{name} is no longer a member"),
-                self.triggers.removal_of(own),
-            ),
-            ClientAnswer::Refused(reason) => (refusal(names, reason), None),
+            Event::RemovedItself { .. } => StoryLineCause::from_lines([self.last_membership_change]),
+            Event::TransferAborted { target } => {
+                let fault_line = context.find_fault_silencing_follower(server, *target);
+                // Without this rule, the voters ignore the term of the target.
+                let rule_off = FaultKind::RuleOff(Rule::StepDownOnHigherTerm);
+                let rule_off_line = context.faults.origin_of(&rule_off);
+                StoryLineCause::from_lines([fault_line, rule_off_line, self.commands.transfer])
+            }
+            Event::SnapshotTaken { .. } => StoryLineCause::from_lines([self.commands.snapshots]),
+            Event::SnapshotNeeded { follower, .. } => {
+                let [fault_start, fault_end] = context.find_fault_behind_log_gap(*follower);
+                StoryLineCause::from_lines([fault_start, fault_end, self.commands.snapshots])
+            }
+            Event::CheckFailed { .. } | Event::Truncated { .. } | Event::PieceReceived { .. } => {
+                StoryLineCause::from_lines(context.find_fault_behind_log_gap(server))
+            }
+            _ => StoryLineCause::default(),
+        }
+    }
+
+    /// Returns why a server refuses a client's request, with a text such as
+    /// `S2 knows of no leader`.
+    ///
+    /// The cause is empty if `answer` is not a refusal.
+    fn explain_refusal(
+        &self,
+        context: CauseContext<'_>,
+        name: ServerName<'_>,
+        answer: &ClientAnswer,
+    ) -> StoryLineCause {
+        let ServerName { id: server, names } = name;
+
+        let (text, line) = match *answer {
+            ClientAnswer::Refused(reason) => self.explain_proposal_refusal(context, name, reason),
             ClientAnswer::TransferRefused(reason) => (names.replace_usual_names(&reason.to_string()), None),
             ClientAnswer::ChangeRefused(reason) => {
-                let line = match reason {
-                    ChangeRefusal::UnderWay { .. } => self.members,
-                    ChangeRefusal::Transferring { .. } => self.commands.transfer,
-                    ChangeRefusal::NotLeader { leader: None } => self.triggers.why_no_leader(cx, own),
-                    ChangeRefusal::NothingCommitted { term } => {
-                        cx.memory.elections.win_of(term).and_then(|win| win.line)
-                    }
-                    ChangeRefusal::NotAnswering { server, .. } | ChangeRefusal::LagsBehind { server, .. } => {
-                        cx.obstacle(own, server)
-                    }
-                    _ => None,
-                };
+                let line = self.find_change_refusal_cause(context, server, reason);
                 (names.replace_usual_names(&reason.to_string()), line)
             }
             _ => return StoryLineCause::default(),
         };
-        StoryLineCause::after([line]).because(EventReason::Refusal(words))
+        StoryLineCause::from_lines([line]).with_reason(EventReason::Refusal(text))
     }
+
+    /// Returns a text such as `S2 is a follower, and believes that S1 leads`, and the line behind
+    /// it.
+    fn explain_proposal_refusal(
+        &self,
+        context: CauseContext<'_>,
+        name: ServerName<'_>,
+        reason: ProposalRefusal,
+    ) -> (String, Option<StoryLineId>) {
+        let ServerName { id: server, names } = name;
+
+        match reason {
+            ProposalRefusal::Transferring { .. } => (refusal(names, reason), self.commands.transfer),
+            ProposalRefusal::NotLeader { leader: None } => {
+                let node = context.memory.node(server);
+                if node.role() == RoleName::Leader
+                    && let Some(members) = &node.members
+                {
+                    let text = format!("{name} can't confirm in time that it still leads");
+                    let reach = context.faults.reach(server, members);
+                    return (text, reach.origins.first().copied());
+                }
+
+                let text = format!("{name} knows of no leader");
+                (text, self.triggers.find_no_leader_cause(context, server))
+            }
+            ProposalRefusal::NotLeader { leader: Some(leader) } => {
+                let text = format!(
+                    "{name} is a follower, and believes that {} leads",
+                    names.of(leader)
+                );
+                let mut faults = context.faults.blocking(leader, server);
+                (text, faults.find_map(|fault| fault.origin))
+            }
+            ProposalRefusal::NotAMember => {
+                let text = format!("{name} is no longer a member");
+                (text, self.triggers.removal_line(server))
+            }
+            _ => (refusal(names, reason), None),
+        }
+    }
+
+    /// Returns the line that explains why a server refuses to change the members.
+    fn find_change_refusal_cause(
+        &self,
+        context: CauseContext<'_>,
+        server: NodeId,
+        reason: ChangeRefusal,
+    ) -> Option<StoryLineId> {
+        match reason {
+            ChangeRefusal::UnderWay { .. } => self.last_membership_change,
+            ChangeRefusal::Transferring { .. } => self.commands.transfer,
+            ChangeRefusal::NotLeader { leader: None } => self.triggers.find_no_leader_cause(context, server),
+            ChangeRefusal::NothingCommitted { term } => context.memory.elections.win_in_term(term)?.win_line,
+            ChangeRefusal::NotAnswering { server: follower, .. }
+            | ChangeRefusal::LagsBehind { server: follower, .. } => {
+                context.find_fault_silencing_follower(server, follower)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// Returns the cause of a refusal after a server has stopped waiting for a forwarded request.
+///
+/// Its text is e.g. `S2 has forwarded it, but got no answer from S1`.
+fn explain_unanswered_forward(
+    memory: &NarratorMemory,
+    proposal: ProposalId,
+    forwarder: ServerName<'_>,
+    leader: ServerName<'_>,
+) -> StoryLineCause {
+    let text = format!("{forwarder} has forwarded it, but got no answer from {leader}");
+    let incident = memory.traffic.forward_incident(proposal);
+    let fault_line = incident.and_then(|incident| incident.origin);
+    StoryLineCause::from_lines([fault_line]).with_reason(EventReason::Refusal(text))
 }

@@ -1,6 +1,7 @@
 //! The decisions of Figure 2, with the entries that they rest on.
 //!
-//! Each comes from an event of the algorithm. So it is what the server did, also if a rule is off.
+//! Each decision comes from an event of the algorithm. So it is what the server really did, even if
+//! a rule is off.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -11,7 +12,7 @@ use raft_consensus::{Event, IgnoreReason, IgnoredInput, Rule, VoteRefusal};
 use super::memory::NarratorMemory;
 use crate::playground::TraceEvent;
 
-/// A decision of the server of a line.
+/// A decision of the server that a line is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerDecision {
     /// A follower has made the consistency check (§5.3).
@@ -29,7 +30,8 @@ pub enum ServerDecision {
         follower: NodeId,
         /// The new `nextIndex`.
         next: LogIndex,
-        /// The follower's last entry that can match, if the leader has skipped entries because of it.
+        /// The follower's last entry that can match, if the leader has skipped entries because of
+        /// it.
         hint: Option<LogPosition>,
     },
     /// A voter has compared two last entries (§5.4.1).
@@ -43,11 +45,11 @@ pub enum ServerDecision {
         /// True if the candidate gets the vote.
         is_granted: bool,
     },
-    /// A voter has refused, because its vote in this term is given (§5.2).
+    /// A voter has refused, because it has already voted in this term (§5.2).
     VoteGiven {
         /// The server that asks for the vote.
         candidate: NodeId,
-        /// The server that has it.
+        /// The server that has the vote.
         vote: NodeId,
     },
     /// A leader has counted a majority of copies (§5.4.2).
@@ -89,82 +91,134 @@ pub enum ConsistencyCheckResult {
     Kept(RangeInclusive<LogIndex>),
 }
 
-/// Returns the decision in a record. Like the texts, it reads the memory before that has noted the record.
-pub(super) fn of(memory: &NarratorMemory, what: &TraceEvent) -> Option<ServerDecision> {
-    let (id, event) = match what {
-        TraceEvent::Node { node, event } => (node, event),
-        TraceEvent::Delivered { envelope, .. } => return of_late_request(memory, envelope),
-        _ => return None,
-    };
-    let node = memory.node(*id);
+/// Returns the decision that a trace event shows, or `None` if it shows none.
+///
+/// `memory` must not have been updated with this event yet.
+pub(super) fn of(memory: &NarratorMemory, trace_event: &TraceEvent) -> Option<ServerDecision> {
+    match trace_event {
+        TraceEvent::Node { node, event } => extract_replication_decision(memory, *node, event)
+            .or_else(|| extract_vote_or_term_decision(event)),
+        TraceEvent::Delivered { envelope, .. } => of_late_request(memory, envelope),
+        _ => None,
+    }
+}
 
-    let count = |entry: LogPosition, is_committed| {
-        let mut holders = node.holders_of(*id, entry.index);
-        holders.extend((!memory.keeps(Rule::LeaderCountsFlushedOnly)).then_some(*id));
-        ServerDecision::Count {
-            entry,
-            term: node.term,
-            holders,
-            is_committed,
-        }
-    };
+/// Returns a follower's consistency check, or a leader's retry or count of copies.
+fn extract_replication_decision(
+    memory: &NarratorMemory,
+    server: NodeId,
+    event: &Event,
+) -> Option<ServerDecision> {
+    let node = memory.node(server);
 
-    Some(match *event {
+    let decision = match *event {
         Event::CheckFailed {
             leader,
             previous,
-            own,
+            own: follower_term,
             ..
-        } => ServerDecision::Check(
-            ConsistencyCheck {
+        } => {
+            let check = ConsistencyCheck {
                 leader,
                 previous,
-                own,
-            },
-            ConsistencyCheckResult::Refused,
-        ),
+                own: follower_term,
+            };
+            ServerDecision::Check(check, ConsistencyCheckResult::Refused)
+        }
         Event::Truncated {
-            from, through, own, ..
-        } => ServerDecision::Check(
-            node.passed_check()?,
-            ConsistencyCheckResult::Deleted(from..=through, own),
-        ),
-        Event::Stored { first, last, .. } => ServerDecision::Check(
-            node.passed_check()?,
-            ConsistencyCheckResult::Appended(first..=last),
-        ),
-        Event::Flushed { through, .. } => ServerDecision::Check(
-            node.untold_check?,
-            ConsistencyCheckResult::Saved(node.durable.next()..=through),
-        ),
+            from,
+            through,
+            own: deleted_term,
+            ..
+        } => {
+            let result = ConsistencyCheckResult::Deleted(from..=through, deleted_term);
+            ServerDecision::Check(node.reconstruct_passed_check()?, result)
+        }
+        Event::Stored { first, last, .. } => {
+            let result = ConsistencyCheckResult::Appended(first..=last);
+            ServerDecision::Check(node.reconstruct_passed_check()?, result)
+        }
+        Event::Flushed { through, .. } => {
+            let check = node.unreported_check?;
+            ServerDecision::Check(
+                check,
+                ConsistencyCheckResult::Saved(node.durable.next()..=through),
+            )
+        }
         Event::Backed {
             follower,
             rejected,
             next,
-        } => ServerDecision::Retry {
-            follower,
-            next,
-            hint: node.hint().filter(|_| next < rejected),
-        },
+        } => {
+            let has_skipped_entries = next < rejected;
+            let hint = if has_skipped_entries {
+                node.received_conflict_hint()
+            } else {
+                None
+            };
+            ServerDecision::Retry { follower, next, hint }
+        }
 
+        // The log of another implementation does not say which servers have an entry.
+        Event::CommittedByCounting { through, copies, .. } if copies > 0 && !memory.are_disks_unknown => {
+            let entry_term = memory
+                .entry(server, through)
+                .map_or(node.term, |entry| entry.term);
+            ServerDecision::Count {
+                entry: LogPosition::new(through, entry_term),
+                term: node.term,
+                holders: find_counted_holders(memory, server, through),
+                is_committed: true,
+            }
+        }
+        Event::CommitWithheld { position } => ServerDecision::Count {
+            entry: position,
+            term: node.term,
+            holders: find_counted_holders(memory, server, position.index),
+            is_committed: false,
+        },
+        _ => return None,
+    };
+    Some(decision)
+}
+
+/// Returns the servers whose copies of an entry a leader counts.
+fn find_counted_holders(memory: &NarratorMemory, leader: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
+    let mut holders = memory.node(leader).holders_of(leader, index);
+
+    // Without this rule, the leader counts its copy even before that is on disk.
+    if !memory.keeps(Rule::LeaderCountsFlushedOnly) {
+        holders.insert(leader);
+    }
+    holders
+}
+
+/// Returns a voter's decision, or the refusal of a request from an earlier term.
+fn extract_vote_or_term_decision(event: &Event) -> Option<ServerDecision> {
+    match *event {
         Event::VoteGranted {
             candidate,
-            theirs,
-            own,
+            theirs: candidate_last,
+            own: voter_last,
         }
         | Event::VoteRefused {
             candidate,
-            reason: VoteRefusal::LogBehind { theirs, own },
-        } => ServerDecision::Vote {
+            reason:
+                VoteRefusal::LogBehind {
+                    theirs: candidate_last,
+                    own: voter_last,
+                },
+        } => Some(ServerDecision::Vote {
             candidate,
-            theirs,
-            own,
+            theirs: candidate_last,
+            own: voter_last,
             is_granted: matches!(event, Event::VoteGranted { .. }),
-        },
+        }),
+
         Event::VoteRefused {
             candidate,
             reason: VoteRefusal::AlreadyVoted { vote },
-        } => ServerDecision::VoteGiven { candidate, vote },
+        } => Some(ServerDecision::VoteGiven { candidate, vote }),
 
         Event::VoteRefused {
             candidate: sender,
@@ -174,38 +228,38 @@ pub(super) fn of(memory: &NarratorMemory, what: &TraceEvent) -> Option<ServerDec
             from: Some(sender),
             what: IgnoredInput::Message(MessageKind::Append | MessageKind::Heartbeat),
             reason: IgnoreReason::StaleTerm { theirs, .. },
-        } => ServerDecision::StaleTerm { sender, theirs },
+        } => Some(ServerDecision::StaleTerm { sender, theirs }),
 
-        // The log of another implementation does not say which servers have an entry.
-        Event::CommittedByCounting { through, copies, .. } if copies > 0 && !memory.are_disks_unknown => {
-            let term = memory.entry(*id, through).map_or(node.term, |entry| entry.term);
-            count(LogPosition::new(through, term), true)
-        }
-        Event::CommitWithheld { position } => count(position, false),
-        _ => return None,
-    })
+        _ => None,
+    }
 }
 
-/// Returns the decision about a request that ends before the follower's log. It changes nothing, so the
-/// algorithm has no event for it.
+/// Returns the decision about an AppendEntries that ends before the end of the follower's log.
+///
+/// Such a request changes nothing, so the algorithm has no event for it.
 pub(super) fn of_late_request(memory: &NarratorMemory, envelope: &Envelope) -> Option<ServerDecision> {
     let Message::AppendEntries(request) = &envelope.message else {
         return None;
     };
-    let (node, last) = (memory.node(envelope.to), request.entries.last_position()?);
-    let own = |index| memory.entry(envelope.to, index).map(|entry| entry.term);
+    let request_last = request.entries.last_position()?;
+    let follower = memory.node(envelope.to);
 
-    let is_late =
-        envelope.term == node.term && own(last.index) == Some(last.term) && last.index < node.last_index();
+    let stored_entry = memory.entry(envelope.to, request_last.index);
+    let has_entries_already = stored_entry.is_some_and(|entry| entry.term == request_last.term);
+    let has_later_entries = request_last.index < follower.last_index();
+    let is_late = envelope.term == follower.term && has_entries_already && has_later_entries;
+    if !is_late || !memory.keeps(Rule::TruncateOnlyOnConflict) || memory.are_disks_unknown {
+        return None;
+    }
+
     let check = ConsistencyCheck {
         leader: envelope.from,
         previous: request.previous,
         own: Some(request.previous.term),
     };
-    (is_late && memory.keeps(Rule::TruncateOnlyOnConflict) && !memory.are_disks_unknown).then(|| {
-        ServerDecision::Check(
-            check,
-            ConsistencyCheckResult::Kept(last.index.next()..=node.last_index()),
-        )
-    })
+    let later_entries = request_last.index.next()..=follower.last_index();
+    Some(ServerDecision::Check(
+        check,
+        ConsistencyCheckResult::Kept(later_entries),
+    ))
 }

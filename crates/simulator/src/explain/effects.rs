@@ -1,6 +1,7 @@
-//! The effects of events on logs, disks, messages and votes, without any words.
+//! The effects of events on logs, disks, messages and votes, without any text.
 //!
-//! The search for a hint plays thousands of turns. It needs the narrator's memory, but not its sentences.
+//! The search for a hint plays thousands of turns. It needs the narrator's memory, but not its
+//! sentences.
 
 use raft_consensus::types::{Entries, Entry, LogIndex, Message, NodeId, Term, VirtualTime};
 use raft_consensus::{Event, RoleName};
@@ -29,17 +30,19 @@ pub enum ServerEffect {
     },
     /// It installs the snapshot of this leader.
     Installed(NodeId),
-    /// Its log is on disk up to this index. The same sync can have saved its vote for this candidate.
+    /// Its log is on disk up to this index. The same sync can have saved its vote for this
+    /// candidate.
     Saved(LogIndex, Option<NodeId>),
     /// A message to it has arrived, or has had this delivery problem.
     Message(MessageId, Option<DeliveryProblem>),
     /// It stops, possibly while it saves its vote for this candidate.
     Stopped(Stop, Option<NodeId>),
-    /// It confirms this entry to its client, after these followers have. `None` if it no longer leads.
+    /// It confirms this entry to its client, after these followers have. `None` if it no longer
+    /// leads.
     Confirmed(LogIndex, Entry, Option<Vec<NodeId>>),
-    /// Its election has begun, has a new ballot, or is won.
+    /// Its election has begun, has a new answer or a lost request, or is won.
     Election(ElectionAttempt),
-    /// It stops to lead, because it has heard from this server of this term.
+    /// It steps down, because this server has sent it a message of this higher term.
     SteppedDown(NodeId, Term),
 }
 
@@ -50,7 +53,7 @@ pub struct ServerEffectExtractor {
 }
 
 impl ServerEffectExtractor {
-    /// Begins with a running cluster.
+    /// Creates an extractor that starts from the state of a running cluster.
     pub fn of(cluster: &ClusterView) -> Self {
         Self {
             memory: NarratorMemory::of(cluster),
@@ -62,121 +65,153 @@ impl ServerEffectExtractor {
         self.memory.node(id).is_down
     }
 
-    /// Returns the other server for which this one has voted, if that is not on its disk at this time.
-    pub fn unsaved_vote(&self, id: NodeId, now: VirtualTime) -> Option<NodeId> {
-        let node = self.memory.node(id);
-        node.vote
-            .filter(|vote| *vote != id && node.vote_saved_at > Some(now))
+    /// Returns the other server that `voter` has voted for, if that vote is not on disk yet at
+    /// `now`.
+    pub fn unsaved_vote(&self, voter: NodeId, now: VirtualTime) -> Option<NodeId> {
+        let node = self.memory.node(voter);
+        let candidate = node.vote?;
+        let saved_at = node.vote_saved_at?;
+        (candidate != voter && saved_at > now).then_some(candidate)
     }
 
-    /// Returns the effect of a record, with its server. Must be called for every record in order.
+    /// Updates the extractor with a record. Returns the affected server and the effect on it.
+    ///
+    /// Must be called for every record in order.
     pub fn note(&mut self, record: &Record) -> Option<(NodeId, ServerEffect)> {
-        let (effect, attempt) = (self.effect_of(record), self.attempt_of(&record.what));
+        // These two need the memory as it was before the record.
+        let effect = self.find_non_election_effect(record);
+        let changed_election = self.find_changed_election(&record.what);
         self.memory.note(record);
 
-        let Some((candidate, term)) = attempt else {
+        let Some((candidate, term)) = changed_election else {
             return effect;
         };
-        let election = self
-            .memory
-            .elections
-            .latest(candidate)
-            .filter(|own| own.term == term)?;
-        Some((candidate, ServerEffect::Election(election.clone())))
+
+        // An election is reported as it is after the record, unless the candidate has started a new
+        // one.
+        let attempt = self.memory.elections.latest_attempt(candidate)?;
+        if attempt.term != term {
+            return None;
+        }
+        Some((candidate, ServerEffect::Election(attempt.clone())))
     }
 
     /// Returns the candidate and the term of the election that an event changes.
-    fn attempt_of(&self, what: &TraceEvent) -> Option<(NodeId, Term)> {
-        let request = match what {
+    fn find_changed_election(&self, trace_event: &TraceEvent) -> Option<(NodeId, Term)> {
+        // Apart from its start and its win, an election changes when a request is answered or lost.
+        let request = match trace_event {
             TraceEvent::Node { node, event } => match event {
                 Event::ElectionStarted { term, .. } => return Some((*node, *term)),
                 Event::BecameLeader { tally, .. } => return Some((*node, tally.term)),
-                _ => VoterDecision::of(event).and(self.memory.node(*node).received.as_ref())?,
+                _ if VoterDecision::from_event(event).is_some() => {
+                    self.memory.node(*node).received.as_ref()?
+                }
+                _ => return None,
             },
             TraceEvent::Lost { envelope, .. } => envelope,
             _ => return None,
         };
-        matches!(request.message, Message::RequestVote(_)).then_some((request.from, request.term))
+
+        let is_vote_request = matches!(request.message, Message::RequestVote(_));
+        is_vote_request.then_some((request.from, request.term))
     }
 
-    fn effect_of(&self, record: &Record) -> Option<(NodeId, ServerEffect)> {
-        let memory = &self.memory;
-        Some(match record.what {
-            TraceEvent::Node { node, ref event } => (node, self.of_event(node, event, record.at)?),
+    /// Returns the affected server and the effect of a record, apart from changes to elections.
+    fn find_non_election_effect(&self, record: &Record) -> Option<(NodeId, ServerEffect)> {
+        match record.what {
+            TraceEvent::Node { node, ref event } => {
+                let effect = self.find_raft_event_effect(node, event, record.at)?;
+                Some((node, effect))
+            }
             TraceEvent::Delivered {
                 message,
                 ref envelope,
-            } => (envelope.to, ServerEffect::Message(message, None)),
+            } => Some((envelope.to, ServerEffect::Message(message, None))),
             TraceEvent::Lost { message, .. } => {
-                let (envelope, incident) = DeliveryIncident::of(record, &memory.faults)?;
-                (
+                let (envelope, incident) = DeliveryIncident::from_record(record, &self.memory.faults)?;
+                Some((
                     envelope.to,
                     ServerEffect::Message(message, Some(incident.problem)),
-                )
+                ))
             }
-            TraceEvent::Stopped { node, ref how } => (
-                node,
-                ServerEffect::Stopped(how.clone(), self.unsaved_vote(node, record.at)),
-            ),
+            TraceEvent::Stopped { node, ref how } => {
+                let unsaved_vote = self.unsaved_vote(node, record.at);
+                Some((node, ServerEffect::Stopped(how.clone(), unsaved_vote)))
+            }
             TraceEvent::Answered {
                 node,
                 answer: ClientAnswer::Done { index, .. },
                 ..
             } => {
-                let followers = memory
-                    .node(node)
-                    .holders_of(node, index)
-                    .into_iter()
-                    .filter(|id| *id != node);
-                (
-                    node,
-                    ServerEffect::Confirmed(
-                        index,
-                        memory.entry(node, index)?.clone(),
-                        (memory.node(node).role() == RoleName::Leader).then(|| followers.collect()),
-                    ),
-                )
+                let entry = self.memory.entry(node, index)?.clone();
+                let followers = self.find_acknowledging_followers(node, index);
+                Some((node, ServerEffect::Confirmed(index, entry, followers)))
             }
-            _ => return None,
-        })
+            _ => None,
+        }
     }
 
-    fn of_event(&self, own: NodeId, event: &Event, now: VirtualTime) -> Option<ServerEffect> {
-        let node = self.memory.node(own);
-        let carried = || Some(&node.request()?.1.entries);
-        Some(match *event {
+    /// Returns the followers that have acknowledged an entry, or `None` if `leader` has stepped
+    /// down.
+    fn find_acknowledging_followers(&self, leader: NodeId, index: LogIndex) -> Option<Vec<NodeId>> {
+        let node = self.memory.node(leader);
+        if node.role() != RoleName::Leader {
+            return None;
+        }
+
+        let holders = node.holders_of(leader, index);
+        Some(holders.into_iter().filter(|holder| *holder != leader).collect())
+    }
+
+    /// Returns the effect of an event of the algorithm on a server's log, disk or leadership.
+    fn find_raft_event_effect(
+        &self,
+        server: NodeId,
+        event: &Event,
+        now: VirtualTime,
+    ) -> Option<ServerEffect> {
+        let node = self.memory.node(server);
+
+        match *event {
             Event::Proposed {
                 index,
                 proposal: Some(_),
-            } => ServerEffect::Written(index),
+            } => Some(ServerEffect::Written(index)),
             Event::Stored { leader, first, .. } => {
-                ServerEffect::Stored(leader, carried()?.starting_at(first))
+                let (_, request) = node.received_append_entries()?;
+                Some(ServerEffect::Stored(leader, request.entries.starting_at(first)))
             }
             Event::Truncated {
                 leader,
                 from,
                 through,
                 ..
-            } => ServerEffect::Deleted {
-                leader,
-                entries: self
-                    .memory
-                    .entries(own, from, through)
-                    .map(|(index, entry)| (index, entry.clone()))
-                    .collect(),
-                replacement: carried()?.entry(from).map(|entry| (from, entry.clone())),
-            },
-            Event::SnapshotInstalled { leader, .. } => ServerEffect::Installed(leader),
-            Event::Flushed { through, .. } if node.vote_saved_at == Some(now) => {
-                ServerEffect::Saved(through, node.vote)
+            } => {
+                let (_, request) = node.received_append_entries()?;
+                let deleted_entries = self.memory.entries(server, from, through);
+                Some(ServerEffect::Deleted {
+                    leader,
+                    entries: deleted_entries
+                        .map(|(index, entry)| (index, entry.clone()))
+                        .collect(),
+                    replacement: request.entries.entry(from).map(|entry| (from, entry.clone())),
+                })
             }
-            Event::Flushed { through, .. } => ServerEffect::Saved(through, None),
+            Event::SnapshotInstalled { leader, .. } => Some(ServerEffect::Installed(leader)),
+            Event::Flushed { through, .. } => {
+                let is_vote_in_same_sync = node.vote_saved_at == Some(now);
+                let saved_vote = if is_vote_in_same_sync { node.vote } else { None };
+                Some(ServerEffect::Saved(through, saved_vote))
+            }
             Event::AdoptedTerm {
                 role: RoleName::Leader,
                 from,
                 ..
-            } => ServerEffect::SteppedDown(from, node.received.as_ref()?.term),
-            _ => return None,
-        })
+            } => {
+                let new_term = node.received.as_ref()?.term;
+                Some(ServerEffect::SteppedDown(from, new_term))
+            }
+            _ => None,
+        }
     }
 }

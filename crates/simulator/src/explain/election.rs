@@ -1,4 +1,4 @@
-//! One attempt to win a term: what has become of each request for a vote, and of each answer.
+//! Tracks each attempt to win a term: what has happened to each vote request, and to each answer.
 
 mod failure;
 
@@ -21,20 +21,20 @@ const WINS_KEPT: usize = 16;
 /// An attempt of one candidate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ElectionAttempt {
-    /// The server.
+    /// The server that asks for votes.
     pub candidate: NodeId,
     /// The term that it wants to lead.
     pub term: Term,
     /// True if it has become the leader.
     pub is_won: bool,
-    /// One for each voter.
+    /// The request and answer of each voter.
     pub exchanges: BTreeMap<NodeId, VoteExchange>,
     /// The line of its start. `None` if that is older than the Story.
-    pub(crate) start: Option<StoryLineId>,
-    /// The same for its win.
-    pub(crate) line: Option<StoryLineId>,
+    pub(crate) start_line: Option<StoryLineId>,
+    /// The line of its win. `None` if it is not won, or the win is older than the Story.
+    pub(crate) win_line: Option<StoryLineId>,
     is_pre_vote: bool,
-    begun: VirtualTime,
+    started_at: VirtualTime,
     members: Configuration,
 }
 
@@ -44,16 +44,15 @@ pub struct VoteExchange {
     /// The voter's decision, once the request has arrived.
     pub reply: Option<VoterDecision>,
     phase: VotePhase,
-    /// The beginning of that phase.
-    since: VirtualTime,
-    /// The copies of its message that are on their way. The network can duplicate one.
-    travelling: u32,
-    /// The reason why its message does not arrive.
+    phase_started_at: VirtualTime,
+    /// The number of copies of the current message on the network, which can duplicate messages.
+    copies_in_flight: u32,
+    /// The reason why the current message does not arrive.
     incident: Option<DeliveryIncident>,
-    /// The refusal that a lost request would have got. Then its loss has cost nothing.
-    foregone: Option<VoteRefusal>,
-    /// The longest of its waits, if that is unusual.
-    delay: Option<VoteDelay>,
+    /// The refusal that a lost request would have got. If there is one, the loss has cost no vote.
+    predicted_refusal: Option<VoteRefusal>,
+    /// The longest wait for a disk or the network, if any wait was unusually long.
+    longest_delay: Option<VoteDelay>,
 }
 
 /// A voter's decision.
@@ -61,27 +60,29 @@ pub struct VoteExchange {
 pub enum VoterDecision {
     /// It votes for the candidate.
     Granted,
-    /// A rule forbids that.
+    /// A rule forbids the vote.
     Refused(VoteRefusal),
     /// It ignores higher terms, because that rule is off.
     Ignored,
 }
 
-/// The steps of a ballot, in their order.
+/// The steps of a vote exchange, in their order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum VotePhase {
     #[default]
     CandidateSaves,
-    Request,
+    RequestInFlight,
     VoterSaves,
-    Answer,
+    AnswerInFlight,
     Counted,
 }
 
+/// An unusually long wait for a disk or the network. Delays are ordered by their length first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct VoteDelay {
     length: Duration,
-    is_of_disk: bool,
+    is_disk_delay: bool,
+    /// The line of the fault behind the delay.
     origin: Option<StoryLineId>,
 }
 
@@ -92,70 +93,93 @@ impl ElectionAttempt {
             term,
             is_won: false,
             exchanges: BTreeMap::new(),
-            start: None,
-            line: None,
+            start_line: None,
+            win_line: None,
             is_pre_vote: false,
-            begun: VirtualTime::default(),
+            started_at: VirtualTime::default(),
             members: Configuration::default(),
         }
     }
 
     /// Returns the other servers that have voted for the candidate.
     pub fn supporters(&self) -> Vec<NodeId> {
-        let supports =
-            |id: &NodeId| *id != self.candidate && self.exchanges[id].reply == Some(VoterDecision::Granted);
-        self.exchanges.keys().copied().filter(supports).collect()
+        let mut supporters = Vec::new();
+        for (&voter, exchange) in &self.exchanges {
+            if voter != self.candidate && exchange.reply == Some(VoterDecision::Granted) {
+                supporters.push(voter);
+            }
+        }
+        supporters
     }
 
     /// Returns the servers whose votes the candidate has counted.
-    pub(crate) fn votes(&self) -> BTreeSet<NodeId> {
-        let counted = self.exchanges.iter().filter(|(_, own)| own.is_vote());
-        counted.map(|(id, _)| *id).collect()
+    pub(crate) fn counted_voters(&self) -> BTreeSet<NodeId> {
+        self.exchanges
+            .iter()
+            .filter(|(_, exchange)| exchange.is_counted_vote())
+            .map(|(voter, _)| *voter)
+            .collect()
     }
 
-    fn count(&mut self, tally: &Tally) {
+    /// Adopts the configuration of the candidate's tally, and marks its granted votes as counted.
+    fn apply_tally(&mut self, tally: &Tally) {
         if self.members != tally.configuration {
             self.members = tally.configuration.clone();
         }
+
         for voter in &tally.granted {
             let exchange = self.exchanges.entry(*voter).or_default();
-            (exchange.reply, exchange.phase) = (Some(VoterDecision::Granted), VotePhase::Counted);
+            exchange.reply = Some(VoterDecision::Granted);
+            exchange.phase = VotePhase::Counted;
         }
     }
 }
 
 impl VoteExchange {
-    /// Returns why the voter has taken no part.
+    /// Returns why the voter has taken no part: it is in a later term, or the request did not
+    /// arrive.
     pub fn absence(&self) -> Option<UnreachableReason> {
         match self.reply {
-            Some(VoterDecision::Refused(VoteRefusal::StaleTerm { own, .. })) => {
-                Some(UnreachableReason::LaterTerm(own))
+            Some(VoterDecision::Refused(VoteRefusal::StaleTerm { own: voter_term, .. })) => {
+                Some(UnreachableReason::LaterTerm(voter_term))
             }
             Some(_) => None,
-            None => Some(self.incident?.problem.into()),
+            None => self
+                .incident
+                .map(|incident| UnreachableReason::from(incident.problem)),
         }
     }
 
-    fn is_vote(&self) -> bool {
+    fn is_counted_vote(&self) -> bool {
         self.phase == VotePhase::Counted && self.reply == Some(VoterDecision::Granted)
     }
 
-    fn enter(&mut self, phase: VotePhase, now: VirtualTime) {
-        (self.phase, self.since, self.travelling, self.incident) = (phase, now, 0, None);
+    fn enter_phase(&mut self, phase: VotePhase, now: VirtualTime) {
+        self.phase = phase;
+        self.phase_started_at = now;
+        self.copies_in_flight = 0;
+        self.incident = None;
     }
 
-    /// Returns the wait for a disk, from the beginning of this phase to a time.
-    fn wait_for_disk(
+    /// Returns the wait for a server's disk, from the start of the current phase up to `until`.
+    ///
+    /// Returns `None` if the wait is not unusually long.
+    fn measure_disk_delay(
         &self,
         server: NodeId,
         until: VirtualTime,
         memory: &NarratorMemory,
     ) -> Option<VoteDelay> {
-        // A frozen server sends later than its disk has allowed.
-        let length = until.min(memory.node(server).slow_until).since(self.since);
-        (length > SLOW_SYNC).then(|| VoteDelay {
+        // Count only up to the end of the write: a frozen server sends later than its disk allows.
+        let wait_end = until.min(memory.node(server).slow_write_end);
+        let length = wait_end.since(self.phase_started_at);
+        if length <= SLOW_SYNC {
+            return None;
+        }
+
+        Some(VoteDelay {
             length,
-            is_of_disk: true,
+            is_disk_delay: true,
             origin: memory.faults.origin_of_slow_disk(server),
         })
     }
@@ -164,147 +188,156 @@ impl VoteExchange {
 /// The latest attempt of each candidate, and the latest wins.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ElectionTracker {
-    latest: BTreeMap<NodeId, ElectionAttempt>,
+    latest_attempts: BTreeMap<NodeId, ElectionAttempt>,
     /// In the order in which they happened.
     wins: VecDeque<ElectionAttempt>,
 }
 
 impl ElectionTracker {
-    pub(super) fn of(cluster: &ClusterView) -> Self {
+    /// Creates a tracker that has one win for each current leader, the lowest term first.
+    pub(super) fn from_view(cluster: &ClusterView) -> Self {
         let leaders = cluster.leaders().into_iter().rev();
         let wins = leaders.map(|leader| ElectionAttempt {
             is_won: true,
             ..ElectionAttempt::new(leader.id, leader.term)
         });
         Self {
-            latest: BTreeMap::new(),
+            latest_attempts: BTreeMap::new(),
             wins: wins.collect(),
         }
     }
 
-    pub(super) fn latest(&self, candidate: NodeId) -> Option<&ElectionAttempt> {
-        self.latest.get(&candidate)
+    pub(super) fn latest_attempt(&self, candidate: NodeId) -> Option<&ElectionAttempt> {
+        self.latest_attempts.get(&candidate)
     }
 
-    pub(super) fn candidates_of(&self, term: Term) -> Vec<NodeId> {
-        let of_term = self
-            .latest
+    /// Returns the servers whose latest attempt is an election in this term. Pre-votes don't count.
+    pub(super) fn candidates_in_term(&self, term: Term) -> Vec<NodeId> {
+        self.latest_attempts
             .values()
-            .filter(|own| own.term == term && !own.is_pre_vote);
-        of_term.map(|own| own.candidate).collect()
+            .filter(|attempt| attempt.term == term && !attempt.is_pre_vote)
+            .map(|attempt| attempt.candidate)
+            .collect()
     }
 
+    /// Returns the remembered wins, oldest first.
     pub(super) fn wins(&self) -> impl DoubleEndedIterator<Item = &ElectionAttempt> {
         self.wins.iter()
     }
 
+    /// Returns the win with the highest term.
     pub(super) fn newest_win(&self) -> Option<&ElectionAttempt> {
         self.wins.iter().max_by_key(|win| win.term)
     }
 
-    pub(super) fn win_of(&self, term: Term) -> Option<&ElectionAttempt> {
+    /// Returns the last win in a term. If a rule is off, a term can have several.
+    pub(super) fn win_in_term(&self, term: Term) -> Option<&ElectionAttempt> {
         self.wins.iter().rfind(|win| win.term == term)
     }
 
-    /// Returns the ballot that a message belongs to, and the phase in which it travels.
-    fn ballot_of(&mut self, envelope: &Envelope) -> Option<(&mut VoteExchange, VotePhase)> {
-        let Envelope { from, to, term, .. } = *envelope;
-        let (candidate, voter, phase, is_pre_vote) = match envelope.message {
-            Message::RequestVote(_) => (from, to, VotePhase::Request, false),
-            Message::RequestPreVote(_) => (from, to, VotePhase::Request, true),
-            Message::RequestVoteResponse(_) => (to, from, VotePhase::Answer, false),
-            Message::RequestPreVoteResponse(_) => (to, from, VotePhase::Answer, true),
+    /// Returns the exchange that a message belongs to, and the phase in which the message travels.
+    fn find_exchange_of_message(&mut self, envelope: &Envelope) -> Option<(&mut VoteExchange, VotePhase)> {
+        let (phase, is_pre_vote) = match envelope.message {
+            Message::RequestVote(_) => (VotePhase::RequestInFlight, false),
+            Message::RequestPreVote(_) => (VotePhase::RequestInFlight, true),
+            Message::RequestVoteResponse(_) => (VotePhase::AnswerInFlight, false),
+            Message::RequestPreVoteResponse(_) => (VotePhase::AnswerInFlight, true),
             _ => return None,
         };
+        let (candidate, voter) = if phase == VotePhase::RequestInFlight {
+            (envelope.from, envelope.to)
+        } else {
+            (envelope.to, envelope.from)
+        };
 
-        // Rounds of pre-votes share their term, so the candidate can't tell their answers apart either.
-        let election = self.latest.get_mut(&candidate)?;
-        let fits = election.is_pre_vote == is_pre_vote && (is_pre_vote || election.term == term);
-        fits.then_some((election.exchanges.get_mut(&voter)?, phase))
+        // A pre-vote message belongs to the latest round. Rounds of pre-votes share their term, so
+        // the candidate can't tell their answers apart either.
+        let attempt = self.latest_attempts.get_mut(&candidate)?;
+        let is_same_round = is_pre_vote || attempt.term == envelope.term;
+        if attempt.is_pre_vote != is_pre_vote || !is_same_round {
+            return None;
+        }
+
+        let exchange = attempt.exchanges.get_mut(&voter)?;
+        Some((exchange, phase))
     }
 
-    /// Notes a record, which `memory` has not noted yet.
-    pub(super) fn note(&mut self, record: &Record, memory: &NarratorMemory) {
+    /// Updates the attempts with a record. `memory` must not have been updated with it yet.
+    pub(super) fn track_record(&mut self, record: &Record, memory: &NarratorMemory) {
         match &record.what {
-            TraceEvent::Node { node, event } => self.note_event(record, *node, event, memory),
-            TraceEvent::Sent { envelope, .. } => self.note_sent(record.at, envelope, memory),
+            TraceEvent::Node { node, event } => self.track_raft_event(record, *node, event, memory),
+            TraceEvent::Sent { envelope, .. } => self.track_sent_message(record.at, envelope, memory),
             _ => {}
         }
     }
 
-    fn note_sent(&mut self, now: VirtualTime, envelope: &Envelope, memory: &NarratorMemory) {
-        let Some((exchange, phase)) = self.ballot_of(envelope) else {
+    fn track_sent_message(&mut self, now: VirtualTime, envelope: &Envelope, memory: &NarratorMemory) {
+        let Some((exchange, message_phase)) = self.find_exchange_of_message(envelope) else {
             return;
         };
 
-        if exchange.phase < phase {
-            exchange.delay = exchange
-                .delay
-                .max(exchange.wait_for_disk(envelope.from, now, memory));
-            exchange.enter(phase, now);
+        // The first copy of a message ends the sender's wait for its disk.
+        if exchange.phase < message_phase {
+            let disk_delay = exchange.measure_disk_delay(envelope.from, now, memory);
+            exchange.longest_delay = exchange.longest_delay.max(disk_delay);
+            exchange.enter_phase(message_phase, now);
         }
-        if exchange.phase == phase {
-            exchange.travelling += 1;
+
+        // Each copy can still arrive, even if an earlier copy was lost.
+        if exchange.phase == message_phase {
+            exchange.copies_in_flight += 1;
             exchange.incident = None;
         }
     }
 
-    pub(super) fn note_setback(
+    /// Records that a vote request or its answer is late, held or lost.
+    pub(super) fn track_delivery_incident(
         &mut self,
         envelope: &Envelope,
         incident: DeliveryIncident,
         memory: &NarratorMemory,
     ) {
-        let Some((exchange, _)) = self
-            .ballot_of(envelope)
-            .filter(|(own, phase)| own.phase == *phase)
-        else {
+        let Some((exchange, message_phase)) = self.find_exchange_of_message(envelope) else {
             return;
         };
-
-        if incident.problem == DeliveryProblem::Late {
-            let delay = VoteDelay {
-                length: incident.delay,
-                is_of_disk: false,
-                origin: incident.origin,
-            };
-            exchange.delay = exchange.delay.max(Some(delay));
+        if exchange.phase != message_phase {
             return;
         }
 
-        exchange.travelling = exchange.travelling.saturating_sub(1);
-        if exchange.travelling == 0 {
+        if incident.problem == DeliveryProblem::Late {
+            let network_delay = VoteDelay {
+                length: incident.delay,
+                is_disk_delay: false,
+                origin: incident.origin,
+            };
+            exchange.longest_delay = exchange.longest_delay.max(Some(network_delay));
+            return;
+        }
+
+        // The incident matters only if no other copy of the message can arrive.
+        exchange.copies_in_flight = exchange.copies_in_flight.saturating_sub(1);
+        if exchange.copies_in_flight == 0 {
             exchange.incident = Some(incident);
-            exchange.foregone = failure::foregone(envelope, memory);
+            exchange.predicted_refusal = failure::predict_refusal(envelope, memory);
         }
     }
 
-    fn note_event(&mut self, record: &Record, own: NodeId, event: &Event, memory: &NarratorMemory) {
-        let line = Some(StoryLineId(record.ordinal));
+    fn track_raft_event(&mut self, record: &Record, server: NodeId, event: &Event, memory: &NarratorMemory) {
         match event {
-            Event::ElectionStarted { term, asked, .. }
+            Event::ElectionStarted {
+                term, asked: voters, ..
+            }
             | Event::PreVoteStarted {
-                asked: term,
-                voters: asked,
-                ..
+                asked: term, voters, ..
             } => {
-                let members = memory.members_beside(own, asked);
-                let exchange = VoteExchange {
-                    since: record.at,
-                    ..VoteExchange::default()
-                };
-                let mut election = ElectionAttempt {
-                    exchanges: asked.iter().map(|id| (*id, exchange.clone())).collect(),
-                    start: line,
+                let attempt = ElectionAttempt {
+                    start_line: Some(StoryLineId(record.ordinal)),
                     is_pre_vote: matches!(event, Event::PreVoteStarted { .. }),
-                    begun: record.at,
-                    members,
-                    ..ElectionAttempt::new(own, *term)
+                    started_at: record.at,
+                    members: memory.infer_candidate_configuration(server, voters),
+                    ..ElectionAttempt::new(server, *term)
                 };
-                if !election.is_pre_vote {
-                    election.exchanges.insert(own, exchange);
-                }
-                self.latest.insert(own, election);
+                self.begin_attempt(attempt, voters);
             }
             Event::VoteCounted {
                 from,
@@ -315,52 +348,87 @@ impl ElectionTracker {
                 from,
                 verdict: Verdict::Refused,
                 ..
-            } => {
-                if let Some(exchange) = self
-                    .latest
-                    .get_mut(&own)
-                    .and_then(|own| own.exchanges.get_mut(from))
-                {
-                    exchange.reply.take_if(|reply| *reply == VoterDecision::Granted);
-                    exchange.enter(VotePhase::Counted, record.at);
-                }
-            }
+            } => self.track_counted_refusal(server, *from, record.at),
             Event::OwnVoteCounted { tally }
             | Event::VoteCounted { tally, .. }
             | Event::PreVoteCounted { tally, .. } => {
-                if let Some(election) = self.latest.get_mut(&own) {
-                    election.count(tally);
+                if let Some(attempt) = self.latest_attempts.get_mut(&server) {
+                    attempt.apply_tally(tally);
                 }
             }
-            Event::BecameLeader { tally, .. } => {
-                let known = self.latest.remove(&own).filter(|known| known.term == tally.term);
-                let mut election = known.unwrap_or_else(|| ElectionAttempt::new(own, tally.term));
-                election.count(tally);
-                (election.is_won, election.line) = (true, line);
-
-                self.latest.insert(own, election.clone());
-                self.wins.push_back(election);
-                if self.wins.len() > WINS_KEPT {
-                    self.wins.pop_front();
-                }
-            }
+            Event::BecameLeader { tally, .. } => self.track_win(server, tally, StoryLineId(record.ordinal)),
             _ => {
-                if let Some(reply) = VoterDecision::of(event)
-                    && let Some(request) = &memory.node(own).received
-                    && let Some((exchange, VotePhase::Request)) = self.ballot_of(request)
-                    && exchange.phase < VotePhase::VoterSaves
+                if let Some(decision) = VoterDecision::from_event(event)
+                    && let Some(request) = &memory.node(server).received
                 {
-                    exchange.reply = Some(reply);
-                    exchange.enter(VotePhase::VoterSaves, record.at);
+                    self.track_voter_decision(request, decision, record.at);
                 }
             }
+        }
+    }
+
+    /// Makes `attempt` its candidate's latest one, with a new exchange for each voter.
+    fn begin_attempt(&mut self, mut attempt: ElectionAttempt, asked_voters: &BTreeSet<NodeId>) {
+        let new_exchange = VoteExchange {
+            phase_started_at: attempt.started_at,
+            ..VoteExchange::default()
+        };
+        attempt.exchanges = asked_voters
+            .iter()
+            .map(|voter| (*voter, new_exchange.clone()))
+            .collect();
+
+        // In a real election, the candidate's vote for itself counts only once it is on disk.
+        if !attempt.is_pre_vote {
+            attempt.exchanges.insert(attempt.candidate, new_exchange);
+        }
+        self.latest_attempts.insert(attempt.candidate, attempt);
+    }
+
+    /// Records that a voter's refusal has reached the candidate.
+    fn track_counted_refusal(&mut self, candidate: NodeId, voter: NodeId, now: VirtualTime) {
+        if let Some(attempt) = self.latest_attempts.get_mut(&candidate)
+            && let Some(exchange) = attempt.exchanges.get_mut(&voter)
+        {
+            // The candidate has counted a refusal, so a remembered grant must not count as a vote.
+            if exchange.reply == Some(VoterDecision::Granted) {
+                exchange.reply = None;
+            }
+            exchange.enter_phase(VotePhase::Counted, now);
+        }
+    }
+
+    fn track_win(&mut self, winner: NodeId, tally: &Tally, line: StoryLineId) {
+        // The start of the election can be older than the Story.
+        let mut attempt = match self.latest_attempts.remove(&winner) {
+            Some(attempt) if attempt.term == tally.term => attempt,
+            _ => ElectionAttempt::new(winner, tally.term),
+        };
+        attempt.apply_tally(tally);
+        attempt.is_won = true;
+        attempt.win_line = Some(line);
+
+        self.latest_attempts.insert(winner, attempt.clone());
+        self.wins.push_back(attempt);
+        if self.wins.len() > WINS_KEPT {
+            self.wins.pop_front();
+        }
+    }
+
+    /// Records a voter's first decision about a request. Decisions about duplicates are ignored.
+    fn track_voter_decision(&mut self, request: &Envelope, decision: VoterDecision, now: VirtualTime) {
+        if let Some((exchange, VotePhase::RequestInFlight)) = self.find_exchange_of_message(request)
+            && exchange.phase < VotePhase::VoterSaves
+        {
+            exchange.reply = Some(decision);
+            exchange.enter_phase(VotePhase::VoterSaves, now);
         }
     }
 }
 
 impl VoterDecision {
-    /// Returns the decision that an event is, if its server has just got a request for its vote.
-    pub(super) fn of(event: &Event) -> Option<Self> {
+    /// Returns the decision in an event, assuming that its server has just received a vote request.
+    pub(super) fn from_event(event: &Event) -> Option<Self> {
         match *event {
             Event::VoteGranted { .. } | Event::PreVoteGranted { .. } => Some(Self::Granted),
             Event::VoteRefused { reason, .. } | Event::PreVoteRefused { reason, .. } => {

@@ -15,21 +15,21 @@ use crate::playground::{
     ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, Loss, Settings, Span,
 };
 
-/// Maximum number of remembered faults that are over.
+/// Maximum number of remembered faults that have ended.
 const ENDED_KEPT: usize = 64;
 
-/// A message is slow if it takes longer: twice the usual maximum.
+/// A message is slow if it takes longer than this, which is twice the usual maximum.
 pub(crate) const SLOW_MESSAGE: Duration = Duration::from_millis(30);
 
-/// The same for a sync.
+/// A sync is slow if it takes longer than this, which is twice the usual maximum.
 pub(crate) const SLOW_SYNC: Duration = Duration::from_millis(6);
 
 /// The longest usual time for a request and its answer, each after a sync.
 pub(crate) const USUAL_ROUND_TRIP: Duration = SLOW_MESSAGE.saturating_add(SLOW_SYNC);
 
-/// True if the longest time is more than twice as long as usual.
-pub fn is_delayed(span: Span, usual: Span) -> bool {
-    span.max() > 2 * usual.max()
+/// True if the maximum of `latency` is more than twice the usual maximum.
+pub fn is_delayed(latency: Span, usual_latency: Span) -> bool {
+    latency.max() > 2 * usual_latency.max()
 }
 
 /// A difference from a healthy cluster.
@@ -42,7 +42,7 @@ pub struct InjectedFault {
 }
 
 /// A link by its sender and its receiver. `None` means all links.
-type LinkEnds = Option<(NodeId, NodeId)>;
+type LinkSelector = Option<(NodeId, NodeId)>;
 
 /// The effect of a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,13 +58,14 @@ pub enum FaultKind {
     /// The first server lacks the address of the second.
     NoAddress(NodeId, NodeId),
 
-    /// These links lose this share of their messages, in parts per million. With 0, they are an exception
-    /// from an earlier fault.
-    Loss(LinkEnds, u32),
+    /// These links lose this share of their messages, in parts per million. With 0, they are an
+    /// exception from an earlier fault.
+    Loss(LinkSelector, u32),
     /// The messages on these links take this time. The usual time is an exception, too.
-    Latency(LinkEnds, Span),
-    /// Some messages on these links are much slower than the others. With `false`, they are an exception.
-    Stragglers(LinkEnds, bool),
+    Latency(LinkSelector, Span),
+    /// Some messages on these links are much slower than the others. With `false`, they are an
+    /// exception.
+    Stragglers(LinkSelector, bool),
     /// A sync takes this time, on one disk or on all.
     DiskLatency(Option<NodeId>, Span),
     /// The server's disk fails or fills.
@@ -81,24 +82,28 @@ pub enum FaultKind {
     RuleOff(Rule),
 }
 
-fn covers(links: LinkEnds, from: NodeId, to: NodeId) -> bool {
+fn includes_link(links: LinkSelector, from: NodeId, to: NodeId) -> bool {
     links.is_none_or(|link| link == (from, to))
 }
 
-/// Returns the links with this sender and this receiver. `None` means any.
-fn links_among(servers: &[NodeId], from: Option<NodeId>, to: Option<NodeId>) -> Vec<(NodeId, NodeId)> {
-    let ends = |end: Option<NodeId>| {
-        servers
-            .iter()
-            .copied()
-            .filter(move |id| end.is_none_or(|end| end == *id))
-    };
-    let links = ends(from).flat_map(|sender| ends(to).map(move |receiver| (sender, receiver)));
-    links.filter(|(sender, receiver)| sender != receiver).collect()
+/// Returns the links between `servers` with this sender and this receiver. `None` means any server.
+fn select_links(servers: &[NodeId], from: Option<NodeId>, to: Option<NodeId>) -> Vec<(NodeId, NodeId)> {
+    let mut links = Vec::new();
+    for &sender in servers {
+        for &receiver in servers {
+            let is_selected = from.is_none_or(|id| id == sender) && to.is_none_or(|id| id == receiver);
+            if is_selected && sender != receiver {
+                links.push((sender, receiver));
+            }
+        }
+    }
+    links
 }
 
 impl FaultKind {
-    /// True if it lets no message of one server have an effect on another.
+    /// True if this fault keeps every message of `from` from having an effect on `to`.
+    ///
+    /// Only a crash or a freeze blocks a server from itself.
     pub fn blocks(&self, from: NodeId, to: NodeId) -> bool {
         match self {
             Self::Down(id) | Self::Frozen(id) => *id == from || *id == to,
@@ -107,30 +112,36 @@ impl FaultKind {
                 .iter()
                 .any(|group| group.contains(&from) && group.contains(&to)),
             Self::Cut(sender, receiver) | Self::NoAddress(sender, receiver) => {
-                (*sender, *receiver) == (from, to)
+                *sender == from && *receiver == to
             }
-            Self::Loss(links, ppm) => *ppm == LinkSettings::ALL_PPM && covers(*links, from, to),
+            Self::Loss(links, loss_ppm) => {
+                *loss_ppm == LinkSettings::ALL_PPM && includes_link(*links, from, to)
+            }
             _ => false,
         }
     }
 
-    /// True if it sets the same property as a later fault, in a part of its places.
+    /// True if `later` sets the same property on all the links or disks that this fault applies to.
     fn is_replaced_by(&self, later: &Self) -> bool {
         match (self, later) {
-            (Self::Loss(own, _), Self::Loss(theirs, _))
-            | (Self::Latency(own, _), Self::Latency(theirs, _))
-            | (Self::Stragglers(own, _), Self::Stragglers(theirs, _)) => theirs.is_none() || theirs == own,
-            (Self::DiskLatency(own, _), Self::DiskLatency(theirs, _)) => theirs.is_none() || theirs == own,
+            (Self::Loss(links, _), Self::Loss(later_links, _))
+            | (Self::Latency(links, _), Self::Latency(later_links, _))
+            | (Self::Stragglers(links, _), Self::Stragglers(later_links, _)) => {
+                later_links.is_none() || later_links == links
+            }
+            (Self::DiskLatency(disk, _), Self::DiskLatency(later_disk, _)) => {
+                later_disk.is_none() || later_disk == disk
+            }
             (Self::Partition(_), Self::Partition(_)) => true,
             _ => false,
         }
     }
 
-    /// True if it is a setting of this link, or of the disk at its end.
-    fn sets(&self, from: NodeId, to: NodeId) -> bool {
+    /// True if this fault is a setting of the link from `from` to `to`, or of the disk of `to`.
+    fn is_setting_for(&self, from: NodeId, to: NodeId) -> bool {
         match *self {
             Self::Loss(links, _) | Self::Latency(links, _) | Self::Stragglers(links, _) => {
-                covers(links, from, to)
+                includes_link(links, from, to)
             }
             Self::DiskLatency(disk, _) => disk.is_none_or(|id| id == to),
             _ => false,
@@ -138,301 +149,368 @@ impl FaultKind {
     }
 }
 
-/// The faults that are on, and the latest ones that are over.
+/// The active faults, and the latest ones that have ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FaultHistory {
     /// Oldest first.
-    on: Vec<InjectedFault>,
-    /// Each with the line that ended it, in that order.
+    active: Vec<InjectedFault>,
+    /// Each fault with the line that ended it, in the order in which they ended.
     ended: VecDeque<(InjectedFault, StoryLineId)>,
 }
 
 impl FaultHistory {
-    /// Returns the faults of a running cluster.
-    pub(crate) fn of(cluster: &ClusterView) -> Self {
+    /// Returns the faults of a running cluster. None of them has a line as its origin.
+    pub(crate) fn from_view(cluster: &ClusterView) -> Self {
         let mut faults = Self::default();
-        faults.assume(&cluster.settings);
-        for (&(from, to), settings) in &cluster.links {
-            faults.set_links(Some((from, to)), settings, None);
+        faults.apply_initial_settings(&cluster.settings);
+        for (&link, settings) in &cluster.links {
+            faults.apply_link_settings(Some(link), settings, None);
         }
 
-        let groups = cluster.partition.iter();
-        let groups: Vec<_> = groups.map(|group| group.iter().copied().collect()).collect();
+        let groups: Vec<Vec<NodeId>> = cluster
+            .partition
+            .iter()
+            .map(|group| group.iter().copied().collect())
+            .collect();
         if !groups.is_empty() {
-            faults.begin(FaultKind::Partition(groups), None);
+            faults.begin_fault(FaultKind::Partition(groups), None);
         }
         for &(from, to) in &cluster.cut {
+            // A link that crosses the partition needs no fault of its own.
             if !faults.is_cut(from, to) {
-                faults.begin(FaultKind::Cut(from, to), None);
+                faults.begin_fault(FaultKind::Cut(from, to), None);
             }
         }
 
         for node in &cluster.nodes {
             match node.condition {
                 Condition::Up => {}
-                Condition::Frozen => faults.begin(FaultKind::Frozen(node.id), None),
-                Condition::Down => faults.begin(FaultKind::Down(node.id), None),
+                Condition::Frozen => faults.begin_fault(FaultKind::Frozen(node.id), None),
+                Condition::Down => faults.begin_fault(FaultKind::Down(node.id), None),
             }
         }
         faults
     }
 
-    /// Takes over the settings with which a run begins.
-    pub(crate) fn assume(&mut self, settings: &Settings) {
-        let usual = Settings::default();
-        if settings.link != usual.link {
-            self.set_links(None, &settings.link, None);
+    /// Begins a fault for each initial setting that differs from a healthy cluster.
+    pub(crate) fn apply_initial_settings(&mut self, settings: &Settings) {
+        let defaults = Settings::default();
+
+        if settings.link != defaults.link {
+            self.apply_link_settings(None, &settings.link, None);
         }
-        if settings.disk != usual.disk {
-            self.begin(FaultKind::DiskLatency(None, settings.disk.latency), None);
+        if settings.disk != defaults.disk {
+            self.begin_fault(FaultKind::DiskLatency(None, settings.disk.latency), None);
         }
-        if settings.election_timeout.min() < usual.election_timeout.min() {
-            self.begin(FaultKind::ShortTimeouts, None);
+
+        if settings.election_timeout.min() < defaults.election_timeout.min() {
+            self.begin_fault(FaultKind::ShortTimeouts, None);
         }
         if settings.election_timeout.min() == settings.election_timeout.max() {
-            self.begin(FaultKind::EqualTimeouts, None);
+            self.begin_fault(FaultKind::EqualTimeouts, None);
         }
-        if settings.heartbeat > usual.heartbeat {
-            self.begin(FaultKind::RareHeartbeats, None);
+        if settings.heartbeat > defaults.heartbeat {
+            self.begin_fault(FaultKind::RareHeartbeats, None);
         }
+
         for rule in settings.rules.broken() {
-            self.begin(FaultKind::RuleOff(rule), None);
+            self.begin_fault(FaultKind::RuleOff(rule), None);
         }
     }
 
-    /// Returns the faults that are on, oldest first.
+    /// Returns the active faults, oldest first.
     pub fn on(&self) -> impl DoubleEndedIterator<Item = &InjectedFault> {
-        self.on.iter()
+        self.active.iter()
     }
 
-    /// Returns the faults that have ended after a line, each with the line of its end. The latest is first.
+    /// Returns the faults that have ended after a line, each with the line of its end, latest
+    /// first.
     pub fn ended_after(&self, line: StoryLineId) -> impl Iterator<Item = (&InjectedFault, StoryLineId)> {
-        let ended = self.ended.iter().rev().map(|(fault, end)| (fault, *end));
-        ended.take_while(move |(_, end)| *end > line)
+        let latest_first = self
+            .ended
+            .iter()
+            .rev()
+            .map(|(fault, end_line)| (fault, *end_line));
+        latest_first.take_while(move |(_, end_line)| *end_line > line)
     }
 
-    /// Returns this fault, if it is on.
+    /// Returns the active fault of this kind.
     pub fn find(&self, kind: &FaultKind) -> Option<&InjectedFault> {
-        self.on.iter().find(|fault| fault.kind == *kind)
+        self.active.iter().find(|fault| fault.kind == *kind)
     }
 
-    /// Returns the line that began this fault, if it is on.
+    /// Returns the line that began this fault, if it is active.
     pub fn origin_of(&self, kind: &FaultKind) -> Option<StoryLineId> {
         self.find(kind)?.origin
     }
 
-    /// Returns this fault, if it was on at some time after a line.
-    pub(crate) fn since(&self, line: StoryLineId, kind: &FaultKind) -> Option<&InjectedFault> {
-        let mut ended = self.ended_after(line).map(|(fault, _)| fault);
-        self.find(kind)
-            .or_else(|| ended.find(|fault| fault.kind == *kind))
+    /// Returns the fault of this kind, if it is active or has ended after `line`.
+    pub(crate) fn find_active_since(&self, line: StoryLineId, kind: &FaultKind) -> Option<&InjectedFault> {
+        if let Some(fault) = self.find(kind) {
+            return Some(fault);
+        }
+
+        let mut ended_faults = self.ended_after(line).map(|(fault, _)| fault);
+        ended_faults.find(|fault| fault.kind == *kind)
     }
 
-    /// Returns the setting of a kind that is in force for a link. A later one replaces an earlier one.
-    fn setting(&self, from: NodeId, to: NodeId, is_kind: fn(&FaultKind) -> bool) -> Option<&InjectedFault> {
-        self.on
+    /// Returns the setting of one kind that is in force for a link, or for the disk of `to`.
+    ///
+    /// A later setting overrides an earlier one.
+    fn find_effective_setting(
+        &self,
+        from: NodeId,
+        to: NodeId,
+        is_kind: fn(&FaultKind) -> bool,
+    ) -> Option<&InjectedFault> {
+        self.active
             .iter()
-            .rfind(|fault| is_kind(&fault.kind) && fault.kind.sets(from, to))
+            .rfind(|fault| is_kind(&fault.kind) && fault.kind.is_setting_for(from, to))
     }
 
-    /// Returns the faults that stop all messages of one server to another, oldest first.
+    /// Returns the faults that stop all messages from one server to another, oldest first.
     pub fn blocking(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &InjectedFault> {
-        let is_in_force = move |fault: &&InjectedFault| {
-            !matches!(fault.kind, FaultKind::Loss(..))
-                || self.behind_loss(from, to, Loss::Chance) == Some(fault)
+        // A loss rate for all links stays active when a later one overrides it for this link.
+        let is_overridden = move |fault: &InjectedFault| {
+            matches!(fault.kind, FaultKind::Loss(..))
+                && self.find_fault_behind_loss(from, to, Loss::Chance) != Some(fault)
         };
-        self.on
+        self.active
             .iter()
-            .filter(move |fault| fault.kind.blocks(from, to))
-            .filter(is_in_force)
+            .filter(move |fault| fault.kind.blocks(from, to) && !is_overridden(fault))
     }
 
     /// True if a link is cut or crosses the partition, whether its servers run or not.
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
-        self.behind_loss(from, to, Loss::Cut).is_some()
+        self.find_fault_behind_loss(from, to, Loss::Cut).is_some()
     }
 
-    /// Returns the fault that loses a message in this way.
-    pub(crate) fn behind_loss(&self, from: NodeId, to: NodeId, loss: Loss) -> Option<&InjectedFault> {
-        let cuts = |fault: &&InjectedFault| {
-            matches!(fault.kind, FaultKind::Cut(..) | FaultKind::Partition(_)) && fault.kind.blocks(from, to)
-        };
+    /// Returns the active fault that makes a link lose a message for the reason `loss`.
+    pub(crate) fn find_fault_behind_loss(
+        &self,
+        from: NodeId,
+        to: NodeId,
+        loss: Loss,
+    ) -> Option<&InjectedFault> {
         match loss {
-            Loss::Cut => self.on.iter().find(cuts),
-            Loss::Chance => self.setting(from, to, |kind| matches!(kind, FaultKind::Loss(..))),
+            Loss::Cut => self.active.iter().find(|fault| {
+                let is_cut_or_partition = matches!(fault.kind, FaultKind::Cut(..) | FaultKind::Partition(_));
+                is_cut_or_partition && fault.kind.blocks(from, to)
+            }),
+            Loss::Chance => self.find_effective_setting(from, to, |kind| matches!(kind, FaultKind::Loss(..))),
             Loss::ReceiverDown => self.find(&FaultKind::Down(to)),
             Loss::NoRoute | Loss::NobodyThere => self.find(&FaultKind::NoAddress(from, to)),
             Loss::ByHand => None,
         }
     }
 
-    /// Returns the latest fault between two servers that has ended after a line, and the line of its end.
+    /// Finds the latest fault that blocked a direction between two servers, and has ended after the
+    /// line `after`. Returns it with the line of its end.
     pub fn repair(
         &self,
-        one: NodeId,
-        other: NodeId,
+        server: NodeId,
+        peer: NodeId,
         after: StoryLineId,
     ) -> Option<(&InjectedFault, StoryLineId)> {
         self.ended_after(after)
-            .find(|(fault, _)| fault.kind.blocks(one, other) || fault.kind.blocks(other, one))
+            .find(|(fault, _)| fault.kind.blocks(server, peer) || fault.kind.blocks(peer, server))
     }
 
-    /// Returns the time that a server's disk takes for a sync.
-    pub(crate) fn sync_time(&self, id: NodeId) -> Span {
-        match self.setting(id, id, |kind| matches!(kind, FaultKind::DiskLatency(..))) {
-            Some(&InjectedFault {
-                kind: FaultKind::DiskLatency(_, span),
-                ..
-            }) => span,
+    /// Returns the range of time that a server's disk takes for a sync.
+    pub(crate) fn disk_latency(&self, id: NodeId) -> Span {
+        let setting = self.find_effective_setting(id, id, |kind| matches!(kind, FaultKind::DiskLatency(..)));
+        match setting.map(|fault| &fault.kind) {
+            Some(FaultKind::DiskLatency(_, latency)) => *latency,
             _ => DiskSettings::default().latency,
         }
     }
 
-    /// Returns the line of the latest fitting fault. Links and disks keep their order, so a fault that is
-    /// over can still hold up later work.
-    fn latest_origin(&self, fits: impl Fn(&FaultKind) -> bool) -> Option<StoryLineId> {
-        let ended = self.ended.iter().map(|(fault, _)| fault);
-        ended.chain(&self.on).rfind(|fault| fits(&fault.kind))?.origin
+    /// Returns the line that began the latest matching fault. Active faults come before ended ones.
+    ///
+    /// Links and disks work in order, so a fault that has ended can still hold up later work.
+    fn find_latest_origin(&self, is_match: impl Fn(&FaultKind) -> bool) -> Option<StoryLineId> {
+        let ended_faults = self.ended.iter().map(|(fault, _)| fault);
+        let latest_match = ended_faults
+            .chain(&self.active)
+            .rfind(|fault| is_match(&fault.kind))?;
+        latest_match.origin
     }
 
     /// Returns the line of the fault behind a message that is known to be slow.
-    pub(crate) fn origin_of_delay(&self, from: NodeId, to: NodeId) -> Option<StoryLineId> {
-        let is_slow =
-            |kind: &FaultKind| matches!(kind, FaultKind::Latency(_, span) if span.max() > SLOW_MESSAGE);
-        match self.setting(from, to, |kind| matches!(kind, FaultKind::Latency(..))) {
-            Some(fault) if is_slow(&fault.kind) => fault.origin,
-            _ => self.latest_origin(|kind| {
-                kind.sets(from, to) && (is_slow(kind) || matches!(kind, FaultKind::Stragglers(_, true)))
-            }),
+    pub(crate) fn origin_of_slow_message(&self, from: NodeId, to: NodeId) -> Option<StoryLineId> {
+        let is_high_latency =
+            |kind: &FaultKind| matches!(kind, FaultKind::Latency(_, latency) if latency.max() > SLOW_MESSAGE);
+
+        let current_latency =
+            self.find_effective_setting(from, to, |kind| matches!(kind, FaultKind::Latency(..)));
+        if let Some(fault) = current_latency
+            && is_high_latency(&fault.kind)
+        {
+            return fault.origin;
         }
+
+        // The link's latency is normal, so blame stragglers or an earlier latency.
+        self.find_latest_origin(|kind| {
+            let slows_messages = is_high_latency(kind) || matches!(kind, FaultKind::Stragglers(_, true));
+            kind.is_setting_for(from, to) && slows_messages
+        })
     }
 
     /// Returns the line of the fault behind a sync that is known to be slow.
     pub(crate) fn origin_of_slow_disk(&self, id: NodeId) -> Option<StoryLineId> {
-        self.latest_origin(|kind| {
-            kind.sets(id, id) && matches!(kind, FaultKind::DiskLatency(_, span) if span.max() > SLOW_SYNC)
+        self.find_latest_origin(|kind| {
+            let slows_syncs = matches!(kind, FaultKind::DiskLatency(_, latency) if latency.max() > SLOW_SYNC);
+            kind.is_setting_for(id, id) && slows_syncs
         })
     }
 
     /// Returns the line of the fault behind a timer that is known to be short.
     pub(crate) fn origin_of_short_timer(&self, id: NodeId) -> Option<StoryLineId> {
-        self.origin_of(&FaultKind::ShortTimeouts).or_else(|| {
-            self.latest_origin(|kind| [FaultKind::ShortTimeouts, FaultKind::FastClock(id)].contains(kind))
-        })
+        if let Some(line) = self.origin_of(&FaultKind::ShortTimeouts) {
+            return Some(line);
+        }
+        self.find_latest_origin(|kind| *kind == FaultKind::ShortTimeouts || *kind == FaultKind::FastClock(id))
     }
 
-    /// Begins a fault, unless it is on.
-    pub(crate) fn begin(&mut self, kind: FaultKind, origin: Option<StoryLineId>) {
+    /// Begins a fault, unless it is active already. If it has a line, it ends the faults it
+    /// replaces.
+    pub(crate) fn begin_fault(&mut self, kind: FaultKind, origin: Option<StoryLineId>) {
         if let Some(line) = origin {
-            self.end(line, |own| *own != kind && own.is_replaced_by(&kind));
+            self.end_faults(line, |earlier| *earlier != kind && earlier.is_replaced_by(&kind));
         }
         if self.find(&kind).is_none() {
-            self.on.push(InjectedFault { kind, origin });
+            self.active.push(InjectedFault { kind, origin });
         }
     }
 
-    pub(crate) fn end(&mut self, line: StoryLineId, is_over: impl Fn(&FaultKind) -> bool) {
-        for fault in self.on.extract_if(.., |fault| is_over(&fault.kind)) {
+    /// Ends all active faults that satisfy `should_end`, at this line.
+    pub(crate) fn end_faults(&mut self, line: StoryLineId, should_end: impl Fn(&FaultKind) -> bool) {
+        for fault in self.active.extract_if(.., |fault| should_end(&fault.kind)) {
             self.ended.push_back((fault, line));
         }
-        self.ended.drain(..self.ended.len().saturating_sub(ENDED_KEPT));
+
+        let excess = self.ended.len().saturating_sub(ENDED_KEPT);
+        self.ended.drain(..excess);
     }
 
-    fn set(&mut self, kind: FaultKind, is_on: bool, line: StoryLineId) {
-        if is_on {
-            self.begin(kind, Some(line));
+    fn set_fault_active(&mut self, kind: FaultKind, is_active: bool, line: StoryLineId) {
+        if is_active {
+            self.begin_fault(kind, Some(line));
         } else {
-            self.end(line, |own| *own == kind);
+            self.end_faults(line, |active| *active == kind);
         }
     }
 
-    /// A command sets all properties of its links. Those that it does not change keep their origins.
-    fn set_links(&mut self, links: LinkEnds, settings: &LinkSettings, origin: Option<StoryLineId>) {
-        // The network never loses a duplicate, so such a link is not dead.
-        let most = LinkSettings::ALL_PPM - u32::from(settings.duplication_ppm > 0);
-        self.begin(FaultKind::Loss(links, settings.loss_ppm.min(most)), origin);
-        self.begin(FaultKind::Latency(links, settings.latency), origin);
+    /// Sets the loss, latency and stragglers of links. An unchanged property keeps its origin.
+    fn apply_link_settings(
+        &mut self,
+        links: LinkSelector,
+        settings: &LinkSettings,
+        origin: Option<StoryLineId>,
+    ) {
+        // The network never loses a duplicate, so a link that duplicates messages is never dead.
+        let max_loss_ppm = if settings.duplication_ppm > 0 {
+            LinkSettings::ALL_PPM - 1
+        } else {
+            LinkSettings::ALL_PPM
+        };
+        let loss_ppm = settings.loss_ppm.min(max_loss_ppm);
         let has_stragglers = settings.reordering_ppm > 0 || settings.straggling_ppm > 0;
-        self.begin(FaultKind::Stragglers(links, has_stragglers), origin);
+
+        self.begin_fault(FaultKind::Loss(links, loss_ppm), origin);
+        self.begin_fault(FaultKind::Latency(links, settings.latency), origin);
+        self.begin_fault(FaultKind::Stragglers(links, has_stragglers), origin);
     }
 
-    fn set_cut(&mut self, links: &[(NodeId, NodeId)], is_cut: bool, line: StoryLineId) {
+    fn set_links_cut(&mut self, links: &[(NodeId, NodeId)], is_cut: bool, line: StoryLineId) {
         for &(from, to) in links {
-            self.set(FaultKind::Cut(from, to), is_cut, line);
+            self.set_fault_active(FaultKind::Cut(from, to), is_cut, line);
         }
     }
 
-    /// Applies the command of a line to a cluster with these servers.
-    pub(crate) fn apply(&mut self, command: &Command, line: StoryLineId, servers: &[NodeId]) {
+    /// Begins and ends faults as the command of a line does, in a cluster with these servers.
+    pub(crate) fn apply_command(&mut self, command: &Command, line: StoryLineId, servers: &[NodeId]) {
         use FaultKind::{Cut, Partition};
 
-        let usual = Settings::default();
+        let defaults = Settings::default();
         match *command {
-            Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) => self.stop(id, line),
-            Command::Restart(id) => self.set(FaultKind::Down(id), false, line),
-            Command::Freeze(id) => self.set(FaultKind::Frozen(id), true, line),
-            Command::Thaw(id) => self.set(FaultKind::Frozen(id), false, line),
+            Command::Crash(id) | Command::CutPower(id) | Command::Tear(id) => self.mark_server_down(id, line),
+            Command::Restart(id) => self.set_fault_active(FaultKind::Down(id), false, line),
+            Command::Freeze(id) => self.set_fault_active(FaultKind::Frozen(id), true, line),
+            Command::Thaw(id) => self.set_fault_active(FaultKind::Frozen(id), false, line),
 
-            Command::Partition(ref groups) => self.set(Partition(groups.clone()), true, line),
-            Command::Cut { from, to } => self.set_cut(&[(from, to), (to, from)], true, line),
-            Command::Mend { from, to } => self.set_cut(&[(from, to), (to, from)], false, line),
-            Command::CutOneWay { from, to } => self.set_cut(&[(from, to)], true, line),
-            Command::MendOneWay { from, to } => self.set_cut(&[(from, to)], false, line),
-            Command::Heal => self.end(line, |own| matches!(own, Cut(..) | Partition(_))),
+            Command::Partition(ref groups) => self.set_fault_active(Partition(groups.clone()), true, line),
+            Command::Cut { from, to } => self.set_links_cut(&[(from, to), (to, from)], true, line),
+            Command::Mend { from, to } => self.set_links_cut(&[(from, to), (to, from)], false, line),
+            Command::CutOneWay { from, to } => self.set_links_cut(&[(from, to)], true, line),
+            Command::MendOneWay { from, to } => self.set_links_cut(&[(from, to)], false, line),
+            Command::Heal => self.end_faults(line, |kind| matches!(kind, Cut(..) | Partition(_))),
             Command::CutOnly(ref links) => {
-                self.end(line, |own| match *own {
+                self.end_faults(line, |kind| match *kind {
                     Cut(from, to) => !links.contains(&(from, to)),
-                    _ => matches!(own, Partition(_)),
+                    Partition(_) => true,
+                    _ => false,
                 });
-                self.set_cut(links, true, line);
+                self.set_links_cut(links, true, line);
             }
             Command::Link {
                 from: None,
                 to: None,
                 ref settings,
-            } => self.set_links(None, settings, Some(line)),
+            } => self.apply_link_settings(None, settings, Some(line)),
             Command::Link {
                 from,
                 to,
                 ref settings,
             } => {
-                for link in links_among(servers, from, to) {
-                    self.set_links(Some(link), settings, Some(line));
+                for link in select_links(servers, from, to) {
+                    self.apply_link_settings(Some(link), settings, Some(line));
                 }
             }
-            Command::LoseRoute { at, of } => self.set(FaultKind::NoAddress(at, of), true, line),
+            Command::LoseRoute { at: from, of: to } => {
+                self.set_fault_active(FaultKind::NoAddress(from, to), true, line);
+            }
             Command::Readdress(id) => {
-                for (from, to) in links_among(servers, None, Some(id)) {
-                    self.set(FaultKind::NoAddress(from, to), true, line);
+                for (from, to) in select_links(servers, None, Some(id)) {
+                    self.set_fault_active(FaultKind::NoAddress(from, to), true, line);
                 }
             }
 
             Command::Disk { node, settings } => {
-                self.set(FaultKind::DiskLatency(node, settings.latency), true, line);
+                self.set_fault_active(FaultKind::DiskLatency(node, settings.latency), true, line);
             }
             Command::DiskFault { node, fault } => {
-                self.set(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);
+                self.set_fault_active(FaultKind::BrokenDisk(node), fault != DiskFault::Mended, line);
             }
-            Command::Drift { node, ppm } => self.set(FaultKind::FastClock(node), ppm > 0, line),
+
+            Command::Drift { node, ppm } => self.set_fault_active(FaultKind::FastClock(node), ppm > 0, line),
             Command::ElectionTimeout { min_ms, max_ms } => {
-                self.set(FaultKind::EqualTimeouts, min_ms == max_ms, line);
-                let is_short = Duration::from_millis(min_ms) < usual.election_timeout.min();
-                self.set(FaultKind::ShortTimeouts, false, line);
-                self.set(FaultKind::ShortTimeouts, is_short, line);
+                self.set_fault_active(FaultKind::EqualTimeouts, min_ms == max_ms, line);
+                let is_short = Duration::from_millis(min_ms) < defaults.election_timeout.min();
+                self.replace_fault(FaultKind::ShortTimeouts, is_short, line);
             }
             Command::Heartbeat { every_ms } => {
-                let is_rare = Duration::from_millis(every_ms) > usual.heartbeat;
-                self.set(FaultKind::RareHeartbeats, false, line);
-                self.set(FaultKind::RareHeartbeats, is_rare, line);
+                let is_rare = Duration::from_millis(every_ms) > defaults.heartbeat;
+                self.replace_fault(FaultKind::RareHeartbeats, is_rare, line);
             }
-            Command::Break(rule) => self.set(FaultKind::RuleOff(rule), true, line),
-            Command::Keep(rule) => self.set(FaultKind::RuleOff(rule), false, line),
+
+            Command::Break(rule) => self.set_fault_active(FaultKind::RuleOff(rule), true, line),
+            Command::Keep(rule) => self.set_fault_active(FaultKind::RuleOff(rule), false, line),
             _ => {}
         }
     }
 
-    pub(crate) fn stop(&mut self, id: NodeId, line: StoryLineId) {
-        self.set(FaultKind::Frozen(id), false, line);
-        self.set(FaultKind::Down(id), true, line);
+    /// Ends a fault. If it stays active, begins it again, so that `line` becomes its origin.
+    fn replace_fault(&mut self, kind: FaultKind, stays_active: bool, line: StoryLineId) {
+        self.end_faults(line, |active| *active == kind);
+        if stays_active {
+            self.begin_fault(kind, Some(line));
+        }
+    }
+
+    /// Records that a server has stopped, which also ends a freeze.
+    pub(crate) fn mark_server_down(&mut self, id: NodeId, line: StoryLineId) {
+        self.set_fault_active(FaultKind::Frozen(id), false, line);
+        self.set_fault_active(FaultKind::Down(id), true, line);
     }
 }

@@ -21,7 +21,7 @@ use self::traffic::{DeliveryIncident, DeliveryProblemMemory};
 use super::cause::StoryLineId;
 use super::election::ElectionTracker;
 use super::faults::{FaultHistory, FaultKind};
-use super::line_facts::{self, LifelineServerState};
+use super::line_facts::{LifelineRole, LifelineServerState};
 use crate::playground::{ClusterView, Command, Loss, NodeView, Record, Settings, Stop, TraceEvent};
 
 /// Maximum number of remembered proposals.
@@ -36,13 +36,13 @@ const CHANGES_KEPT: usize = 256;
 pub(crate) struct NarratorMemory {
     nodes: BTreeMap<NodeId, NarratorNodeMemory>,
     /// The state of servers that have not occurred in any record.
-    unseen: NarratorNodeMemory,
-    /// Lines share them until one changes.
+    default_node: NarratorNodeMemory,
+    /// Lines share the fault history until it changes.
     pub(super) faults: Arc<FaultHistory>,
     pub(super) traffic: Arc<DeliveryProblemMemory>,
     pub(super) elections: ElectionTracker,
     /// The links for which the story already says that they deliver nothing.
-    told: BTreeSet<(NodeId, NodeId)>,
+    reported_dead_links: BTreeSet<(NodeId, NodeId)>,
     pub(super) are_disks_unknown: bool,
     /// True while the user chooses each event.
     pub(super) is_manual: bool,
@@ -51,53 +51,62 @@ pub(crate) struct NarratorMemory {
     rules: RuleSet,
     /// Proposals that no server has accepted or refused yet, with the server that they were sent
     /// to.
-    proposals: VecDeque<(Option<NodeId>, Payload)>,
-    /// The latest proposals that servers have forwarded. If such a server wins an election, it appends
-    /// them itself.
-    forwarded: BTreeMap<(ProposalId, NodeId), Payload>,
+    pending_proposals: VecDeque<(Option<NodeId>, Payload)>,
+    /// The latest proposals that servers have forwarded. If such a server wins an election, it
+    /// appends them itself.
+    forwarded_proposals: BTreeMap<(ProposalId, NodeId), Payload>,
     /// The last proposal of a client.
     last_proposed: Option<Payload>,
     /// The configuration before each of the latest changes of the members.
-    replaced: BTreeMap<LogPosition, Arc<Configuration>>,
+    replaced_configurations: BTreeMap<LogPosition, Arc<Configuration>>,
 }
 
 impl NarratorMemory {
     /// Creates a memory with the state of a running cluster.
     pub(super) fn of(cluster: &ClusterView) -> Self {
-        let node = |view: &NodeView| (view.id, NarratorNodeMemory::of(view));
+        let nodes = cluster
+            .nodes
+            .iter()
+            .map(|view| (view.id, NarratorNodeMemory::from_view(view)));
         Self {
-            nodes: cluster.nodes.iter().map(node).collect(),
-            faults: Arc::new(FaultHistory::of(cluster)),
-            elections: ElectionTracker::of(cluster),
+            nodes: nodes.collect(),
+            faults: Arc::new(FaultHistory::from_view(cluster)),
+            elections: ElectionTracker::from_view(cluster),
             is_manual: cluster.settings.manual,
             gossip: cluster.settings.gossip,
             auto_promote: cluster.settings.auto_promote,
             rules: cluster.settings.rules,
-            replaced: cluster.nodes.iter().flat_map(changes_in).collect(),
+            replaced_configurations: cluster
+                .nodes
+                .iter()
+                .flat_map(list_replaced_configurations)
+                .collect(),
             ..Self::default()
         }
     }
 
-    pub(super) fn assume(&mut self, settings: &Settings, hidden: impl Iterator<Item = FaultKind>) {
+    /// Begins the faults that a run starts with: those in its settings, and those that no
+    /// `ClusterView` shows.
+    pub(super) fn assume(&mut self, settings: &Settings, hidden_faults: impl Iterator<Item = FaultKind>) {
         let faults = Arc::make_mut(&mut self.faults);
-        faults.assume(settings);
-        for kind in hidden {
-            faults.begin(kind, None);
+        faults.apply_initial_settings(settings);
+        for kind in hidden_faults {
+            faults.begin_fault(kind, None);
         }
     }
 
-    /// Takes over the term and new entries of a server.
+    /// Remembers the term and the new entries of an observed server, which no record contains.
     pub(super) fn learn(&mut self, id: NodeId, term: Term, entries: &Entries) {
         let node = self.node_mut(id);
         node.term = term;
         for (index, entry) in entries.iter() {
-            node.keep(index, entry.clone());
+            node.remember_entry(index, entry.clone());
         }
     }
 
     /// Returns what is known about a server.
     pub(super) fn node(&self, id: NodeId) -> &NarratorNodeMemory {
-        self.nodes.get(&id).unwrap_or(&self.unseen)
+        self.nodes.get(&id).unwrap_or(&self.default_node)
     }
 
     /// Returns an entry of a server's log, or `None` if it is unknown.
@@ -105,31 +114,30 @@ impl NarratorMemory {
         self.nodes.get(&id)?.entries.get(&index)
     }
 
-    /// Returns the known entries of a server's log in a range.
+    /// Returns the known entries of a server's log from `first` through `last`.
     pub(super) fn entries(
         &self,
         id: NodeId,
         first: LogIndex,
         last: LogIndex,
     ) -> impl Iterator<Item = (LogIndex, &Entry)> {
-        let later = self.node(id).entries.range(first..);
-        later
+        let entries_from_first = self.node(id).entries.range(first..);
+        entries_from_first
             .map(|(index, entry)| (*index, entry))
             .take_while(move |(index, _)| *index <= last)
     }
 
+    /// Returns the term and the role of each known server, as its lifeline in the Story shows them.
     pub(super) fn lifelines(&self) -> impl Iterator<Item = LifelineServerState> {
         self.nodes.iter().map(|(&id, node)| LifelineServerState {
             id,
             term: node.term,
             is_frozen: node.is_frozen && !node.is_down,
             role: match node.role {
-                _ if node.is_down => line_facts::LifelineRole::Down,
-                RoleDetails::Follower => line_facts::LifelineRole::Follower,
-                RoleDetails::PreCandidate | RoleDetails::Candidate { .. } => {
-                    line_facts::LifelineRole::Candidate
-                }
-                RoleDetails::Leader { .. } => line_facts::LifelineRole::Leader,
+                _ if node.is_down => LifelineRole::Down,
+                RoleDetails::Follower => LifelineRole::Follower,
+                RoleDetails::PreCandidate | RoleDetails::Candidate { .. } => LifelineRole::Candidate,
+                RoleDetails::Leader { .. } => LifelineRole::Leader,
             },
         })
     }
@@ -147,9 +155,9 @@ impl NarratorMemory {
         }
     }
 
-    /// Returns the configuration before the change at this position.
+    /// Returns the configuration that the change of the members at this position has replaced.
     pub(super) fn replaced_by(&self, change: LogPosition) -> Option<&Configuration> {
-        self.replaced.get(&change).map(|before| &**before)
+        self.replaced_configurations.get(&change).map(Arc::as_ref)
     }
 
     /// Returns true if the entry is a time stamp.
@@ -160,8 +168,7 @@ impl NarratorMemory {
 
     /// Returns true if the server has just received a time stamp at this index.
     pub(super) fn is_received_stamp(&self, id: NodeId, index: LogIndex) -> bool {
-        let received = self.node(id).received.as_ref().map(|envelope| &envelope.message);
-        let Some(Message::AppendEntries(request)) = received else {
+        let Some((_, request)) = self.node(id).received_append_entries() else {
             return false;
         };
         let entry = request.entries.entry(index);
@@ -175,57 +182,80 @@ impl NarratorMemory {
 
     /// Returns the proposal that the server will accept or refuse next.
     pub(super) fn proposal_for(&self, id: NodeId) -> Option<&Payload> {
-        self.place_of_proposal(id).map(|place| &self.proposals[place].1)
+        let position = self.find_pending_proposal_position(id)?;
+        let (_, payload) = &self.pending_proposals[position];
+        Some(payload)
     }
 
-    /// Returns the leader with the highest term.
+    /// Returns the leader with the highest term, among the servers that are not down.
     pub(super) fn leader(&self) -> Option<NodeId> {
-        let leads =
-            |node: &NarratorNodeMemory| !node.is_down && matches!(node.role, RoleDetails::Leader { .. });
-        let leaders = self.nodes.iter().filter(|(_, node)| leads(node));
-        leaders.max_by_key(|(_, node)| node.term).map(|(&id, _)| id)
+        self.nodes
+            .iter()
+            .filter(|(_, node)| !node.is_down && node.role() == RoleName::Leader)
+            .max_by_key(|(_, node)| node.term)
+            .map(|(id, _)| *id)
     }
 
-    /// Returns the servers among `nodes` that `from` can't reach.
+    /// Returns the servers among `nodes` that a cut link or a partition separates from `from`.
     pub(super) fn unreachable_from(&self, from: NodeId, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
-        let is_cut = |to: &&NodeId| self.faults.is_cut(from, **to);
-        nodes.iter().filter(is_cut).copied().collect()
+        let is_cut = |to: &NodeId| self.faults.is_cut(from, *to);
+        nodes.iter().copied().filter(is_cut).collect()
     }
 
     /// Returns the servers among `nodes` that are down.
     pub(super) fn down_among(&self, nodes: &BTreeSet<NodeId>) -> BTreeSet<NodeId> {
-        let is_down = |id: &&NodeId| self.nodes.get(id).is_some_and(|node| node.is_down);
-        nodes.iter().filter(is_down).copied().collect()
+        let is_down = |id: &NodeId| self.nodes.get(id).is_some_and(|node| node.is_down);
+        nodes.iter().copied().filter(is_down).collect()
     }
 
     /// True if the newest leader does not count a server among the members.
     pub(super) fn is_removed(&self, id: NodeId) -> bool {
-        let leader = self.elections.newest_win().map(|win| self.node(win.candidate));
-        let members = leader.and_then(|leader| leader.members.as_ref());
-        members.is_some_and(|members| !members.is_member(id))
+        let Some(win) = self.elections.newest_win() else {
+            return false;
+        };
+        let leader = self.node(win.candidate);
+        leader
+            .members
+            .as_ref()
+            .is_some_and(|members| !members.is_member(id))
     }
 
-    /// Returns the configuration of a candidate that asks these voters.
-    pub(super) fn members_beside(&self, id: NodeId, asked: &BTreeSet<NodeId>) -> Configuration {
-        // A power failure can have undone the change that was seen last.
-        match self.node(id).members.as_deref() {
-            Some(known) if known.voters_beside(id).eq(asked.iter().copied()) => known.clone(),
-            _ => Configuration::of_voters(asked.iter().copied().chain([id])),
+    /// Returns the configuration of a candidate, given the other voters that it asks for votes.
+    pub(super) fn infer_candidate_configuration(
+        &self,
+        candidate: NodeId,
+        asked_voters: &BTreeSet<NodeId>,
+    ) -> Configuration {
+        // A power failure can have undone the last known change. So use the known configuration
+        // only if it has exactly the voters that the candidate asks.
+        if let Some(members) = self.node(candidate).members.as_deref()
+            && members.voters_beside(candidate).eq(asked_voters.iter().copied())
+        {
+            return members.clone();
         }
+        Configuration::of_voters(asked_voters.iter().copied().chain([candidate]))
     }
 
-    /// True for a message between a leader and a follower that its receiver will accept as a sign of life.
-    pub(super) fn is_contact(&self, envelope: &Envelope) -> bool {
-        let term = self.node(envelope.to).term;
-        match envelope.message {
-            Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => envelope.term == term,
-            _ if envelope.term > term => is_of_leader(envelope) && self.keeps(Rule::StepDownOnHigherTerm),
-            _ => {
-                is_of_leader(envelope)
-                    && envelope.term == term
-                    && self.node(envelope.to).role() != RoleName::Leader
-            }
+    /// True for a message between a leader and a follower that its receiver will accept as a sign
+    /// of life.
+    pub(super) fn is_sign_of_life(&self, envelope: &Envelope) -> bool {
+        let receiver = self.node(envelope.to);
+
+        let is_follower_answer = matches!(
+            envelope.message,
+            Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_)
+        );
+        if is_follower_answer {
+            return envelope.term == receiver.term;
         }
+
+        if !is_sent_by_leader(envelope) {
+            return false;
+        }
+        if envelope.term > receiver.term {
+            return self.keeps(Rule::StepDownOnHigherTerm);
+        }
+        envelope.term == receiver.term && receiver.role() != RoleName::Leader
     }
 
     /// Returns whether learners become voters automatically when they have caught up.
@@ -235,11 +265,11 @@ impl NarratorMemory {
 
     /// Returns what restoring a rule changes: the rule itself, or the one part of it that is off.
     pub(super) fn restored_by(&self, rule: Rule) -> AnyRule {
-        let broken = AnyRule::broken_in(self.rules).find(|broken| broken.whole() == rule);
-        broken.unwrap_or(AnyRule::Whole(rule))
+        let broken_part = AnyRule::broken_in(self.rules).find(|broken| broken.whole() == rule);
+        broken_part.unwrap_or(AnyRule::Whole(rule))
     }
 
-    /// Returns true if the rule is kept.
+    /// Returns true if the rule is on.
     pub(super) fn keeps(&self, rule: Rule) -> bool {
         self.rules.keeps(rule)
     }
@@ -250,14 +280,13 @@ impl NarratorMemory {
         self.keeps(Rule::PersistEntriesBeforeAcknowledging) && self.keeps(Rule::LeaderCountsFlushedOnly)
     }
 
-    /// Returns whether gossip is on.
     pub(super) fn gossip(&self) -> bool {
         self.gossip
     }
 
     /// Returns true if the story already says that this link delivers nothing.
     pub(super) fn is_told(&self, from: NodeId, to: NodeId) -> bool {
-        self.told.contains(&(from, to))
+        self.reported_dead_links.contains(&(from, to))
     }
 
     /// Returns true for a heartbeat, and for a response that tells the leader nothing new.
@@ -266,7 +295,8 @@ impl NarratorMemory {
             Message::InstallSnapshot(request) => request.data.is_empty(),
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
                 let leader = self.node(envelope.to);
-                leader.holders_of(envelope.to, *through).contains(&envelope.from)
+                let known_holders = leader.holders_of(envelope.to, *through);
+                known_holders.contains(&envelope.from)
             }
             message => message.is_periodic(),
         }
@@ -274,52 +304,56 @@ impl NarratorMemory {
 
     /// Updates the memory. Must be called after the record was converted into a line.
     pub(super) fn note(&mut self, record: &Record) {
-        self.note_faults(record);
-        self.note_exchanges(record);
+        self.update_faults(record);
+        self.update_elections_and_traffic(record);
 
         match &record.what {
-            TraceEvent::WriteBegun { node, due, .. } => self.node_mut(*node).note_write(*due, record.at),
-            TraceEvent::Commanded(Command::TieTimers(tied)) => self.note_tie(tied, record.at),
-            TraceEvent::Commanded(command) | TraceEvent::ClientAsked(command) => self.note_command(command),
+            TraceEvent::WriteBegun { node, due, .. } => self.node_mut(*node).on_write_begun(*due, record.at),
+            TraceEvent::Commanded(Command::TieTimers(servers)) => self.on_timers_tied(servers, record.at),
+            TraceEvent::Commanded(command) | TraceEvent::ClientAsked(command) => self.on_command(command),
             TraceEvent::Started {
                 node,
                 term,
                 last,
                 snapshot,
                 ..
-            } => self.note_start(*node, *term, (last.index, *snapshot), record.at),
-            TraceEvent::Stopped { node, how } => self.note_stop(*node, how),
-            TraceEvent::Node { node, event } => self.note_event(*node, event),
+            } => self.on_server_started(*node, *term, last.index, *snapshot, record.at),
+            TraceEvent::Stopped { node, how } => self.on_server_stopped(*node, how),
+            TraceEvent::Node { node, event } => self.on_raft_event(*node, event),
             TraceEvent::TimerFired { node, timer, after } => {
-                self.node_mut(*node).note_timer(*timer, *after, record.at);
+                self.node_mut(*node).on_timer_fired(*timer, *after, record.at);
             }
-            TraceEvent::Sent { envelope, .. } => self.note_sent(envelope),
-            TraceEvent::Delivered { envelope, .. } => self.note_delivered(envelope, record.at),
-            TraceEvent::Lost { envelope, reason, .. } => self.note_lost(envelope, *reason),
-            TraceEvent::Routes { node, event } => self.note_route(*node, event),
+            TraceEvent::Sent { envelope, .. } => self.on_message_sent(envelope),
+            TraceEvent::Delivered { envelope, .. } => self.on_message_delivered(envelope, record.at),
+            TraceEvent::Lost { envelope, reason, .. } => self.on_message_lost(envelope, *reason),
+            TraceEvent::Routes { node, event } => self.on_route_event(*node, event),
             _ => {}
         }
     }
 
-    fn note_faults(&mut self, record: &Record) {
+    /// Begins and ends the faults that a record shows.
+    fn update_faults(&mut self, record: &Record) {
         let line = StoryLineId(record.ordinal);
-        let ended = match &record.what {
+        match &record.what {
             TraceEvent::Commanded(command) => {
                 let servers: Vec<NodeId> = self.nodes.keys().copied().collect();
-                return Arc::make_mut(&mut self.faults).apply(command, line, &servers);
+                Arc::make_mut(&mut self.faults).apply_command(command, line, &servers);
             }
-            // The log of another implementation has no commands.
-            TraceEvent::Stopped { node, .. } => return Arc::make_mut(&mut self.faults).stop(*node, line),
-            TraceEvent::Started { node, .. } => FaultKind::Down(*node),
+
+            // The log of another implementation has no commands, only stops and starts.
+            TraceEvent::Stopped { node, .. } => Arc::make_mut(&mut self.faults).mark_server_down(*node, line),
+            TraceEvent::Started { node, .. } => self.end_fault_if_active(&FaultKind::Down(*node), line),
+
+            // A message that is on its way shows that its sender has the receiver's address.
             TraceEvent::Sent {
                 envelope,
                 due: Some(_),
                 ..
-            } => FaultKind::NoAddress(envelope.from, envelope.to),
+            } => self.end_fault_if_active(&FaultKind::NoAddress(envelope.from, envelope.to), line),
             TraceEvent::Routes {
                 node,
                 event: RouteEvent::Learned { news, .. },
-            } => FaultKind::NoAddress(*node, news.node),
+            } => self.end_fault_if_active(&FaultKind::NoAddress(*node, news.node), line),
             TraceEvent::Lost {
                 envelope,
                 reason: Loss::NoRoute | Loss::NobodyThere,
@@ -327,44 +361,46 @@ impl NarratorMemory {
             } => {
                 let kind = FaultKind::NoAddress(envelope.from, envelope.to);
                 if self.faults.find(&kind).is_none() {
-                    Arc::make_mut(&mut self.faults).begin(kind, None);
+                    Arc::make_mut(&mut self.faults).begin_fault(kind, None);
                 }
-                return;
             }
-            _ => return,
-        };
-
-        // Most records end no fault, and must not copy the shared ones.
-        if self.faults.find(&ended).is_some() {
-            Arc::make_mut(&mut self.faults).end(line, |own| *own == ended);
+            _ => {}
         }
     }
 
-    /// Notes what becomes of requests and answers.
-    fn note_exchanges(&mut self, record: &Record) {
-        let mut elections = std::mem::take(&mut self.elections);
-        elections.note(record, self);
+    fn end_fault_if_active(&mut self, kind: &FaultKind, line: StoryLineId) {
+        // Most records end no fault, and must not make `Arc::make_mut` copy the shared history.
+        if self.faults.find(kind).is_some() {
+            Arc::make_mut(&mut self.faults).end_faults(line, |active| active == kind);
+        }
+    }
 
-        if let Some((envelope, incident)) = DeliveryIncident::of(record, &self.faults) {
-            elections.note_setback(envelope, incident, self);
-            let Envelope { from, to, .. } = *envelope;
-            let (leader, follower) = if is_of_leader(envelope) {
-                (from, to)
+    /// Records what happens to vote requests, entries, forwarded requests and their answers.
+    fn update_elections_and_traffic(&mut self, record: &Record) {
+        // Move the tracker out, so that it can read the rest of the memory while it changes.
+        let mut elections = std::mem::take(&mut self.elections);
+        elections.track_record(record, self);
+
+        if let Some((envelope, incident)) = DeliveryIncident::from_record(record, &self.faults) {
+            elections.track_delivery_incident(envelope, incident, self);
+
+            let (leader, follower) = if is_sent_by_leader(envelope) {
+                (envelope.from, envelope.to)
             } else {
-                (to, from)
+                (envelope.to, envelope.from)
             };
-            let matched = self.node(leader).matched(follower);
-            Arc::make_mut(&mut self.traffic).note(envelope, incident, matched);
+            let match_index = self.node(leader).match_index(follower);
+            Arc::make_mut(&mut self.traffic).record_incident(envelope, incident, match_index);
         }
         self.elections = elections;
 
         if let TraceEvent::Delivered { envelope, .. } = &record.what {
-            let id = match &envelope.message {
+            let proposal = match &envelope.message {
                 Message::Forward(request) => request.id,
                 Message::ForwardResponse(answer) => answer.id,
                 _ => return,
             };
-            Arc::make_mut(&mut self.traffic).note_forward(id, None);
+            Arc::make_mut(&mut self.traffic).record_forward_outcome(proposal, None);
         }
     }
 
@@ -372,39 +408,42 @@ impl NarratorMemory {
         self.nodes.entry(id).or_default()
     }
 
-    fn place_of_proposal(&self, id: NodeId) -> Option<usize> {
-        self.proposals
+    /// Returns the position of the first pending proposal that is for this server, or for any
+    /// server.
+    fn find_pending_proposal_position(&self, id: NodeId) -> Option<usize> {
+        self.pending_proposals
             .iter()
-            .position(|(to, _)| to.is_none_or(|to| to == id))
+            .position(|(receiver, _)| receiver.is_none_or(|receiver| receiver == id))
     }
 
-    /// Remembers a new proposal of a client.
-    fn note_request(&mut self, to: Option<NodeId>, payload: Payload) {
+    /// Queues a client's new proposal, and remembers it for a later `retry` command.
+    fn queue_retryable_proposal(&mut self, receiver: Option<NodeId>, payload: Payload) {
         self.last_proposed = Some(payload.clone());
-        self.await_request(to, payload);
+        self.queue_proposal(receiver, payload);
     }
 
-    /// Remembers a request that a server will accept or refuse.
-    fn await_request(&mut self, to: Option<NodeId>, payload: Payload) {
-        let to = to.or_else(|| self.leader());
-        self.proposals.push_back((to, payload));
-        if self.proposals.len() > PROPOSALS_KEPT {
-            self.proposals.pop_front();
+    /// Queues a request until a server accepts or refuses it. The receiver defaults to the leader.
+    fn queue_proposal(&mut self, receiver: Option<NodeId>, payload: Payload) {
+        let receiver = receiver.or_else(|| self.leader());
+        self.pending_proposals.push_back((receiver, payload));
+        if self.pending_proposals.len() > PROPOSALS_KEPT {
+            self.pending_proposals.pop_front();
         }
     }
 
-    fn note_command(&mut self, command: &Command) {
+    /// Remembers the client request, server state or setting that a command brings.
+    fn on_command(&mut self, command: &Command) {
         match command {
             Command::Propose { to, command } => {
                 let command = Bytes::copy_from_slice(command.as_bytes());
-                self.note_request(*to, Payload::Command(command));
+                self.queue_retryable_proposal(*to, Payload::Command(command));
             }
             Command::OpenSession { to, timeout_ms } => {
                 let timeout = Duration::from_millis(*timeout_ms);
-                self.await_request(*to, Payload::OpenSession { timeout });
+                self.queue_proposal(*to, Payload::OpenSession { timeout });
             }
             Command::CloseSession { to, session } => {
-                self.await_request(*to, Payload::CloseSession(*session));
+                self.queue_proposal(*to, Payload::CloseSession(*session));
             }
             Command::ProposeIn {
                 to,
@@ -413,220 +452,246 @@ impl NarratorMemory {
                 command,
             } => {
                 let serial = serial.unwrap_or_default();
-                let guarded = SessionCommand {
+                let session_command = SessionCommand {
                     session: *session,
                     serial,
                     acknowledged: serial,
                     command: Bytes::copy_from_slice(command.as_bytes()),
                 };
-                self.note_request(*to, Payload::SessionCommand(guarded));
+                self.queue_retryable_proposal(*to, Payload::SessionCommand(session_command));
             }
             Command::Retry { to } => {
-                if let Some(last) = self.last_proposed.clone() {
-                    self.await_request(*to, last);
+                if let Some(payload) = self.last_proposed.clone() {
+                    self.queue_proposal(*to, payload);
                 }
             }
-            // The answers to its clients follow before the record that it has stopped.
+
+            // Don't wait for the `Stopped` record: the answers to the server's clients come first.
             Command::Crash(node) | Command::CutPower(node) | Command::Tear(node) => {
                 self.node_mut(*node).is_down = true;
             }
             Command::Freeze(node) => self.node_mut(*node).is_frozen = true,
             Command::Thaw(node) => self.node_mut(*node).is_frozen = false,
             Command::FireTimer(node) => self.node_mut(*node).is_forced = true,
-            Command::Partition(_) | Command::CutOnly(_) | Command::Heal => self.told.clear(),
-            Command::Mend { from, to } => self
-                .told
-                .retain(|link| ![(*from, *to), (*to, *from)].contains(link)),
+
+            // After a command has changed a link, the story reports the next loss on it again.
+            Command::Partition(_) | Command::CutOnly(_) | Command::Heal => self.reported_dead_links.clear(),
+            Command::Mend { from, to } => {
+                self.reported_dead_links.remove(&(*from, *to));
+                self.reported_dead_links.remove(&(*to, *from));
+            }
+            Command::LoseRoute { at: from, of: to } | Command::MendOneWay { from, to } => {
+                self.reported_dead_links.remove(&(*from, *to));
+            }
+            Command::Readdress(node) => self.reported_dead_links.retain(|(_, to)| to != node),
+
             Command::Manual(switch) => self.is_manual = switch.is_on(),
             Command::Gossip(switch) => self.gossip = switch.is_on(),
             Command::AutoPromote(switch) => self.auto_promote = switch.is_on(),
-            Command::LoseRoute { at, of } | Command::MendOneWay { from: at, to: of } => {
-                self.told.remove(&(*at, *of));
-            }
-            Command::Readdress(node) => self.told.retain(|(_, to)| to != node),
-
             Command::Break(rule) => self.rules = self.rules.without(*rule),
             Command::Keep(rule) => self.rules = self.rules.with(*rule),
             _ => {}
         }
     }
 
-    /// An empty list means all servers.
-    fn note_tie(&mut self, tied: &[NodeId], now: VirtualTime) {
+    /// Records that a command makes election timers expire together. An empty list means all
+    /// servers.
+    fn on_timers_tied(&mut self, servers: &[NodeId], now: VirtualTime) {
         for (id, node) in &mut self.nodes {
-            if tied.is_empty() || tied.contains(id) {
-                node.tied_at = Some(now);
+            if servers.is_empty() || servers.contains(id) {
+                node.timer_tied_at = Some(now);
             }
         }
     }
 
-    fn note_start(
+    /// Resets the memory of a server to the state that it has recovered from its disk.
+    fn on_server_started(
         &mut self,
         id: NodeId,
         term: Term,
-        (last, snapshot): (LogIndex, LogIndex),
+        last_index: LogIndex,
+        snapshot_index: LogIndex,
         now: VirtualTime,
     ) {
         let node = self.node_mut(id);
+
+        // Forget the entries after the end of the recovered log.
         let mut entries = std::mem::take(&mut node.entries);
-        entries.split_off(&last.next());
+        entries.split_off(&last_index.next());
+
         *node = NarratorNodeMemory {
             term,
-            durable: last,
-            commit: snapshot,
+            durable: last_index,
+            commit: snapshot_index,
             has_no_vote: node.has_no_vote,
             members: node.members.take(),
-            restarted: node.is_down.then_some(now),
+            restarted_at: node.is_down.then_some(now),
             entries,
             ..NarratorNodeMemory::default()
         };
-        self.told.retain(|(_, to)| *to != id);
+        self.reported_dead_links.retain(|(_, to)| *to != id);
     }
 
-    fn note_stop(&mut self, id: NodeId, how: &Stop) {
-        self.proposals.retain(|(to, _)| *to != Some(id));
+    /// Marks a server as down, and forgets its pending proposals and the entries that it has lost.
+    fn on_server_stopped(&mut self, id: NodeId, stop: &Stop) {
+        self.pending_proposals
+            .retain(|(receiver, _)| *receiver != Some(id));
+
         let node = self.node_mut(id);
         node.is_down = true;
         node.role = RoleDetails::Follower;
         if let Stop::PowerCut {
-            lost: Some((first, _)),
-        } = how
+            lost: Some((first_lost, _)),
+        } = stop
         {
-            node.entries.split_off(first);
+            node.entries.split_off(first_lost);
         }
     }
 
-    fn note_sent(&mut self, envelope: &Envelope) {
-        if let (Message::RequestVote(_), RoleDetails::Candidate { asking }) =
-            (&envelope.message, &mut self.node_mut(envelope.from).role)
+    /// Clears the voters that a candidate asks. The story reports them with its first vote request.
+    fn on_message_sent(&mut self, envelope: &Envelope) {
+        let sender = self.node_mut(envelope.from);
+        if matches!(envelope.message, Message::RequestVote(_))
+            && let RoleDetails::Candidate { asking } = &mut sender.role
         {
             *asking = None;
         }
     }
 
-    fn note_lost(&mut self, envelope: &Envelope, reason: Loss) {
-        let is_link_dead = match reason {
-            Loss::Cut | Loss::ReceiverDown => true,
-            Loss::Chance | Loss::ByHand => false,
-            Loss::NoRoute | Loss::NobodyThere => {
-                self.told.insert((envelope.from, envelope.to));
-                return;
+    /// Remembers if the line for this loss has reported that the link delivers nothing.
+    fn on_message_lost(&mut self, envelope: &Envelope, reason: Loss) {
+        let has_reported_dead_link = match reason {
+            Loss::NoRoute | Loss::NobodyThere => true,
+            Loss::Cut | Loss::ReceiverDown => {
+                let is_vote_request = envelope.message.kind() == MessageKind::RequestVote;
+                !is_vote_request && !self.is_idle(envelope)
             }
+            Loss::Chance | Loss::ByHand => false,
         };
-        let is_request = envelope.message.kind() == MessageKind::RequestVote;
-        if is_link_dead && !is_request && !self.is_idle(envelope) {
-            self.told.insert((envelope.from, envelope.to));
+        if has_reported_dead_link {
+            self.reported_dead_links.insert((envelope.from, envelope.to));
         }
     }
 
     /// If a server has learned a new address, later losses on this link are reported again.
-    fn note_route(&mut self, node: NodeId, event: &RouteEvent) {
+    fn on_route_event(&mut self, node: NodeId, event: &RouteEvent) {
         match event {
             RouteEvent::Learned { news, .. } => {
-                self.told.remove(&(node, news.node));
+                self.reported_dead_links.remove(&(node, news.node));
             }
             RouteEvent::Defended { .. } | RouteEvent::Refused { .. } | RouteEvent::Foreign { .. } => {}
         }
     }
 
-    /// A forwarded request is the next one that its receiver accepts or refuses.
-    fn note_delivered(&mut self, envelope: &Envelope, now: VirtualTime) {
-        let is_contact = self.is_contact(envelope);
-        let node = self.node_mut(envelope.to);
-        if is_contact {
-            node.note_contact(envelope, now);
-        }
+    /// Remembers a message as the cause of its receiver's next events.
+    fn on_message_delivered(&mut self, envelope: &Envelope, now: VirtualTime) {
+        let is_sign_of_life = self.is_sign_of_life(envelope);
 
-        node.received = Some(envelope.clone());
-        node.has_stayed = false;
+        let receiver = self.node_mut(envelope.to);
+        if is_sign_of_life {
+            receiver.record_contact(envelope, now);
+        }
+        receiver.received = Some(envelope.clone());
+        receiver.has_stayed = false;
+
+        // A forwarded request is the next one that its receiver accepts or refuses.
         if let Message::Forward(forward) = &envelope.message
             && let Some(payload) = forward.request.payload()
         {
-            self.proposals.push_front((Some(envelope.to), payload));
+            self.pending_proposals.push_front((Some(envelope.to), payload));
         }
     }
 
     /// Forgets a forwarded request that its receiver ignored, because it was a duplicate or came
     /// too late.
-    fn drop_forwarded(&mut self, id: NodeId) {
-        let received = self.node(id).received.as_ref().map(|envelope| &envelope.message);
-        if let Some(Message::Forward(forward)) = received
+    fn forget_ignored_forward(&mut self, id: NodeId) {
+        if let Some(envelope) = &self.node(id).received
+            && let Message::Forward(forward) = &envelope.message
             && forward.request.payload().is_some()
         {
-            self.take_proposal(id);
+            self.take_pending_proposal(id);
         }
     }
 
-    fn note_event(&mut self, id: NodeId, event: &Event) {
-        if let Event::ConfigurationAppended { index, before, .. } = event {
-            self.replaced
-                .insert(LogPosition::new(*index, self.node(id).term), Arc::clone(before));
-            if self.replaced.len() > CHANGES_KEPT {
-                self.replaced.pop_first();
-            }
-        }
-
+    /// Updates the proposals, the configurations and the memory of server `id` with one of its
+    /// events.
+    fn on_raft_event(&mut self, id: NodeId, event: &Event) {
         match event {
-            Event::Proposed { index, proposal } => {
-                let request = proposal.and_then(|proposal| self.take_request(id, proposal));
-                let node = self.node_mut(id);
-                // If the request is unknown, the entry stays unknown. A wrong description would be
-                // worse than none.
-                let payload = match (proposal, request) {
-                    (None, _) => Some(Payload::Noop),
-                    (Some(_), request) => request,
-                };
-                if let Some(payload) = payload {
-                    let term = node.term;
-                    node.keep(*index, Entry { term, payload });
-                }
+            Event::Proposed { index, proposal } => self.remember_proposed_entry(id, *index, *proposal),
+            Event::ProposalRefused { proposal, .. } => {
+                self.take_proposal_payload(id, *proposal);
             }
-            Event::ProposalRefused { proposal, .. } => drop(self.take_request(id, *proposal)),
             Event::PassedOn {
                 id: proposal,
                 request,
                 ..
             } => {
                 if let Some(payload) = request.payload() {
-                    self.take_request(id, *proposal);
-                    self.forwarded.insert((*proposal, id), payload);
+                    self.take_proposal_payload(id, *proposal);
+                    self.forwarded_proposals.insert((*proposal, id), payload);
                 }
-                if self.forwarded.len() > PROPOSALS_KEPT {
-                    self.forwarded.pop_first();
+                if self.forwarded_proposals.len() > PROPOSALS_KEPT {
+                    self.forwarded_proposals.pop_first();
                 }
             }
-            Event::Ignored { what, .. } if *what == IgnoredInput::Message(MessageKind::Forward) => {
-                self.drop_forwarded(id);
-            }
-            other => {
-                if let Event::ConfigurationAppended { after, .. }
-                | Event::ConfigurationChanged { after, .. } = other
-                {
-                    self.node_mut(id).note_members(id, after);
+            Event::Ignored {
+                what: IgnoredInput::Message(MessageKind::Forward),
+                ..
+            } => self.forget_ignored_forward(id),
+            Event::ConfigurationAppended { index, before, .. } => {
+                let position = LogPosition::new(*index, self.node(id).term);
+                self.replaced_configurations.insert(position, Arc::clone(before));
+                if self.replaced_configurations.len() > CHANGES_KEPT {
+                    self.replaced_configurations.pop_first();
                 }
-                self.node_mut(id).note(id, other);
+                self.node_mut(id).apply_event(id, event);
             }
+            _ => self.node_mut(id).apply_event(id, event),
         }
     }
 
-    fn take_request(&mut self, id: NodeId, proposal: ProposalId) -> Option<Payload> {
-        let forwarded = self.forwarded.remove(&(proposal, id));
-        forwarded.or_else(|| self.take_proposal(id))
+    /// Remembers the entry that a leader has appended: a proposal, or its no-op if that is `None`.
+    fn remember_proposed_entry(&mut self, leader: NodeId, index: LogIndex, proposal: Option<ProposalId>) {
+        let payload = match proposal {
+            Some(proposal) => self.take_proposal_payload(leader, proposal),
+            None => Some(Payload::Noop),
+        };
+
+        // If the request is unknown, the entry stays unknown. A wrong description would be worse
+        // than none.
+        let node = self.node_mut(leader);
+        if let Some(payload) = payload {
+            let term = node.term;
+            node.remember_entry(index, Entry { term, payload });
+        }
     }
 
-    fn take_proposal(&mut self, id: NodeId) -> Option<Payload> {
-        let place = self.place_of_proposal(id)?;
-        self.proposals.remove(place).map(|(_, payload)| payload)
+    /// Removes and returns the payload of a proposal that a server handles now. That is the one
+    /// that it has forwarded earlier, or else its next pending one.
+    fn take_proposal_payload(&mut self, id: NodeId, proposal: ProposalId) -> Option<Payload> {
+        let forwarded_payload = self.forwarded_proposals.remove(&(proposal, id));
+        forwarded_payload.or_else(|| self.take_pending_proposal(id))
+    }
+
+    fn take_pending_proposal(&mut self, id: NodeId) -> Option<Payload> {
+        let position = self.find_pending_proposal_position(id)?;
+        let (_, payload) = self.pending_proposals.remove(position)?;
+        Some(payload)
     }
 }
 
-/// Returns each change of the members in a log, with the configuration before it.
-fn changes_in(node: &NodeView) -> impl Iterator<Item = (LogPosition, Arc<Configuration>)> {
-    let pairs = node.log.configurations().windows(2);
-    pairs.filter_map(|pair| Some((node.log.position_at(pair[1].0)?, Arc::clone(&pair[0].1))))
+/// Returns the position of each change of the members in a log, with the configuration before it.
+fn list_replaced_configurations(node: &NodeView) -> impl Iterator<Item = (LogPosition, Arc<Configuration>)> {
+    node.log.configurations().windows(2).filter_map(|pair| {
+        let (_, old_configuration) = &pair[0];
+        let (change_index, _) = pair[1];
+        let position = node.log.position_at(change_index)?;
+        Some((position, Arc::clone(old_configuration)))
+    })
 }
 
-pub(super) fn is_of_leader(envelope: &Envelope) -> bool {
+/// True for the requests with which a leader replicates its log: AppendEntries and InstallSnapshot.
+pub(super) fn is_sent_by_leader(envelope: &Envelope) -> bool {
     matches!(
         envelope.message,
         Message::AppendEntries(_) | Message::InstallSnapshot(_)

@@ -1,4 +1,4 @@
-//! The possibilities of a moment: can a server win, commit or read, and what does a request wait for?
+//! What is possible now: can a server win, commit or read, and what does a request wait for?
 //!
 //! Nothing here runs the algorithm. The tests do, and compare each answer with a copy of the world.
 
@@ -16,42 +16,52 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
-use super::faults::reach::{ReachableVoters, is_majority};
+use super::faults::reach::{ReachableVoters, has_majority};
 use super::faults::{FaultHistory, FaultKind};
 use super::memory::NarratorMemory;
 use super::memory::traffic::{DeliveryProblem, DeliveryProblemMemory};
 use crate::playground::{ClusterView, MessageView, NodeView};
 
-/// The facts about a moment that only the record shows, and a [`ClusterView`] does not.
+/// The facts about a moment that only the trace shows, and a [`ClusterView`] does not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TraceFacts {
     faults: Arc<FaultHistory>,
     traffic: Arc<DeliveryProblemMemory>,
     /// The time at which each server last heard a leader, or as the leader a majority.
-    contacts: BTreeMap<NodeId, VirtualTime>,
-    restarts: BTreeMap<NodeId, VirtualTime>,
+    contact_times: BTreeMap<NodeId, VirtualTime>,
+    restart_times: BTreeMap<NodeId, VirtualTime>,
 }
 
 impl TraceFacts {
     pub(super) fn of(memory: &NarratorMemory) -> Self {
-        let ids = || memory.lifelines().map(|own| own.id);
+        let mut contact_times = BTreeMap::new();
+        let mut restart_times = BTreeMap::new();
+        for server in memory.lifelines() {
+            let node = memory.node(server.id);
+            if let Some(time) = node.last_contact_time(server.id) {
+                contact_times.insert(server.id, time);
+            }
+            if let Some(time) = node.restarted_at {
+                restart_times.insert(server.id, time);
+            }
+        }
+
         Self {
             faults: Arc::clone(&memory.faults),
             traffic: Arc::clone(&memory.traffic),
-            contacts: ids()
-                .filter_map(|id| Some((id, memory.node(id).contact(id)?)))
-                .collect(),
-            restarts: ids()
-                .filter_map(|id| Some((id, memory.node(id).restarted?)))
-                .collect(),
+            contact_times,
+            restart_times,
         }
     }
 
-    fn without_record(cluster: &ClusterView) -> Self {
-        let mut faults = FaultHistory::of(cluster);
+    /// Infers the faults of a cluster that has no trace. A server that can't be observed counts as
+    /// down.
+    fn infer_from_view(cluster: &ClusterView) -> Self {
+        let mut faults = FaultHistory::from_view(cluster);
         for node in cluster.nodes.iter().filter(|node| node.unreachable.is_some()) {
-            faults.begin(FaultKind::Down(node.id), None);
+            faults.begin_fault(FaultKind::Down(node.id), None);
         }
+
         Self {
             faults: Arc::new(faults),
             ..Self::default()
@@ -59,7 +69,7 @@ impl TraceFacts {
     }
 }
 
-/// The reason why a server takes nothing from another one.
+/// The reason why a server accepts no messages from another one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnreachableReason {
     /// It does not run.
@@ -80,66 +90,71 @@ impl From<DeliveryProblem> for UnreachableReason {
     }
 }
 
-/// A moment of a cluster, to which questions can be put.
+/// Answers questions about a cluster at one moment.
 #[derive(Debug)]
 pub struct ClusterOutlook<'a> {
-    /// The cluster.
+    /// The state of the cluster.
     pub cluster: &'a ClusterView,
-    recorded: Option<&'a TraceFacts>,
-    assumed: OnceCell<TraceFacts>,
+    recorded_facts: Option<&'a TraceFacts>,
+    /// Computed on first use, if there are no recorded facts.
+    inferred_facts: OnceCell<TraceFacts>,
 }
 
 impl<'a> ClusterOutlook<'a> {
-    /// Combines a view of the cluster with the trace facts of the same moment. Real clusters have none.
+    /// Combines a view of the cluster with the trace facts of the same moment. Real clusters have
+    /// none.
     pub const fn new(cluster: &'a ClusterView, trace_facts: Option<&'a TraceFacts>) -> Self {
         Self {
             cluster,
-            recorded: trace_facts,
-            assumed: OnceCell::new(),
+            recorded_facts: trace_facts,
+            inferred_facts: OnceCell::new(),
         }
     }
 
-    /// Looks at a `ClusterView` alone. It shows neither lost messages nor the speeds of single disks.
+    /// Creates an outlook without trace facts. It knows neither lost messages nor the speeds of
+    /// single disks.
     pub const fn of(cluster: &'a ClusterView) -> Self {
         Self::new(cluster, None)
     }
 
     fn trace_facts(&self) -> &TraceFacts {
-        self.recorded.unwrap_or_else(|| {
-            self.assumed
-                .get_or_init(|| TraceFacts::without_record(self.cluster))
-        })
+        match self.recorded_facts {
+            Some(facts) => facts,
+            None => self
+                .inferred_facts
+                .get_or_init(|| TraceFacts::infer_from_view(self.cluster)),
+        }
     }
 
-    /// Returns the faults that are on.
+    /// Returns the active faults, and the latest ones that have ended.
     pub fn faults(&self) -> &FaultHistory {
         &self.trace_facts().faults
     }
 
-    fn keeps(&self, rule: Rule) -> bool {
+    fn is_rule_on(&self, rule: Rule) -> bool {
         self.cluster.settings.rules.keeps(rule)
     }
 
     /// False for real servers and foreign logs, whose messages and disks are not all known.
-    fn sees_all(&self) -> bool {
+    fn is_fully_observable(&self) -> bool {
         !self.cluster.is_observed && !self.cluster.nodes.iter().any(|node| node.unknown.log)
     }
 
-    /// Returns the configuration by which a server counts. If none is known, all servers vote.
+    /// Returns the configuration by which a server counts majorities, adjusted for rules that are
+    /// off.
+    ///
+    /// If the server's configuration is unknown, all servers vote.
     pub fn members(&self, node: &'a NodeView) -> Cow<'a, Configuration> {
-        let all = || {
-            Cow::Owned(Configuration::of_voters(
-                self.cluster.nodes.iter().map(|node| node.id),
-            ))
+        let all_servers = self.cluster.nodes.iter().map(|server| server.id);
+        let mut members = match self.cluster.configuration_of(node) {
+            Some(configuration) => Cow::Borrowed(configuration),
+            None => Cow::Owned(Configuration::of_voters(all_servers)),
         };
-        let mut members = self
-            .cluster
-            .configuration_of(node)
-            .map_or_else(all, Cow::Borrowed);
-        if !self.keeps(Rule::JointNeedsBothMajorities) {
+
+        if !self.is_rule_on(Rule::JointNeedsBothMajorities) {
             members.to_mut().outgoing = None;
         }
-        if !self.keeps(Rule::LearnersDoNotCount) {
+        if !self.is_rule_on(Rule::LearnersDoNotCount) {
             let members = members.to_mut();
             members.voters.append(&mut members.learners);
         }
@@ -160,46 +175,57 @@ impl<'a> ClusterOutlook<'a> {
             .collect()
     }
 
-    /// Returns why a server takes no message that another one has sent, or `None` if it can.
-    pub fn absence(&self, server: NodeId, sender: NodeId) -> Option<UnreachableReason> {
-        let (node, theirs) = (self.cluster.node(server)?, self.cluster.node(sender)?.term);
-        if !node.is_up() {
+    /// Returns why `receiver` accepts no message from `sender`, or `None` if it can accept one.
+    pub fn absence(&self, receiver: NodeId, sender: NodeId) -> Option<UnreachableReason> {
+        let receiver_node = self.cluster.node(receiver)?;
+        let sender_term = self.cluster.node(sender)?.term;
+
+        if !receiver_node.is_up() {
             Some(UnreachableReason::Down)
-        } else if self.faults().is_cut(sender, server) {
+        } else if self.faults().is_cut(sender, receiver) {
             Some(UnreachableReason::Cut)
+        } else if receiver_node.term > sender_term {
+            Some(UnreachableReason::LaterTerm(receiver_node.term))
         } else {
-            (node.term > theirs).then_some(UnreachableReason::LaterTerm(node.term))
+            None
         }
     }
 
-    fn reaches_majority(&self, node: &'a NodeView) -> bool {
-        is_majority(&self.members(node), |id| self.faults().connects(node.id, id))
+    fn can_reach_majority(&self, node: &'a NodeView) -> bool {
+        let members = self.members(node);
+        has_majority(&members, |voter| self.faults().connects(node.id, voter))
     }
 
-    /// True if a server would not enter this term, because the rule for that is off.
-    fn ignores_term(&self, node: &NodeView, term: Term) -> bool {
-        node.term < term && !self.keeps(Rule::StepDownOnHigherTerm)
+    /// True if a server would not enter this higher term, because the rule for that is off.
+    fn would_ignore_term(&self, node: &NodeView, term: Term) -> bool {
+        node.term < term && !self.is_rule_on(Rule::StepDownOnHigherTerm)
     }
 
     /// Returns the voters that would confirm a leadership for a read (§8).
     pub fn confirming(&self, leader: &'a NodeView) -> BTreeSet<NodeId> {
-        let follows = |node: &NodeView| node.term <= leader.term && !self.ignores_term(node, leader.term);
+        let accepts_term =
+            |voter: &NodeView| voter.term <= leader.term && !self.would_ignore_term(voter, leader.term);
+
         let mut voters = self.reach(leader).reached;
-        voters.retain(|id| self.cluster.node(*id).is_some_and(follows));
+        voters.retain(|id| self.cluster.node(*id).is_some_and(accepts_term));
         voters
     }
 
-    fn messages(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &'a MessageView> + use<'a> {
-        let all = self.cluster.messages.iter();
-        all.filter(move |own| (own.envelope.from, own.envelope.to) == (from, to))
+    /// Returns the messages that are in flight from one server to another.
+    fn messages_on_link(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &'a MessageView> + use<'a> {
+        let messages = self.cluster.messages.iter();
+        messages.filter(move |message| message.envelope.from == from && message.envelope.to == to)
     }
 
-    fn until(&self, time: VirtualTime) -> Duration {
+    fn time_until(&self, time: VirtualTime) -> Duration {
         time.since(self.cluster.now)
     }
 
-    /// Returns the time until a disk has finished all that it has begun.
-    fn busy(&self, node: &NodeView) -> Option<Duration> {
-        node.writes.iter().map(|(_, done)| self.until(*done)).max()
+    /// Returns the time until a server's disk has finished its writes, or `None` if it is idle.
+    fn time_until_disk_idle(&self, node: &NodeView) -> Option<Duration> {
+        node.writes
+            .iter()
+            .map(|(_, done_at)| self.time_until(*done_at))
+            .max()
     }
 }

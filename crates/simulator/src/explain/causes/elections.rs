@@ -1,7 +1,7 @@
 //! The causes of elections, and of the end of a leadership.
 //!
-//! A repeated attempt names the first one as its cause, and not the one before it. So a chain stays short,
-//! however many terms have failed.
+//! A repeated attempt names the first attempt as its cause, and not the previous one. So a chain of
+//! causes stays short, however many terms have failed.
 
 mod silence;
 
@@ -16,25 +16,47 @@ use crate::explain::cause::{
     StoryLineCause, StoryLineId,
 };
 use crate::explain::faults::FaultKind;
-use crate::explain::memory::is_of_leader;
+use crate::explain::memory::is_sent_by_leader;
 use crate::explain::memory::traffic::{DeliveryIncident, DeliveryProblem};
 use crate::playground::{ClusterView, Command, RoleView};
+
+/// Why a server has not heard from a leader, with the line that caused it.
+#[derive(Clone, Copy, Debug)]
+struct Silence {
+    reason: MissedHeartbeatReason,
+    line: Option<StoryLineId>,
+}
+
+impl Silence {
+    const fn new(reason: MissedHeartbeatReason, line: Option<StoryLineId>) -> Self {
+        Self { reason, line }
+    }
+}
+
+/// The messages from one leader to one server that have had the same delivery problem.
+#[derive(Clone, Copy, Debug, Default)]
+struct MissedMessages {
+    count: u32,
+    /// The line of the fault that has hit the last of the messages.
+    origin: Option<StoryLineId>,
+}
 
 /// The events of one server that can lead to an election.
 #[derive(Clone, Debug, Default)]
 struct ServerElectionTriggers {
-    /// The last leader that it has heard since its start.
+    /// The last leader that the server has heard since its start.
     leader: Option<NodeId>,
-    /// The position of the record at which it has last heard a leader, or has started.
-    heard: StoryLineId,
-    /// For each leader and delivery problem, the number of messages to it since then, and the line of the last fault.
-    missed: BTreeMap<(NodeId, DeliveryProblem), (u32, Option<StoryLineId>)>,
-    /// The candidate that has its vote, or else the last one that has asked for it, with that term.
+    /// The position of the record at which it has last heard a leader, started or stepped down.
+    last_contact: StoryLineId,
+    /// The messages that it has missed since it last heard a leader or started, by sender and
+    /// problem.
+    missed: BTreeMap<(NodeId, DeliveryProblem), MissedMessages>,
+    /// The candidate that has its vote, or else one that has asked for it, with that term.
     candidate: Option<(NodeId, Term)>,
-    /// The line with which its time without a leader has begun. It can be that of another server.
-    trigger: Option<StoryLineId>,
-    /// The line at which it has last stopped to lead, and how.
-    fall: Option<(Option<StoryLineId>, MissedHeartbeatReason)>,
+    /// The line at which its time without a leader began. It can be a line of another server.
+    leaderless_since: Option<StoryLineId>,
+    /// How and at which line its last leadership ended.
+    leadership_end: Option<Silence>,
     /// The line of its restart, until it hears a leader or times out.
     restart: Option<StoryLineId>,
     /// The line of the entry that has removed it.
@@ -47,287 +69,394 @@ pub(super) struct ElectionTriggers {
     servers: BTreeMap<NodeId, ServerElectionTriggers>,
 
     /// The latest line at which a candidate's term has deposed a leader.
-    deposal: Option<StoryLineId>,
+    last_deposal: Option<StoryLineId>,
 }
 
 impl ElectionTriggers {
-    pub(super) fn of(cluster: &ClusterView) -> Self {
-        let mut elections = Self::default();
+    pub(super) fn from_view(cluster: &ClusterView) -> Self {
+        let mut triggers = Self::default();
         for node in &cluster.nodes {
             if let RoleView::Follower { leader } = node.role {
-                elections.server(node.id).leader = leader;
+                triggers.server_mut(node.id).leader = leader;
             }
         }
-        elections
+        triggers
     }
 
-    fn server(&mut self, id: NodeId) -> &mut ServerElectionTriggers {
+    fn server_mut(&mut self, id: NodeId) -> &mut ServerElectionTriggers {
         self.servers.entry(id).or_default()
     }
 
-    pub(super) fn removal_of(&self, id: NodeId) -> Option<StoryLineId> {
+    /// Returns the line of the entry that has removed a server from the cluster.
+    pub(super) fn removal_line(&self, id: NodeId) -> Option<StoryLineId> {
         self.servers.get(&id)?.removal
     }
 
-    /// Returns the line that tells why a server knows no leader.
-    pub(super) fn why_no_leader(&self, cx: CauseContext<'_>, id: NodeId) -> Option<StoryLineId> {
-        let server = self.servers.get(&id)?;
-
-        match server.trigger {
-            Some(_) => server.trigger.max(cx.campaign(id)),
-            None => self.silence(cx, id)?.1,
+    /// Returns the line that explains why a server knows no leader.
+    pub(super) fn find_no_leader_cause(&self, context: CauseContext<'_>, id: NodeId) -> Option<StoryLineId> {
+        let leaderless_since = self.servers.get(&id)?.leaderless_since;
+        if leaderless_since.is_none() {
+            return self.explain_silence(context, id)?.line;
         }
+
+        // The server's latest campaign is the cause if it began after the leader was lost.
+        leaderless_since.max(context.campaign_start_line(id))
     }
 
-    fn hear(&mut self, cx: CauseContext<'_>, id: NodeId, leader: Option<NodeId>) {
-        let server = self.server(id);
-        (server.leader, server.heard) = (leader, cx.line);
-        (server.trigger, server.restart) = (None, None);
+    /// Records that a server has heard a leader. Nothing before that can cause its next election.
+    fn on_leader_heard(&mut self, context: CauseContext<'_>, id: NodeId, leader: NodeId) {
+        let server = self.server_mut(id);
+        server.leader = Some(leader);
+        server.last_contact = context.line;
+        server.leaderless_since = None;
+        server.restart = None;
         server.missed.clear();
     }
 
-    pub(super) fn note_delivery(&mut self, cx: CauseContext<'_>, envelope: &Envelope) {
-        if is_of_leader(envelope) && cx.memory.is_contact(envelope) {
-            self.hear(cx, envelope.to, Some(envelope.from));
+    pub(super) fn on_message_delivered(&mut self, context: CauseContext<'_>, envelope: &Envelope) {
+        if is_sent_by_leader(envelope) && context.memory.is_sign_of_life(envelope) {
+            self.on_leader_heard(context, envelope.to, envelope.from);
         }
     }
 
-    pub(super) fn note_setback(&mut self, envelope: &Envelope, incident: DeliveryIncident) {
-        if is_of_leader(envelope) {
-            let missed = self
-                .server(envelope.to)
-                .missed
-                .entry((envelope.from, incident.problem));
-            let (count, origin) = missed.or_default();
-            (*count, *origin) = (*count + 1, incident.origin);
+    /// Counts a lost, held or late message at its receiver, if a leader has sent it.
+    pub(super) fn count_missed_leader_message(&mut self, envelope: &Envelope, incident: DeliveryIncident) {
+        if !is_sent_by_leader(envelope) {
+            return;
         }
+
+        let receiver = self.server_mut(envelope.to);
+        let missed = receiver
+            .missed
+            .entry((envelope.from, incident.problem))
+            .or_default();
+        missed.count += 1;
+        missed.origin = incident.origin;
     }
 
-    pub(super) fn note_start(&mut self, cx: CauseContext<'_>, id: NodeId) {
-        let server = self.server(id);
-        (server.leader, server.heard) = (None, cx.line);
+    pub(super) fn on_server_started(&mut self, context: CauseContext<'_>, id: NodeId) {
+        let is_restart = |command: &Command| *command == Command::Restart(id);
+
+        let server = self.server_mut(id);
+        server.leader = None;
+        server.last_contact = context.line;
         server.missed.clear();
-        server.restart = cx
-            .commands
-            .just_given(cx.at, |command| *command == Command::Restart(id));
+        server.restart = context.commands.find_command_given_at(context.now, is_restart);
     }
 
-    pub(super) fn note_stop(&mut self, cx: CauseContext<'_>, id: NodeId) {
-        if cx.memory.node(id).role() == RoleName::Leader {
-            let line = cx.faults.origin_of(&FaultKind::Down(id)).or(Some(cx.line));
-            self.server(id).fall = Some((line, MissedHeartbeatReason::Down(id)));
+    /// Records the end of a leadership, if the stopped server was a leader.
+    pub(super) fn on_server_stopped(&mut self, context: CauseContext<'_>, id: NodeId) {
+        if context.memory.node(id).role() != RoleName::Leader {
+            return;
+        }
+
+        let crash_command = context.faults.origin_of(&FaultKind::Down(id));
+        let line = crash_command.unwrap_or(context.line);
+        self.server_mut(id).leadership_end = Some(Silence::new(MissedHeartbeatReason::Down(id), Some(line)));
+    }
+
+    pub(super) fn remember_removal(&mut self, removed_servers: &BTreeSet<NodeId>, line: StoryLineId) {
+        for id in removed_servers {
+            self.server_mut(*id).removal = Some(line);
         }
     }
 
-    pub(super) fn note_removal(&mut self, removed: &BTreeSet<NodeId>, line: StoryLineId) {
-        for id in removed {
-            self.server(*id).removal = Some(line);
-        }
-    }
-
-    /// Notes an event. Returns its cause if it is a part of an election.
-    pub(super) fn note_event(
+    /// Updates the triggers with an event of server `id`.
+    ///
+    /// Returns the event's cause, or `None` if the event is not part of an election.
+    pub(super) fn explain_election_event(
         &mut self,
-        cx: CauseContext<'_>,
-        own: NodeId,
+        context: CauseContext<'_>,
+        id: NodeId,
         event: &Event,
     ) -> Option<StoryLineCause> {
+        let caused_by_campaign =
+            |candidate| StoryLineCause::from_lines([context.campaign_start_line(candidate)]);
+
         match event {
-            Event::PreVoteStarted { .. } => return Some(self.time_out(cx, own)),
-            Event::ElectionStarted { origin, .. } => return Some(self.start_election(cx, own, *origin)),
-            Event::BecameLeader { tally, .. } => return Some(self.win(cx, own, tally)),
-            Event::AdoptedTerm { role, from, .. } => return Some(self.adopt_term(cx, own, *role, *from)),
-            Event::LostQuorum { heard } => return Some(self.lose_quorum(cx, own, heard)),
+            Event::PreVoteStarted { .. } => Some(self.explain_timeout(context, id)),
+            Event::ElectionStarted { origin, .. } => Some(self.explain_election_start(context, id, *origin)),
+            Event::BecameLeader { tally, .. } => Some(self.explain_win(context, id, tally)),
+            Event::AdoptedTerm { role, from, .. } => {
+                Some(self.explain_adopted_term(context, id, *role, *from))
+            }
+            Event::LostQuorum { heard } => Some(self.explain_lost_quorum(context, id, heard)),
 
             Event::VoteGranted { candidate, .. } | Event::PreVoteGranted { candidate, .. } => {
-                self.server(own).candidate = Some((*candidate, cx.memory.node(own).term));
-                return Some(StoryLineCause::after([cx.campaign(*candidate)]));
+                let term = context.memory.node(id).term;
+                self.server_mut(id).candidate = Some((*candidate, term));
+                Some(caused_by_campaign(*candidate))
             }
             Event::VoteRefused { candidate, .. } | Event::PreVoteRefused { candidate, .. } => {
-                let term = cx.memory.node(own).term;
-                let known = &mut self.server(own).candidate;
-                *known = known.filter(|(_, of)| *of == term).or(Some((*candidate, term)));
-                return Some(StoryLineCause::after([cx.campaign(*candidate)]));
+                // Keep an earlier candidate of the same term, which may have the server's vote.
+                let term = context.memory.node(id).term;
+                let server = self.server_mut(id);
+                if server
+                    .candidate
+                    .is_none_or(|(_, earlier_term)| earlier_term != term)
+                {
+                    server.candidate = Some((*candidate, term));
+                }
+                Some(caused_by_campaign(*candidate))
             }
             Event::Ignored {
                 from: Some(candidate),
                 reason: IgnoreReason::Quiet(_),
                 ..
-            } => return Some(StoryLineCause::after([cx.campaign(*candidate)])),
+            } => Some(caused_by_campaign(*candidate)),
 
-            Event::RecognisedLeader { leader, .. } => self.hear(cx, own, Some(*leader)),
-            Event::RemovedItself { .. } => self.step_down(cx, own),
-            _ => {}
+            Event::RecognisedLeader { leader, .. } => {
+                self.on_leader_heard(context, id, *leader);
+                None
+            }
+            Event::RemovedItself { .. } => {
+                self.on_leader_stepped_down(context, id);
+                None
+            }
+            _ => None,
         }
-        None
     }
 
-    fn start_election(
+    /// Returns why a server starts an election: a leadership transfer, its pre-vote, or a timeout.
+    fn explain_election_start(
         &mut self,
-        cx: CauseContext<'_>,
-        own: NodeId,
+        context: CauseContext<'_>,
+        id: NodeId,
         origin: ElectionOrigin,
     ) -> StoryLineCause {
+        let node = context.memory.node(id);
+
         if origin == ElectionOrigin::Transfer {
-            self.server(own).trigger = Some(cx.line);
+            self.server_mut(id).leaderless_since = Some(context.line);
 
-            // A leader that has removed itself hands over, too.
-            let sender = cx
-                .memory
-                .node(own)
-                .received
-                .as_ref()
-                .map(|envelope| envelope.from);
-            let fall = sender.and_then(|sender| self.servers.get(&sender)?.fall?.0);
-            return StoryLineCause::after([fall.max(cx.commands.transfer)]);
+            // A leader hands over after a transfer command, and also when it has removed itself.
+            // The later of the two is the cause.
+            let old_leader = node.received.as_ref().map(|envelope| envelope.from);
+            let step_down_line = old_leader.and_then(|leader| self.leadership_end(leader)?.line);
+            return StoryLineCause::from_lines([step_down_line.max(context.commands.transfer)]);
         }
-        if cx.memory.node(own).role() == RoleName::PreCandidate {
-            return StoryLineCause::after([cx.campaign(own)]);
+
+        if node.role() == RoleName::PreCandidate {
+            return StoryLineCause::from_lines([context.campaign_start_line(id)]);
         }
-        self.time_out(cx, own)
+
+        self.explain_timeout(context, id)
     }
 
-    fn time_out(&mut self, cx: CauseContext<'_>, own: NodeId) -> StoryLineCause {
-        let node = cx.memory.node(own);
-        let fired = cx.commands.just_given(cx.at, |command| match command {
-            Command::FireTimer(id) => *id == own,
-            Command::TieTimers(ids) => ids.is_empty() || ids.contains(&own),
-            _ => false,
-        });
-
-        // A time without a leader ends with a win, also for a server that has not heard of that.
-        let newest = cx.memory.elections.newest_win().map(|win| (win.term, win.line));
-        let trigger = self.server(own).trigger;
-        let is_first = trigger.is_none() || newest.is_some_and(|(term, _)| term >= node.term);
-        let is_after_win = newest.is_some_and(|(term, line)| term >= node.term && line > trigger);
-
-        let (silence, main) = match (fired, is_first) {
-            (Some(_), _) => (Some(MissedHeartbeatReason::Fired), fired),
-            (None, true) => match self.silence(cx, own) {
-                Some((silence, line)) => (Some(silence), line),
-                None => (None, None),
-            },
-            (None, false) => (None, trigger),
-        };
-        let (failure, obstacles) = self.failure(cx, own).unzip();
-        if trigger.is_none() || is_after_win {
-            self.server(own).trigger = Some(cx.line);
-        }
-
-        // Without a leader, the timer would have expired soon after the command.
-        let fall = fired.and_then(|_| self.silence(cx, own)?.1);
-        let obstacles = obstacles.unwrap_or_default();
-        let restart = self.server(own).restart.take().filter(|_| is_first);
-        let timeout = ElectionTimeoutReasons {
-            waited: node.waited,
-            silence,
-            failure,
-            obstacle: obstacles.first().copied(),
-        };
-        StoryLineCause::after(
-            [main, fall, restart]
-                .into_iter()
-                .chain(obstacles.into_iter().map(Some)),
-        )
-        .because(EventReason::Timeout(timeout))
+    /// Returns how a server's last leadership ended, unless it has won again since.
+    fn leadership_end(&self, id: NodeId) -> Option<Silence> {
+        self.servers.get(&id)?.leadership_end
     }
 
-    /// Returns why the last election of a server that times out had no winner, and the lines of the faults.
-    fn failure(&self, cx: CauseContext<'_>, own: NodeId) -> Option<(ElectionFailure, Vec<StoryLineId>)> {
-        let (node, elections) = (cx.memory.node(own), &cx.memory.elections);
-        let (failure, lines) = if matches!(node.role(), RoleName::Candidate | RoleName::PreCandidate) {
-            elections.latest(own)?.failure(cx.memory, Some(cx.at))?
+    /// Returns why a server's election timer has expired, and records that it has no leader.
+    fn explain_timeout(&mut self, context: CauseContext<'_>, id: NodeId) -> StoryLineCause {
+        let node = context.memory.node(id);
+        let timer_command = context
+            .commands
+            .find_command_given_at(context.now, |command| match command {
+                Command::FireTimer(target) => *target == id,
+                Command::TieTimers(targets) => targets.is_empty() || targets.contains(&id),
+                _ => false,
+            });
+
+        // Any win in the server's term or a later one ends its time without a leader, even if the
+        // server has not heard of that win.
+        let leaderless_since = self.server_mut(id).leaderless_since;
+        let current_win = context
+            .memory
+            .elections
+            .newest_win()
+            .filter(|win| win.term >= node.term);
+        let is_first_attempt = leaderless_since.is_none() || current_win.is_some();
+        let is_after_win = current_win.is_some_and(|win| win.win_line > leaderless_since);
+
+        // Find the main cause. A repeated attempt points back to the first one.
+        let (silence_reason, main_line) = if timer_command.is_some() {
+            (Some(MissedHeartbeatReason::Fired), timer_command)
+        } else if !is_first_attempt {
+            (None, leaderless_since)
+        } else if let Some(silence) = self.explain_silence(context, id) {
+            (Some(silence.reason), silence.line)
         } else {
-            // A follower knows only of the candidate that has asked it.
-            let (candidate, term) = self.servers.get(&own)?.candidate?;
-            let election = elections.latest(candidate)?;
-            if term != node.term || term != election.term || elections.win_of(term).is_some() {
+            (None, None)
+        };
+        let (failure, failure_lines) = match self.explain_previous_failure(context, id) {
+            Some((failure, lines)) => (Some(failure), lines),
+            None => (None, Vec::new()),
+        };
+
+        if leaderless_since.is_none() || is_after_win {
+            self.server_mut(id).leaderless_since = Some(context.line);
+        }
+        let restart_line = self.server_mut(id).restart.take();
+
+        let reasons = ElectionTimeoutReasons {
+            waited: node.waited,
+            silence: silence_reason,
+            failure,
+            obstacle: failure_lines.first().copied(),
+        };
+
+        // Add the secondary causes.
+        let mut lines = vec![main_line];
+        if timer_command.is_some()
+            && let Some(silence) = self.explain_silence(context, id)
+        {
+            // Without a leader, the timer would soon have expired even without the command.
+            lines.push(silence.line);
+        }
+        if is_first_attempt {
+            lines.push(restart_line);
+        }
+        lines.extend(failure_lines.into_iter().map(Some));
+
+        StoryLineCause::from_lines(lines).with_reason(EventReason::Timeout(reasons))
+    }
+
+    /// Returns why the election before a server's timeout had no winner, and the lines of the
+    /// faults.
+    fn explain_previous_failure(
+        &self,
+        context: CauseContext<'_>,
+        id: NodeId,
+    ) -> Option<(ElectionFailure, Vec<StoryLineId>)> {
+        let node = context.memory.node(id);
+        let elections = &context.memory.elections;
+
+        let was_campaigning = matches!(node.role(), RoleName::Candidate | RoleName::PreCandidate);
+        let (failure, fault_lines) = if was_campaigning {
+            let attempt = elections.latest_attempt(id)?;
+            attempt.explain_failure(context.memory, Some(context.now))?
+        } else {
+            // A follower knows only of the candidate that has asked for its vote.
+            let (candidate, term) = self.servers.get(&id)?.candidate?;
+            let attempt = elections.latest_attempt(candidate)?;
+            let is_current_term = term == node.term && term == attempt.term;
+            if !is_current_term || elections.win_in_term(term).is_some() {
                 return None;
             }
-            election.failure(cx.memory, None)?
+            attempt.explain_failure(context.memory, None)?
         };
 
-        match failure.kind {
-            ElectionFailureKind::Removed => {
-                Some((failure, self.removal_of(failure.candidate).into_iter().collect()))
-            }
-            _ => Some((failure, lines)),
+        if failure.kind == ElectionFailureKind::Removed {
+            let removal_line = self.removal_line(failure.candidate);
+            return Some((failure, Vec::from_iter(removal_line)));
         }
+        Some((failure, fault_lines))
     }
 
-    fn win(&mut self, cx: CauseContext<'_>, own: NodeId, tally: &Tally) -> StoryLineCause {
-        let server = self.server(own);
+    /// Returns the causes of a win, and ends the winner's time without a leader.
+    fn explain_win(&mut self, context: CauseContext<'_>, winner: NodeId, tally: &Tally) -> StoryLineCause {
+        let server = self.server_mut(winner);
+        let leaderless_since = server.leaderless_since.take();
+        server.leadership_end = None;
+        server.leader = None;
 
-        let trigger = server.trigger.take();
-        (server.fall, server.leader) = (None, None);
-
-        let deposal = self
-            .deposal
-            .filter(|line| trigger.is_some_and(|trigger| *line > trigger));
-        let repairs = tally.granted.iter().filter_map(|voter| {
-            let (_, end) = cx.faults.repair(own, *voter, trigger?)?;
-            Some(end)
-        });
-        StoryLineCause::after([cx.campaign(own), deposal, repairs.max()])
-    }
-
-    fn step_down(&mut self, cx: CauseContext<'_>, own: NodeId) {
-        let server = self.server(own);
-        server.fall = Some((Some(cx.line), MissedHeartbeatReason::SteppedDown(own)));
-        (server.trigger, server.heard) = (Some(cx.line), cx.line);
-    }
-
-    fn lose_quorum(&mut self, cx: CauseContext<'_>, own: NodeId, heard: &Tally) -> StoryLineCause {
-        self.step_down(cx, own);
-
-        let reach = cx.faults.reach(own, &heard.configuration);
-        let silent = &heard.configuration.all_voters() - &heard.granted;
-
-        let obstacles = match reach.origins {
-            origins if !reach.is_enough => origins,
-            _ => silent
-                .iter()
-                .filter_map(|voter| cx.obstacle(own, *voter))
-                .collect(),
+        let campaign_line = context.campaign_start_line(winner);
+        let Some(leaderless_since) = leaderless_since else {
+            return StoryLineCause::from_lines([campaign_line]);
         };
-        StoryLineCause::after(obstacles.into_iter().map(Some).chain([cx.commands.check_quorum]))
+
+        // Two events during the time without a leader can have helped: a candidate has deposed the
+        // old leader, or a fault between the winner and one of its voters has ended.
+        let deposal_line = self.last_deposal.filter(|line| *line > leaderless_since);
+        let last_repair_line = tally
+            .granted
+            .iter()
+            .filter_map(|voter| context.faults.repair(winner, *voter, leaderless_since))
+            .map(|(_, repair_line)| repair_line)
+            .max();
+        StoryLineCause::from_lines([campaign_line, deposal_line, last_repair_line])
     }
 
-    fn adopt_term(
+    fn on_leader_stepped_down(&mut self, context: CauseContext<'_>, leader: NodeId) {
+        let server = self.server_mut(leader);
+        server.leadership_end = Some(Silence::new(
+            MissedHeartbeatReason::SteppedDown(leader),
+            Some(context.line),
+        ));
+        server.leaderless_since = Some(context.line);
+        server.last_contact = context.line;
+    }
+
+    /// Records that CheckQuorum makes a leader step down, and returns why it has heard no majority.
+    ///
+    /// `responders` has the servers that the leader has heard, as granted votes.
+    fn explain_lost_quorum(
         &mut self,
-        cx: CauseContext<'_>,
-        own: NodeId,
-        role: RoleName,
-        from: NodeId,
+        context: CauseContext<'_>,
+        leader: NodeId,
+        responders: &Tally,
     ) -> StoryLineCause {
-        let received = cx.memory.node(own).received.as_ref();
-        let term = received.map_or_else(|| cx.memory.node(from).term, |envelope| envelope.term);
-        let win = cx.memory.elections.win_of(term);
-        let is_won = win.is_some();
-        let origin = win.map_or(self.server(from).trigger, |win| win.line);
+        self.on_leader_stepped_down(context, leader);
 
-        let has_heard_leader = received.is_some_and(is_of_leader);
-        if role == RoleName::Leader {
-            self.step_down(cx, own);
-            self.deposal = Some(cx.line).filter(|_| !is_won).or(self.deposal);
-        }
-        let server = self.server(own);
-        if is_won || has_heard_leader {
-            server.trigger = None;
-        } else if role != RoleName::Leader {
-            server.trigger = server.trigger.or(origin);
-        }
+        let reach = context.faults.reach(leader, &responders.configuration);
+        let fault_lines = if reach.is_enough {
+            // A majority is reachable, so look at what has held up each silent voter.
+            let silent_voters = &responders.configuration.all_voters() - &responders.granted;
+            silent_voters
+                .iter()
+                .filter_map(|voter| context.find_fault_silencing_follower(leader, *voter))
+                .collect()
+        } else {
+            reach.origins
+        };
 
-        let repair = origin.and_then(|origin| cx.faults.repair(own, from, origin));
-        let (fault, end) = repair.map(|(fault, end)| (fault.origin, end)).unzip();
+        let lines = fault_lines.into_iter().map(Some);
+        StoryLineCause::from_lines(lines.chain([context.commands.check_quorum]))
+    }
 
-        // The election is long over. The server hears of it only now, because of that fault.
-        let cause = StoryLineCause::after([fault.flatten().filter(|_| is_won), origin, end]);
-        match cx.memory.elections.candidates_of(term)[..] {
-            [only] if role == RoleName::Leader && cx.memory.is_removed(only) && !is_won => {
-                cause.because(EventReason::Outsider(only))
+    /// Records that server `id` adopts the higher term of `sender`, and returns why that term
+    /// began.
+    fn explain_adopted_term(
+        &mut self,
+        context: CauseContext<'_>,
+        id: NodeId,
+        old_role: RoleName,
+        sender: NodeId,
+    ) -> StoryLineCause {
+        let memory = context.memory;
+        let received = memory.node(id).received.as_ref();
+        let term = received.map_or_else(|| memory.node(sender).term, |envelope| envelope.term);
+        let was_leader = old_role == RoleName::Leader;
+
+        // The term goes back to its win, or else to the line at which the sender lost its leader.
+        let win = memory.elections.win_in_term(term);
+        let has_winner = win.is_some();
+        let sender_leaderless_since = self.server_mut(sender).leaderless_since;
+        let term_origin = win.map_or(sender_leaderless_since, |win| win.win_line);
+
+        if was_leader {
+            self.on_leader_stepped_down(context, id);
+            if !has_winner {
+                self.last_deposal = Some(context.line);
             }
-            _ => cause,
         }
+
+        let server = self.server_mut(id);
+        if has_winner || received.is_some_and(is_sent_by_leader) {
+            server.leaderless_since = None;
+        } else if !was_leader {
+            server.leaderless_since = server.leaderless_since.or(term_origin);
+        }
+
+        let repair = term_origin.and_then(|line| context.faults.repair(id, sender, line));
+        let (fault_line, repair_line) = match repair {
+            // The election is long over. The fault is the reason why the server hears of it so
+            // late.
+            Some((fault, repair_line)) if has_winner => (fault.origin, Some(repair_line)),
+            Some((_, repair_line)) => (None, Some(repair_line)),
+            None => (None, None),
+        };
+        let cause = StoryLineCause::from_lines([fault_line, term_origin, repair_line]);
+
+        if was_leader
+            && !has_winner
+            && let [only_candidate] = memory.elections.candidates_in_term(term)[..]
+            && memory.is_removed(only_candidate)
+        {
+            return cause.with_reason(EventReason::Outsider(only_candidate));
+        }
+        cause
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the rule behind a violation, and the step in which it mattered.
+//! Finds the disabled rule behind a violation, and the step that the rule would have prevented.
 
 use std::collections::BTreeMap;
 
@@ -12,206 +12,323 @@ use crate::explain::cause::{
     EventReason, ExplainedViolation, StoryLineCause, StoryLineId, UnsafeStep, harm_of,
 };
 use crate::explain::election::ElectionTracker;
-use crate::explain::faults::{FaultKind, InjectedFault};
+use crate::explain::faults::{FaultHistory, FaultKind};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::story::StoryLine;
 
-/// The votes of a server in its latest term, each with its line.
-type VotesWithLines = (Term, Vec<(NodeId, StoryLineId)>);
+/// The rules that prevent two votes in a term. A restart can lose a vote that is not on disk.
+const SINGLE_VOTE_RULES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
 
-/// A rule, with the line that has switched it off.
-type DisabledRule = (Rule, Option<StoryLineId>);
-
-/// The steps that only a broken rule allows.
+/// The votes that a server has cast in its latest term.
 #[derive(Clone, Debug, Default)]
-pub(super) struct UnsafeStepTracker {
-    votes: BTreeMap<NodeId, VotesWithLines>,
-    /// The latest one that has a name, with its line and the rules that can have allowed it.
-    latest: Option<(UnsafeStep, StoryLineId, &'static [Rule])>,
-    /// The latest line that quotes a rule that is off.
-    quoted: Option<(StoryLineId, Rule)>,
+struct CastVotes {
+    term: Term,
+    /// Each candidate, with the line of the vote.
+    candidates: Vec<(NodeId, StoryLineId)>,
 }
 
-/// A restart can lose a vote that is not on disk.
-const RULES_OF_VOTES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
+/// A rule that is or was off.
+#[derive(Clone, Copy)]
+struct DisabledRule {
+    rule: Rule,
+    /// The line that has switched it off.
+    origin: Option<StoryLineId>,
+}
+
+/// An unsafe step that has happened.
+#[derive(Clone, Debug)]
+struct RecordedStep {
+    step: UnsafeStep,
+    line: StoryLineId,
+    /// The rules that allow the step if they are off.
+    suspect_rules: &'static [Rule],
+}
+
+/// Watches for steps that are only possible while a rule is off.
+#[derive(Clone, Debug, Default)]
+pub(super) struct UnsafeStepTracker {
+    votes_by_voter: BTreeMap<NodeId, CastVotes>,
+    latest_step: Option<RecordedStep>,
+    /// The latest line that quotes a rule that is off.
+    latest_quote: Option<(StoryLineId, Rule)>,
+}
 
 impl UnsafeStepTracker {
-    pub(super) fn note_line(&mut self, line: TraceRecordStoryLine<'_>, memory: &NarratorMemory) {
-        if let Some(rule) = line.rule.filter(|rule| !memory.keeps(*rule)) {
-            self.quoted = Some((StoryLineId(line.words.ordinal), rule));
+    /// Remembers a line if it quotes a rule that is off.
+    pub(super) fn remember_quoted_rule(&mut self, line: TraceRecordStoryLine<'_>, memory: &NarratorMemory) {
+        if let Some(rule) = line.rule
+            && !memory.keeps(rule)
+        {
+            self.latest_quote = Some((StoryLineId(line.words.ordinal), rule));
         }
     }
 
-    pub(super) fn note_event(&mut self, cx: CauseContext<'_>, own: NodeId, event: &Event) {
-        let term = cx.memory.node(own).term;
+    /// Remembers an event that is a second vote, a vote for an older log, or a commit of an old
+    /// term.
+    pub(super) fn detect_unsafe_step(&mut self, context: CauseContext<'_>, server: NodeId, event: &Event) {
+        let current_term = context.memory.node(server).term;
+
         match *event {
-            Event::ElectionStarted { term, .. } => self.note_vote(cx, own, own, term),
+            Event::ElectionStarted { term, .. } => self.record_vote(context, server, server, term),
             Event::VoteGranted {
                 candidate,
-                theirs,
-                own: its,
+                theirs: candidate_last,
+                own: voter_last,
             } => {
-                self.note_vote(cx, own, candidate, term);
-                // The first such vote is named, because a late one may not be among those that the winner counts.
-                if theirs < its && !self.has_vote_for_old_log(candidate, term) {
-                    let unsafe_step = UnsafeStep::OldLog {
-                        voter: own,
-                        candidate,
-                    };
-                    self.latest = Some((unsafe_step, cx.line, &[Rule::UpToDateCheck]));
+                self.record_vote(context, server, candidate, current_term);
+
+                // Keep the first such vote, because the winner may not count a later one.
+                if candidate_last < voter_last
+                    && !self.is_latest_step_vote_for_old_log(candidate, current_term)
+                {
+                    self.latest_step = Some(RecordedStep {
+                        step: UnsafeStep::OldLog {
+                            voter: server,
+                            candidate,
+                        },
+                        line: context.line,
+                        suspect_rules: &[Rule::UpToDateCheck],
+                    });
                 }
             }
-            Event::CommittedByCounting { through, .. } if !cx.memory.keeps(Rule::CommitOwnTermOnly) => {
-                if let Some(entry) = cx.memory.entry(own, through).filter(|entry| entry.term < term) {
-                    let unsafe_step = UnsafeStep::OldTerm {
-                        leader: own,
-                        entry: LogPosition::new(through, entry.term),
-                    };
-                    self.latest = Some((unsafe_step, cx.line, &[Rule::CommitOwnTermOnly]));
+            Event::CommittedByCounting { through, .. } if !context.memory.keeps(Rule::CommitOwnTermOnly) => {
+                if let Some(entry) = context.memory.entry(server, through)
+                    && entry.term < current_term
+                {
+                    self.latest_step = Some(RecordedStep {
+                        step: UnsafeStep::OldTerm {
+                            leader: server,
+                            entry: LogPosition::new(through, entry.term),
+                        },
+                        line: context.line,
+                        suspect_rules: &[Rule::CommitOwnTermOnly],
+                    });
                 }
             }
             _ => {}
         }
     }
 
-    fn has_vote_for_old_log(&self, candidate: NodeId, term: Term) -> bool {
-        let Some((
-            UnsafeStep::OldLog {
-                voter,
-                candidate: earlier,
-            },
-            ..,
-        )) = self.latest
+    /// True if the latest unsafe step is a vote in `term` for this candidate despite its older log.
+    fn is_latest_step_vote_for_old_log(&self, candidate: NodeId, term: Term) -> bool {
+        let Some(latest) = &self.latest_step else {
+            return false;
+        };
+        let UnsafeStep::OldLog {
+            voter,
+            candidate: voted_for,
+        } = latest.step
         else {
             return false;
         };
-        earlier == candidate
-            && self
-                .votes
-                .get(&voter)
-                .is_some_and(|(voted_in, _)| *voted_in == term)
+
+        let voter_term = self.votes_by_voter.get(&voter).map(|votes| votes.term);
+        voted_for == candidate && voter_term == Some(term)
     }
 
-    fn note_vote(&mut self, cx: CauseContext<'_>, voter: NodeId, candidate: NodeId, term: Term) {
-        let (of_term, given) = self.votes.entry(voter).or_default();
-        if std::mem::replace(of_term, term) != term {
-            given.clear();
+    /// Records a vote. A vote for a second candidate in the same term is an unsafe step.
+    fn record_vote(&mut self, context: CauseContext<'_>, voter: NodeId, candidate: NodeId, term: Term) {
+        let cast_votes = self.votes_by_voter.entry(voter).or_default();
+        if cast_votes.term != term {
+            cast_votes.term = term;
+            cast_votes.candidates.clear();
         }
-        if given.iter().any(|(own, _)| *own == candidate) {
+
+        let is_repeated = cast_votes
+            .candidates
+            .iter()
+            .any(|(voted_for, _)| *voted_for == candidate);
+        if is_repeated {
             return;
         }
 
-        if let Some(&(first, _)) = given.first() {
-            let unsafe_step = UnsafeStep::TwoVotes {
-                voter,
-                candidates: [first, candidate],
-                term,
-            };
-            self.latest = Some((unsafe_step, cx.line, RULES_OF_VOTES));
+        if let Some(&(first_candidate, _)) = cast_votes.candidates.first() {
+            self.latest_step = Some(RecordedStep {
+                step: UnsafeStep::TwoVotes {
+                    voter,
+                    candidates: [first_candidate, candidate],
+                    term,
+                },
+                line: context.line,
+                suspect_rules: SINGLE_VOTE_RULES,
+            });
         }
-        given.push((candidate, cx.line));
+        cast_votes.candidates.push((candidate, context.line));
     }
 
-    /// Names a voter that the two leaders of the latest term have in common.
-    fn note_common_voter(&mut self, elections: &ElectionTracker) -> Option<[Option<StoryLineId>; 2]> {
+    /// Finds a server that has voted for both leaders of one term, and records that as the latest
+    /// unsafe step.
+    ///
+    /// Returns the lines of the two wins, the later one first. Returns `None` if the term of the
+    /// latest win has only one winner.
+    fn blame_voter_of_both_leaders(
+        &mut self,
+        elections: &ElectionTracker,
+    ) -> Option<[Option<StoryLineId>; 2]> {
         let mut wins = elections.wins().rev();
-        let second = wins.next()?;
-        let first = wins.find(|win| win.term == second.term)?;
-        let candidates = [first.candidate, second.candidate];
+        let second_win = wins.next()?;
+        let first_win = wins.find(|win| win.term == second_win.term)?;
+        let candidates = [first_win.candidate, second_win.candidate];
 
-        let common = &first.votes() & &second.votes();
-        if let Some(&voter) = common.iter().min_by_key(|voter| candidates.contains(voter)) {
-            let votes = self.votes.get(&voter).into_iter().flat_map(|(_, votes)| votes);
-            let lines = votes.filter(|(own, _)| candidates.contains(own));
-            let unsafe_step = UnsafeStep::TwoVotes {
-                voter,
-                candidates,
-                term: second.term,
-            };
-            let line = lines.map(|(_, line)| *line).max();
-            self.latest = line.map(|line| (unsafe_step, line, RULES_OF_VOTES));
+        // Prefer a voter that is not one of the two leaders: `false` sorts before `true`.
+        let common_voters = &first_win.counted_voters() & &second_win.counted_voters();
+        if let Some(&voter) = common_voters
+            .iter()
+            .min_by_key(|voter| candidates.contains(voter))
+        {
+            let second_vote_line = self.find_last_vote_line(voter, candidates);
+            self.latest_step = second_vote_line.map(|line| RecordedStep {
+                step: UnsafeStep::TwoVotes {
+                    voter,
+                    candidates,
+                    term: second_win.term,
+                },
+                line,
+                suspect_rules: SINGLE_VOTE_RULES,
+            });
         }
-        Some([second.line, first.line])
+
+        Some([second_win.win_line, first_win.win_line])
     }
 
-    /// Returns the rule behind a violation, among those that are or were off. `None` if several could be.
-    fn blamed<'r>(&self, property: Option<Property>, off: &'r [DisabledRule]) -> Option<&'r DisabledRule> {
-        let only = |is_suspect: &dyn Fn(&Rule) -> bool| {
-            let mut suspects = off.iter().filter(|(rule, _)| is_suspect(rule));
-            let first = suspects.next()?;
-            suspects.all(|(rule, _)| *rule == first.0).then_some(first)
-        };
+    /// Returns the line of a voter's last vote for either of two candidates.
+    fn find_last_vote_line(&self, voter: NodeId, candidates: [NodeId; 2]) -> Option<StoryLineId> {
+        let cast_votes = &self.votes_by_voter.get(&voter)?.candidates;
+        cast_votes
+            .iter()
+            .filter(|(voted_for, _)| candidates.contains(voted_for))
+            .map(|(_, line)| *line)
+            .max()
+    }
 
-        let suspects = match property {
+    /// Returns the disabled rule behind a violation, or `None` if several rules could be behind it.
+    fn find_rule_to_blame(
+        &self,
+        property: Option<Property>,
+        disabled_rules: &[DisabledRule],
+    ) -> Option<DisabledRule> {
+        let suspect_rules: &[Rule] = match property {
             Some(Property::DurableBeforeSent) => &[Rule::PersistVoteBeforeAnswering],
             Some(Property::AcknowledgedDurable) => &[Rule::PersistEntriesBeforeAcknowledging],
-            Some(Property::ExactlyOnce) => &[Rule::SessionSerialCheck, Rule::SessionsInSnapshot][..],
-            _ => self.latest.as_ref().map_or(&[][..], |(_, _, rules)| rules),
+            Some(Property::ExactlyOnce) => &[Rule::SessionSerialCheck, Rule::SessionsInSnapshot],
+            _ => match &self.latest_step {
+                Some(latest) => latest.suspect_rules,
+                None => &[],
+            },
         };
-        only(&|rule| suspects.contains(rule)).or_else(|| only(&|_| true))
+
+        // If the suspects don't single out a rule, blame the only rule that was ever off.
+        let disabled_suspects = disabled_rules
+            .iter()
+            .filter(|disabled| suspect_rules.contains(&disabled.rule));
+        find_sole_rule(disabled_suspects).or_else(|| find_sole_rule(disabled_rules.iter()))
     }
 
-    pub(super) fn of_violation(
+    /// Returns the cause of a violation: the disabled rule, the unsafe step, and the wins involved.
+    pub(super) fn explain_violation(
         &mut self,
-        cx: CauseContext<'_>,
-        name: &str,
+        context: CauseContext<'_>,
+        property_name: &str,
         line: &StoryLine,
     ) -> StoryLineCause {
-        let elections = &cx.memory.elections;
-        let property = Property::of_name(name);
-        let wins = match property {
-            Some(Property::ElectionSafety) => self.note_common_voter(elections).unwrap_or_default(),
+        let property = Property::of_name(property_name);
+        let detail = line.why.values.first().cloned().unwrap_or_default();
+
+        let elections = &context.memory.elections;
+        let win_lines = match property {
+            Some(Property::ElectionSafety) => self.blame_voter_of_both_leaders(elections).unwrap_or_default(),
             Some(Property::LeaderCompleteness) => {
-                [elections.wins().next_back().and_then(|win| win.line), None]
+                let latest_win = elections.wins().next_back();
+                [latest_win.and_then(|win| win.win_line), None]
             }
             _ => [None, None],
         };
 
-        // The harm can come after the rule is restored.
-        let ended = cx
-            .faults
-            .ended_after(StoryLineId::default())
-            .map(|(fault, _)| fault);
-        let of_rule = |fault: &InjectedFault| match fault.kind {
-            FaultKind::RuleOff(rule) => Some((rule, fault.origin)),
-            _ => None,
-        };
-        let off: Vec<_> = cx.faults.on().rev().chain(ended).filter_map(of_rule).collect();
-        let is_of_program = property == Some(Property::ProgramAnswers);
-        let blamed = if is_of_program {
+        // No rule is to blame if an external program fails to answer.
+        let is_program_failure = property == Some(Property::ProgramAnswers);
+        let blamed_rule = if is_program_failure {
             None
         } else {
-            self.blamed(property, &off)
+            self.find_rule_to_blame(property, &list_disabled_rules(context.faults))
         };
-        let is_off_now = cx.faults.on().any(|fault| of_rule(fault).is_some());
-        let is_side_effect = is_off_now && !is_of_program && property.and_then(harm_of).is_none();
-        let detail = line.why.values.first().cloned().unwrap_or_default();
 
-        // A program can do such a step, too. But then no rule links it to a later violation.
-        let is_related = blamed.is_some() || property == Some(Property::ElectionSafety);
-        let latest = self.latest.clone().filter(|_| is_related);
-        let quoted = self
-            .quoted
-            .filter(|(_, rule)| blamed.is_some_and(|(own, _)| own == rule));
-        let step = latest
-            .as_ref()
-            .map(|(_, line, _)| *line)
-            .or(quoted.map(|(line, _)| line));
-        if is_side_effect && self.latest.is_none() {
-            self.latest = Some((UnsafeStep::Other(detail.clone()), cx.line, &[]));
+        // An external program can take an unsafe step, too. But then no rule links that step to a
+        // later violation.
+        let is_step_related = blamed_rule.is_some() || property == Some(Property::ElectionSafety);
+        let related_step = if is_step_related {
+            self.latest_step.clone()
+        } else {
+            None
+        };
+        let step_line = match &related_step {
+            Some(related) => Some(related.line),
+            None => blamed_rule.and_then(|blamed| self.find_line_quoting(blamed.rule)),
+        };
+
+        // A violation that no client can notice yet can be the unsafe step behind a later one.
+        let is_any_rule_off = context
+            .faults
+            .on()
+            .any(|fault| matches!(fault.kind, FaultKind::RuleOff(_)));
+        let is_noticeable = property.and_then(harm_of).is_some();
+        let is_side_effect = is_any_rule_off && !is_program_failure && !is_noticeable;
+        if is_side_effect && self.latest_step.is_none() {
+            self.latest_step = Some(RecordedStep {
+                step: UnsafeStep::Other(detail.clone()),
+                line: context.line,
+                suspect_rules: &[],
+            });
         }
 
+        let title = match property {
+            Some(property) => property.title().to_owned(),
+            None => readable(property_name.as_bytes()),
+        };
         let violation = ExplainedViolation {
-            at: cx.at,
+            at: context.now,
             property,
-            title: property.map_or_else(|| readable(name.as_bytes()), |known| known.title().to_owned()),
+            title,
             detail,
-            rule: blamed.map(|(rule, _)| cx.memory.restored_by(*rule).word()),
-            unsafe_step: latest.map(|(unsafe_step, ..)| unsafe_step),
-            line: step,
+            rule: blamed_rule.map(|blamed| context.memory.restored_by(blamed.rule).word()),
+            unsafe_step: related_step.map(|related| related.step),
+            line: step_line,
             is_side_effect,
         };
-        let lines = [blamed.and_then(|(_, origin)| *origin), step];
-        StoryLineCause::after(lines.into_iter().chain(wins)).because(EventReason::Violation(violation))
+
+        let rule_off_line = blamed_rule.and_then(|blamed| blamed.origin);
+        let lines = [rule_off_line, step_line].into_iter().chain(win_lines);
+        StoryLineCause::from_lines(lines).with_reason(EventReason::Violation(violation))
     }
+
+    /// Returns the latest line that quotes a disabled rule, if it quotes this one.
+    fn find_line_quoting(&self, rule: Rule) -> Option<StoryLineId> {
+        let (line, quoted_rule) = self.latest_quote?;
+        (quoted_rule == rule).then_some(line)
+    }
+}
+
+/// Returns the rules that are off, then those that were off earlier, each group latest first.
+///
+/// Restored rules are included, because the harm can come after a rule is restored.
+fn list_disabled_rules(faults: &FaultHistory) -> Vec<DisabledRule> {
+    let current_faults = faults.on().rev();
+    let ended_faults = faults.ended_after(StoryLineId::default()).map(|(fault, _)| fault);
+
+    let mut disabled_rules = Vec::new();
+    for fault in current_faults.chain(ended_faults) {
+        if let FaultKind::RuleOff(rule) = fault.kind {
+            disabled_rules.push(DisabledRule {
+                rule,
+                origin: fault.origin,
+            });
+        }
+    }
+    disabled_rules
+}
+
+/// Returns the first item if all items are the same rule, which can have been off several times.
+fn find_sole_rule<'a>(mut disabled_rules: impl Iterator<Item = &'a DisabledRule>) -> Option<DisabledRule> {
+    let first = *disabled_rules.next()?;
+    let is_sole_rule = disabled_rules.all(|other| other.rule == first.rule);
+    is_sole_rule.then_some(first)
 }

@@ -1,187 +1,262 @@
-//! Finds why a candidate has not won, from its ballots.
+//! Finds why a candidate has not won, from its vote exchanges.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use raft_consensus::types::{Envelope, Message, NodeId, VirtualTime};
 use raft_consensus::{Quiet, Rule, VoteRefusal};
 
-use super::{ElectionAttempt, VoteExchange, VotePhase, VoterDecision};
+use super::{ElectionAttempt, VoteDelay, VoteExchange, VotePhase, VoterDecision};
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind, StoryLineId};
-use crate::explain::faults::reach::decisive;
-use crate::explain::faults::{FaultKind, USUAL_ROUND_TRIP};
+use crate::explain::faults::reach::find_decisive_obstacle;
+use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, USUAL_ROUND_TRIP};
 use crate::explain::memory::NarratorMemory;
 use crate::explain::memory::traffic::DeliveryProblem;
 
-/// The obstacle of one ballot, with the line of its fault.
-type VoteObstacle = (ElectionFailureKind, Option<StoryLineId>);
+/// A vote exchange waits twice for a disk, and twice for the network.
+const WAITS_PER_EXCHANGE: u32 = 4;
 
-/// A ballot waits twice for a disk, and twice for the network.
-const WAITS: u32 = 4;
+/// The reason why a candidate lacks one vote.
+#[derive(Clone, Copy)]
+struct VoteObstacle {
+    kind: ElectionFailureKind,
+    /// The line of the fault behind it.
+    origin: Option<StoryLineId>,
+}
+
+impl VoteObstacle {
+    const fn new(kind: ElectionFailureKind, origin: Option<StoryLineId>) -> Self {
+        Self { kind, origin }
+    }
+}
 
 impl ElectionAttempt {
-    /// Returns why it has failed, and the lines of the faults. `None` if the ballots don't show that.
+    /// Returns why the attempt has failed, and the lines of the faults behind that.
     ///
-    /// `ended` is the time at which the candidate gives up. Before that, no vote is too late.
-    pub(crate) fn failure(
+    /// Returns `None` if the exchanges show no reason. `ended_at` is the time at which the
+    /// candidate gives up. If it is `None`, no vote counts as too late.
+    pub(crate) fn explain_failure(
         &self,
         memory: &NarratorMemory,
-        ended: Option<VirtualTime>,
+        ended_at: Option<VirtualTime>,
     ) -> Option<(ElectionFailure, Vec<StoryLineId>)> {
-        let (candidate, faults) = (self.candidate, &memory.faults);
-        if let Some(stop) = faults.blocking(candidate, candidate).next() {
+        let candidate = self.candidate;
+
+        // Only a crash or a freeze blocks a server from itself.
+        if let Some(stop) = memory.faults.blocking(candidate, candidate).next() {
             let kind = ElectionFailureKind::Stopped;
-            return Some((
-                ElectionFailure { candidate, kind },
-                stop.origin.into_iter().collect(),
-            ));
+            return Some((ElectionFailure { candidate, kind }, Vec::from_iter(stop.origin)));
         }
 
-        let obstacle = |(id, exchange): (&NodeId, &VoteExchange)| {
-            Some((*id, self.obstacle(*id, exchange, memory, ended)?))
-        };
-        let obstacles: BTreeMap<NodeId, VoteObstacle> = self.exchanges.iter().filter_map(obstacle).collect();
-        let kinds = obstacles.iter().map(|(id, (kind, _))| (*id, *kind)).collect();
-        let mut kind = decisive(&self.members, &kinds)?;
-
-        // If servers ignore higher terms, each enters a term only by voting for itself.
-        let is_ignored = kinds.values().any(|own| *own == ElectionFailureKind::IgnoredTerm);
-        if is_ignored && matches!(kind, ElectionFailureKind::Split | ElectionFailureKind::Taken) {
-            kind = ElectionFailureKind::IgnoredTerm;
+        let mut obstacles = BTreeMap::new();
+        for (&voter, exchange) in &self.exchanges {
+            if let Some(obstacle) = self.find_vote_obstacle(voter, exchange, memory, ended_at) {
+                obstacles.insert(voter, obstacle);
+            }
         }
+        let mut kind = self.find_decisive_failure_kind(&obstacles)?;
 
-        // With fewer voters, each other obstacle weighs more.
-        let origins = |of| {
+        // Name the latest fault of the decisive kind. Also name the faults that have cut voters
+        // off, because with fewer voters, every other obstacle weighs more.
+        let origins_of_kind = |kind| {
             obstacles
                 .values()
-                .filter(move |(own, _)| *own == of)
-                .filter_map(|(_, line)| *line)
+                .filter(move |obstacle| obstacle.kind == kind)
+                .filter_map(|obstacle| obstacle.origin)
         };
-        let mut lines: Vec<StoryLineId> = origins(kind).max().into_iter().collect();
-        lines.extend(origins(ElectionFailureKind::WasCutOff));
+        let mut fault_lines = Vec::from_iter(origins_of_kind(kind).max());
+        fault_lines.extend(origins_of_kind(ElectionFailureKind::WasCutOff));
 
-        let reach = faults.reach(candidate, &self.members);
+        // The current state of the cluster can make the kind more specific.
+        let reach = memory.faults.reach(candidate, &self.members);
         match kind {
             ElectionFailureKind::WasCutOff if !reach.is_enough => {
-                let (reached, voters) = (reach.reached.len(), self.members.all_voters().len());
                 kind = ElectionFailureKind::TooFew {
-                    reached,
-                    voters,
+                    reached: reach.reached.len(),
+                    voters: self.members.all_voters().len(),
                     direction: reach.direction,
                 };
-                lines = reach.origins;
+                fault_lines = reach.origins;
             }
             ElectionFailureKind::OldLog if memory.is_removed(candidate) => {
                 kind = ElectionFailureKind::Removed;
             }
-            ElectionFailureKind::Split if memory.elections.win_of(self.term).is_some() => {
+            ElectionFailureKind::Split if memory.elections.win_in_term(self.term).is_some() => {
                 kind = ElectionFailureKind::Taken;
             }
             _ => {}
         }
-        Some((ElectionFailure { candidate, kind }, lines))
+        Some((ElectionFailure { candidate, kind }, fault_lines))
     }
 
-    fn obstacle(
+    /// Returns the kind of obstacle that costs the majority, or `None` if a majority remains.
+    fn find_decisive_failure_kind(
+        &self,
+        obstacles: &BTreeMap<NodeId, VoteObstacle>,
+    ) -> Option<ElectionFailureKind> {
+        let kinds = obstacles
+            .iter()
+            .map(|(voter, obstacle)| (*voter, obstacle.kind))
+            .collect();
+        let decisive_kind = find_decisive_obstacle(&self.members, &kinds)?;
+
+        // If servers ignore higher terms, each enters a term only by voting for itself. A split
+        // vote or a taken term is then only a symptom.
+        let is_term_ignored = kinds
+            .values()
+            .any(|kind| *kind == ElectionFailureKind::IgnoredTerm);
+        if is_term_ignored
+            && matches!(
+                decisive_kind,
+                ElectionFailureKind::Split | ElectionFailureKind::Taken
+            )
+        {
+            return Some(ElectionFailureKind::IgnoredTerm);
+        }
+        Some(decisive_kind)
+    }
+
+    /// Returns why the candidate lacks the vote of one voter.
+    fn find_vote_obstacle(
         &self,
         voter: NodeId,
         exchange: &VoteExchange,
         memory: &NarratorMemory,
-        ended: Option<VirtualTime>,
+        ended_at: Option<VirtualTime>,
     ) -> Option<VoteObstacle> {
-        let faults = &memory.faults;
-        let refusal = match exchange.reply.or(exchange.foregone.map(VoterDecision::Refused)) {
-            Some(VoterDecision::Refused(refusal)) => kind_of(refusal).map(|kind| (kind, None)),
+        // If the request was lost, use the refusal that it would have got.
+        let decision = exchange
+            .reply
+            .or(exchange.predicted_refusal.map(VoterDecision::Refused));
+        let refusal_kind = match decision {
+            Some(VoterDecision::Refused(refusal)) => classify_refusal(refusal),
             Some(VoterDecision::Ignored) => {
-                let origin = faults.origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm));
-                return Some((ElectionFailureKind::IgnoredTerm, origin));
+                let origin = memory
+                    .faults
+                    .origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm));
+                return Some(VoteObstacle::new(ElectionFailureKind::IgnoredTerm, origin));
             }
             Some(VoterDecision::Granted) | None => None,
         };
+        let refusal = refusal_kind.map(|kind| VoteObstacle::new(kind, None));
         if exchange.phase == VotePhase::Counted {
             return refusal;
         }
-        if let Some(incident) = exchange
-            .incident
-            .filter(|own| own.problem >= DeliveryProblem::Down)
+
+        // Nothing else matters if the voter was cut off, or the rest of the exchange is blocked.
+        if let Some(incident) = exchange.incident
+            && matches!(incident.problem, DeliveryProblem::Down | DeliveryProblem::Cut)
         {
-            return Some((ElectionFailureKind::WasCutOff, incident.origin));
+            return Some(VoteObstacle::new(ElectionFailureKind::WasCutOff, incident.origin));
+        }
+        if let Some(fault) = self.find_fault_blocking_exchange(voter, exchange.phase, &memory.faults) {
+            return Some(VoteObstacle::new(ElectionFailureKind::WasCutOff, fault.origin));
         }
 
-        // No other delivery problem matters if the rest of its way is blocked.
-        let mut back = faults.blocking(voter, self.candidate);
-        let blocker = match exchange.phase {
-            VotePhase::CandidateSaves => faults.blocking(self.candidate, voter).chain(back).next(),
-            VotePhase::Request | VotePhase::VoterSaves => back.next(),
-            VotePhase::Answer | VotePhase::Counted => None,
-        };
-        if let Some(fault) = blocker {
-            return Some((ElectionFailureKind::WasCutOff, fault.origin));
+        // A lost or held message matters only if the voter has not refused anyway.
+        if let Some(incident) = exchange.incident {
+            let kind = if incident.problem == DeliveryProblem::Lost {
+                ElectionFailureKind::Lost
+            } else {
+                ElectionFailureKind::Intercepted
+            };
+            return Some(refusal.unwrap_or(VoteObstacle::new(kind, incident.origin)));
         }
 
-        match (exchange.incident, refusal) {
-            (Some(incident), None) if incident.problem == DeliveryProblem::Lost => {
-                Some((ElectionFailureKind::Lost, incident.origin))
-            }
-            (Some(incident), None) => Some((ElectionFailureKind::Intercepted, incident.origin)),
-            // While a slow request travels, its voter times out and votes for itself.
-            (None, None | Some((ElectionFailureKind::Split | ElectionFailureKind::Taken, _))) => {
-                let lateness = ended.and_then(|end| self.lateness(voter, exchange, memory, end));
-                lateness.or(refusal)
-            }
-            (_, Some(_)) => refusal,
+        // Slowness can also be behind a refusal: while a slow request travels, its voter times out
+        // and votes for itself.
+        let can_be_slowness = matches!(
+            refusal_kind,
+            None | Some(ElectionFailureKind::Split | ElectionFailureKind::Taken)
+        );
+        if can_be_slowness
+            && let Some(ended_at) = ended_at
+            && let Some(slowness) = self.explain_unfinished_exchange(voter, exchange, memory, ended_at)
+        {
+            return Some(slowness);
+        }
+        refusal
+    }
+
+    /// Returns a fault that blocks a message which an exchange in this phase has yet to send.
+    fn find_fault_blocking_exchange<'a>(
+        &self,
+        voter: NodeId,
+        phase: VotePhase,
+        faults: &'a FaultHistory,
+    ) -> Option<&'a InjectedFault> {
+        let mut request_blockers = faults.blocking(self.candidate, voter);
+        let mut answer_blockers = faults.blocking(voter, self.candidate);
+        match phase {
+            VotePhase::CandidateSaves => request_blockers.next().or_else(|| answer_blockers.next()),
+            VotePhase::RequestInFlight | VotePhase::VoterSaves => answer_blockers.next(),
+            VotePhase::AnswerInFlight | VotePhase::Counted => None,
         }
     }
 
-    /// Returns why a ballot is still under way at the end.
-    fn lateness(
+    /// Returns why an exchange is unfinished when the candidate gives up: a slow disk, a slow
+    /// network, or a short timeout.
+    fn explain_unfinished_exchange(
         &self,
         voter: NodeId,
         exchange: &VoteExchange,
         memory: &NarratorMemory,
-        end: VirtualTime,
+        ended_at: VirtualTime,
     ) -> Option<VoteObstacle> {
-        let elapsed = end.since(self.begun);
-        let saver = match exchange.phase {
-            VotePhase::CandidateSaves => Some(self.candidate),
-            // The answer of a later term can't be matched with its request, so it may have left.
-            VotePhase::VoterSaves
-                if matches!(
-                    exchange.reply,
-                    Some(VoterDecision::Refused(VoteRefusal::StaleTerm { .. }))
-                ) =>
-            {
-                None
-            }
-            VotePhase::VoterSaves => Some(voter),
-            VotePhase::Request | VotePhase::Answer | VotePhase::Counted => None,
-        };
-        let saving = saver.and_then(|id| exchange.wait_for_disk(id, memory.node(id).slow_until, memory));
+        let elapsed = ended_at.since(self.started_at);
+        let ongoing_delay = self.measure_ongoing_disk_delay(voter, exchange, memory);
 
-        // The longest wait is to blame if it has its share of the time, and that would usually be enough.
-        if let Some(delay) = exchange.delay.max(saving)
+        // Blame the longest wait if the elapsed time is usually enough for an election, and that
+        // wait has taken at least its share of it.
+        if let Some(delay) = exchange.longest_delay.max(ongoing_delay)
             && elapsed > USUAL_ROUND_TRIP
-            && delay.length * WAITS >= elapsed
+            && delay.length * WAITS_PER_EXCHANGE >= elapsed
         {
-            let kind = if delay.is_of_disk {
+            let kind = if delay.is_disk_delay {
                 ElectionFailureKind::SlowDisk
             } else {
                 ElectionFailureKind::SlowNetwork
             };
-            return Some((kind, delay.origin));
+            return Some(VoteObstacle::new(kind, delay.origin));
         }
 
-        let node = memory.node(self.candidate);
-        let is_short = |waited: &Duration| !node.is_forced && *waited <= 2 * USUAL_ROUND_TRIP;
-        let waited = node.waited.filter(is_short)?;
-        Some((
-            ElectionFailureKind::ShortTimeout(waited),
-            memory.faults.origin_of_short_timer(self.candidate),
+        // Otherwise, blame the timer if it was short and has expired without a command.
+        let candidate = memory.node(self.candidate);
+        let timer_length = candidate.waited?;
+        if candidate.is_forced || timer_length > 2 * USUAL_ROUND_TRIP {
+            return None;
+        }
+        let origin = memory.faults.origin_of_short_timer(self.candidate);
+        Some(VoteObstacle::new(
+            ElectionFailureKind::ShortTimeout(timer_length),
+            origin,
         ))
+    }
+
+    /// Returns the full length of the slow write that an exchange is still waiting for.
+    fn measure_ongoing_disk_delay(
+        &self,
+        voter: NodeId,
+        exchange: &VoteExchange,
+        memory: &NarratorMemory,
+    ) -> Option<VoteDelay> {
+        // An answer from a later term can't be matched with its request, so it may have been sent.
+        let is_voter_in_later_term = matches!(
+            exchange.reply,
+            Some(VoterDecision::Refused(VoteRefusal::StaleTerm { .. }))
+        );
+        let saving_server = match exchange.phase {
+            VotePhase::CandidateSaves => self.candidate,
+            VotePhase::VoterSaves if is_voter_in_later_term => return None,
+            VotePhase::VoterSaves => voter,
+            VotePhase::RequestInFlight | VotePhase::AnswerInFlight | VotePhase::Counted => return None,
+        };
+
+        let write_end = memory.node(saving_server).slow_write_end;
+        exchange.measure_disk_delay(saving_server, write_end, memory)
     }
 }
 
-const fn kind_of(refusal: VoteRefusal) -> Option<ElectionFailureKind> {
+const fn classify_refusal(refusal: VoteRefusal) -> Option<ElectionFailureKind> {
     match refusal {
         VoteRefusal::StaleTerm { .. } => Some(ElectionFailureKind::Taken),
         VoteRefusal::AlreadyVoted { .. } => Some(ElectionFailureKind::Split),
@@ -191,25 +266,35 @@ const fn kind_of(refusal: VoteRefusal) -> Option<ElectionFailureKind> {
     }
 }
 
-/// Returns the refusal that a request would get if it arrived now.
-pub(super) fn foregone(request: &Envelope, memory: &NarratorMemory) -> Option<VoteRefusal> {
-    let (term, theirs) = match request.message {
-        Message::RequestVote(vote) => (request.term, vote.last),
-        Message::RequestPreVote(vote) => (vote.asked, vote.last),
+/// Returns the refusal that a vote or pre-vote request would get if it arrived now.
+pub(super) fn predict_refusal(request: &Envelope, memory: &NarratorMemory) -> Option<VoteRefusal> {
+    let (requested_term, candidate_last) = match request.message {
+        Message::RequestVote(vote_request) => (request.term, vote_request.last),
+        Message::RequestPreVote(pre_vote_request) => (pre_vote_request.asked, pre_vote_request.last),
         _ => return None,
     };
-
     let voter = memory.node(request.to);
-    let own = voter.last_position();
-    match voter.vote {
-        _ if voter.term > term => Some(VoteRefusal::StaleTerm {
-            theirs: term,
+
+    if voter.term > requested_term {
+        return Some(VoteRefusal::StaleTerm {
+            theirs: requested_term,
             own: voter.term,
-        }),
-        Some(vote) if voter.term == term && memory.keeps(Rule::OneVotePerTerm) => {
-            Some(VoteRefusal::AlreadyVoted { vote })
-        }
-        _ => (theirs < own && memory.keeps(Rule::UpToDateCheck))
-            .then_some(VoteRefusal::LogBehind { theirs, own }),
+        });
     }
+
+    if let Some(vote) = voter.vote
+        && voter.term == requested_term
+        && memory.keeps(Rule::OneVotePerTerm)
+    {
+        return Some(VoteRefusal::AlreadyVoted { vote });
+    }
+
+    let voter_last = voter.last_position();
+    if candidate_last < voter_last && memory.keeps(Rule::UpToDateCheck) {
+        return Some(VoteRefusal::LogBehind {
+            theirs: candidate_last,
+            own: voter_last,
+        });
+    }
+    None
 }

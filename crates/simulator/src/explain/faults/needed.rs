@@ -1,82 +1,100 @@
 //! Finds the faults that decide why a leader has no majority, without replaying the run.
 //!
-//! Each fault delays the confirmation of some voters, and a blocking fault does so forever. A set of faults is
-//! *needed* if it delays too many voters for too long, and no longer does when one of them is left out.
+//! Each fault delays the acknowledgements of some voters, and a blocking fault does so forever. A
+//! set of faults is *needed* if it delays too many voters for too long, and stops doing so when any
+//! one fault is left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{Configuration, NodeId};
 
-use super::reach::is_majority;
+use super::reach::has_majority;
 use super::{FaultHistory, FaultKind, SLOW_MESSAGE, SLOW_SYNC};
 use crate::explain::cause::StoryLineId;
 
-/// A part of the way of an entry and its confirmation.
+/// A part of the round trip of an entry and its acknowledgement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum WayPart {
+enum RoundTripLeg {
     LinkToVoter,
     Disk,
     LinkToLeader,
 }
 
-/// The effect of one fault on the confirmation of one voter.
+/// The effect of one fault on the acknowledgement of one voter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct VoterObstacle {
     /// The line of the fault. `None` if it has none, such as a fault from before the Story.
     pub(crate) origin: Option<StoryLineId>,
-    /// The part that it slows down, and the least time of that. `None` if it blocks the voter.
-    delay: Option<(WayPart, Duration)>,
+    /// The leg that the fault slows down, and that leg's minimum time. `None` if it blocks the
+    /// voter.
+    delay: Option<(RoundTripLeg, Duration)>,
 }
 
 impl VoterObstacle {
-    pub(crate) const fn blocking(origin: Option<StoryLineId>) -> Self {
+    /// Creates an obstacle that blocks the voter forever.
+    pub(crate) const fn new_blocking(origin: Option<StoryLineId>) -> Self {
         Self { origin, delay: None }
     }
 }
 
-/// True if the obstacles together take longer than `waited`.
-pub(crate) fn outlast<'a>(obstacles: impl IntoIterator<Item = &'a VoterObstacle>, waited: Duration) -> bool {
-    // A later setting of a part replaces an earlier one.
-    let mut delays = BTreeMap::new();
+/// True if the obstacles together delay a voter for longer than `limit`, or block it.
+pub(crate) fn is_delayed_beyond<'a>(
+    obstacles: impl IntoIterator<Item = &'a VoterObstacle>,
+    limit: Duration,
+) -> bool {
+    // A later setting of a leg replaces an earlier one.
+    let mut delay_by_leg = BTreeMap::new();
     for obstacle in obstacles {
-        let Some((part, delay)) = obstacle.delay else {
+        let Some((leg, delay)) = obstacle.delay else {
             return true;
         };
-        delays.insert(part, delay);
+        delay_by_leg.insert(leg, delay);
     }
-    delays.into_values().sum::<Duration>() > waited
+
+    let total_delay: Duration = delay_by_leg.into_values().sum();
+    total_delay > limit
 }
 
-/// Returns the needed faults, the latest first. If the obstacles leave a majority, all faults are returned.
+/// Returns the lines of the faults that are needed to delay a majority beyond `waited`, latest
+/// first.
 ///
-/// If several sets would do, earlier faults are preferred, because the later ones have changed nothing.
-pub(crate) fn needed_faults(
+/// If the obstacles leave a majority, all faults are returned. If several sets would do, earlier
+/// faults are preferred, because the later ones have changed nothing.
+pub(crate) fn find_needed_faults(
     members: &Configuration,
     obstacles: &BTreeMap<NodeId, Vec<VoterObstacle>>,
     waited: Duration,
 ) -> Vec<StoryLineId> {
-    let all: BTreeSet<StoryLineId> = obstacles
+    let all_faults: BTreeSet<StoryLineId> = obstacles
         .values()
         .flatten()
         .filter_map(|obstacle| obstacle.origin)
         .collect();
 
-    let mut needed = all.clone();
-    for fault in all.into_iter().rev() {
-        needed.remove(&fault);
+    // Leave out each fault in turn, latest first. Put it back if a majority is in time without it.
+    let mut needed_faults = all_faults.clone();
+    for fault in all_faults.into_iter().rev() {
+        needed_faults.remove(&fault);
 
-        let is_on = |obstacle: &&VoterObstacle| obstacle.origin.is_none_or(|line| needed.contains(&line));
-        let is_in_time = |voter| !outlast(obstacles.get(&voter).into_iter().flatten().filter(is_on), waited);
-        if is_majority(members, is_in_time) {
-            needed.insert(fault);
+        let is_remaining =
+            |obstacle: &&VoterObstacle| obstacle.origin.is_none_or(|line| needed_faults.contains(&line));
+        let is_in_time = |voter| {
+            let voter_obstacles = obstacles.get(&voter).into_iter().flatten();
+            !is_delayed_beyond(voter_obstacles.filter(is_remaining), waited)
+        };
+        if has_majority(members, is_in_time) {
+            needed_faults.insert(fault);
         }
     }
-    needed.into_iter().rev().collect()
+    needed_faults.into_iter().rev().collect()
 }
 
 impl FaultHistory {
-    /// Returns the needed faults, if those that are on keep a leader from a majority for the time `waited`.
+    /// Returns the lines of the needed faults that keep a leader from a majority for the time
+    /// `waited`.
+    ///
+    /// Returns `None` if the active faults let a majority answer within that time.
     pub fn needed_to_stall(
         &self,
         leader: NodeId,
@@ -85,63 +103,77 @@ impl FaultHistory {
     ) -> Option<Vec<StoryLineId>> {
         let mut obstacles = BTreeMap::new();
         for voter in members.all_voters() {
-            let mut of_voter = self.blocking_obstacles(leader, voter);
-            of_voter.extend(self.delaying_obstacles(leader, voter));
-            obstacles.insert(voter, of_voter);
+            let mut voter_obstacles = self.find_blocking_obstacles(leader, voter);
+            voter_obstacles.extend(self.find_delaying_obstacles(leader, voter));
+            obstacles.insert(voter, voter_obstacles);
         }
 
-        let is_stalled = !is_majority(members, |voter| !outlast(&obstacles[&voter], waited));
-        is_stalled.then(|| needed_faults(members, &obstacles, waited))
+        let is_in_time = |voter| !is_delayed_beyond(&obstacles[&voter], waited);
+        if has_majority(members, is_in_time) {
+            return None;
+        }
+        Some(find_needed_faults(members, &obstacles, waited))
     }
 
     /// Returns the faults that block either direction between a leader and a voter.
-    pub(crate) fn blocking_obstacles(&self, leader: NodeId, voter: NodeId) -> Vec<VoterObstacle> {
-        // With only a cut link, a stopped voter would still help to elect another leader. So its stop is
-        // the stronger cause.
-        let is_stopped = self.has_stopped(voter);
-        let is_of_one_link =
-            |kind: &FaultKind| matches!(kind, FaultKind::Cut(..) | FaultKind::Loss(Some(_), _));
+    pub(crate) fn find_blocking_obstacles(&self, leader: NodeId, voter: NodeId) -> Vec<VoterObstacle> {
+        let is_voter_stopped = self.is_down_or_frozen(voter);
+        let outbound_faults = self.blocking(leader, voter);
+        let inbound_faults = self.blocking(voter, leader);
 
-        let faults = self.blocking(leader, voter).chain(self.blocking(voter, leader));
-        faults
-            .filter(|fault| !(is_stopped && is_of_one_link(&fault.kind)))
-            .map(|fault| VoterObstacle::blocking(fault.origin))
-            .collect()
+        let mut obstacles = Vec::new();
+        for fault in outbound_faults.chain(inbound_faults) {
+            // Behind a cut link alone, the voter would still help to elect another leader. So its
+            // stop is the stronger cause.
+            let is_single_link_fault = matches!(fault.kind, FaultKind::Cut(..) | FaultKind::Loss(Some(_), _));
+            if is_voter_stopped && is_single_link_fault {
+                continue;
+            }
+            obstacles.push(VoterObstacle::new_blocking(fault.origin));
+        }
+        obstacles
     }
 
-    fn has_stopped(&self, server: NodeId) -> bool {
+    fn is_down_or_frozen(&self, server: NodeId) -> bool {
+        // No other fault blocks a server from itself.
         !self.carries(server, server)
     }
 
-    /// Returns the settings that slow down the way to a voter and back. A replaced setting is included, because
-    /// it would apply without the fault that has replaced it.
-    pub(crate) fn delaying_obstacles(&self, leader: NodeId, voter: NodeId) -> Vec<VoterObstacle> {
-        let blocking = self.blocking_obstacles(leader, voter);
+    /// Returns the settings that slow down the round trip to a voter, oldest first.
+    ///
+    /// A setting that a later fault overrides is included, because it would apply without that
+    /// fault.
+    pub(crate) fn find_delaying_obstacles(&self, leader: NodeId, voter: NodeId) -> Vec<VoterObstacle> {
+        let blockers = self.find_blocking_obstacles(leader, voter);
+        let legs = [
+            (RoundTripLeg::LinkToVoter, leader, voter),
+            (RoundTripLeg::Disk, voter, voter),
+            (RoundTripLeg::LinkToLeader, voter, leader),
+        ];
 
         let mut obstacles: Vec<VoterObstacle> = Vec::new();
         for fault in self.on() {
-            for (part, from, to) in [
-                (WayPart::LinkToVoter, leader, voter),
-                (WayPart::Disk, voter, voter),
-                (WayPart::LinkToLeader, voter, leader),
-            ] {
-                let (span, usual_max) = match fault.kind {
-                    _ if !fault.kind.sets(from, to) => continue,
-                    FaultKind::Latency(_, span) if from != to => (span, SLOW_MESSAGE),
-                    FaultKind::DiskLatency(_, span) if part == WayPart::Disk => (span, SLOW_SYNC),
+            for (leg, from, to) in legs {
+                if !fault.kind.is_setting_for(from, to) {
+                    continue;
+                }
+                let (latency, slow_threshold) = match fault.kind {
+                    FaultKind::Latency(_, latency) if from != to => (latency, SLOW_MESSAGE),
+                    FaultKind::DiskLatency(_, latency) if leg == RoundTripLeg::Disk => (latency, SLOW_SYNC),
                     _ => continue,
                 };
 
                 // A command that makes a link lose all messages also sets its latency.
-                let is_fault =
-                    span.max() > usual_max || blocking.iter().any(|obstacle| obstacle.origin == fault.origin);
-                if is_fault {
+                let is_slow = latency.max() > slow_threshold;
+                let is_set_by_blocker = blockers.iter().any(|blocker| blocker.origin == fault.origin);
+                if is_slow || is_set_by_blocker {
                     obstacles.push(VoterObstacle {
                         origin: fault.origin,
-                        delay: Some((part, span.min())),
+                        delay: Some((leg, latency.min())),
                     });
                 } else {
-                    obstacles.retain(|obstacle| obstacle.delay.is_none_or(|(slowed, _)| slowed != part));
+                    // A normal latency is a repair, which cancels the earlier delays of this leg.
+                    obstacles.retain(|obstacle| obstacle.delay.is_none_or(|(slow_leg, _)| slow_leg != leg));
                 }
             }
         }

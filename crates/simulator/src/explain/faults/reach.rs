@@ -1,4 +1,4 @@
-//! The one answer to whether a server can exchange messages with others.
+//! The only place that decides whether a server can exchange messages with others.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -6,20 +6,20 @@ use std::time::Duration;
 use raft_consensus::types::{Configuration, NodeId, majority_of};
 
 use super::FaultHistory;
-use super::needed::{VoterObstacle, needed_faults};
+use super::needed::{VoterObstacle, find_needed_faults};
 use crate::explain::cause::StoryLineId;
 
 /// The voters with which a server can exchange messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReachableVoters {
-    /// These voters. A voter that runs reaches itself.
+    /// The reachable voters. A running voter reaches itself.
     pub reached: BTreeSet<NodeId>,
-    /// The direction that keeps the others away.
+    /// The direction in which messages to or from the other voters fail.
     pub direction: LostContactDirection,
-    /// True if they are every majority that the server needs.
+    /// True if the reachable voters are a majority of each of the server's voter sets.
     pub is_enough: bool,
-    /// The lines of the faults that block the other voters. The decisive one is first. If the server lacks a
-    /// majority, these are only the faults that are needed for that.
+    /// The lines of the faults that block the other voters. The decisive one is first. If the
+    /// server lacks a majority, these are only the faults that are needed for that.
     pub origins: Vec<StoryLineId>,
 }
 
@@ -34,59 +34,76 @@ pub enum LostContactDirection {
     Mixed,
 }
 
-/// True if the voters that count are every majority that a configuration needs.
-pub(crate) fn is_majority(members: &Configuration, counts: impl Fn(NodeId) -> bool) -> bool {
-    let mut electorates = members.electorates();
-    electorates.all(|voters| voters.iter().filter(|id| counts(**id)).count() >= majority_of(voters))
+/// True if the voters that satisfy `is_counted` are a majority of each voter set of `members`.
+pub(crate) fn has_majority(members: &Configuration, is_counted: impl Fn(NodeId) -> bool) -> bool {
+    members.electorates().all(|voters| {
+        let count = voters.iter().filter(|voter| is_counted(**voter)).count();
+        count >= majority_of(voters)
+    })
 }
 
-/// Returns the kind of obstacle that costs a majority, if the voters with earlier kinds are left out first.
-pub(crate) fn decisive<K: Copy + Ord>(members: &Configuration, obstacles: &BTreeMap<NodeId, K>) -> Option<K> {
-    let kinds: BTreeSet<K> = obstacles.values().copied().collect();
-    let is_decisive = |kind: &K| !is_majority(members, |id| obstacles.get(&id).is_none_or(|own| own > kind));
-    kinds.into_iter().find(is_decisive)
+/// Returns the kind of obstacle that costs the majority, or `None` if a majority remains.
+///
+/// Voters are left out in the order of their obstacles' kinds, until no majority is left.
+pub(crate) fn find_decisive_obstacle<K: Copy + Ord>(
+    members: &Configuration,
+    obstacles: &BTreeMap<NodeId, K>,
+) -> Option<K> {
+    let sorted_kinds: BTreeSet<K> = obstacles.values().copied().collect();
+    for kind in sorted_kinds {
+        let is_remaining = |voter| obstacles.get(&voter).is_none_or(|obstacle| *obstacle > kind);
+        if !has_majority(members, is_remaining) {
+            return Some(kind);
+        }
+    }
+    None
 }
 
 impl FaultHistory {
-    /// True if a message of one server can have an effect on another.
+    /// True if a message of `from` can have an effect on `to`: both run, and no fault blocks the
+    /// link.
     pub fn carries(&self, from: NodeId, to: NodeId) -> bool {
         self.blocking(from, to).next().is_none()
     }
 
-    /// True if two servers can exchange messages.
-    pub fn connects(&self, one: NodeId, other: NodeId) -> bool {
-        self.carries(one, other) && self.carries(other, one)
+    /// True if two servers can exchange messages in both directions.
+    pub fn connects(&self, server: NodeId, peer: NodeId) -> bool {
+        self.carries(server, peer) && self.carries(peer, server)
     }
 
-    /// Returns the voters that a server reaches and hears, and the causes for the others.
+    /// Returns the voters that a server can exchange messages with, and the faults that block the
+    /// rest.
     pub fn reach(&self, server: NodeId, members: &Configuration) -> ReachableVoters {
         let voters = members.all_voters().into_iter();
-        let (reached, others): (BTreeSet<_>, BTreeSet<_>) = voters.partition(|id| self.connects(server, *id));
-        let direction = if !others.iter().any(|id| self.carries(server, *id)) {
+        let (reached, unreached): (BTreeSet<_>, BTreeSet<_>) =
+            voters.partition(|voter| self.connects(server, *voter));
+
+        let direction = if !unreached.iter().any(|voter| self.carries(server, *voter)) {
             LostContactDirection::Out
-        } else if !others.iter().any(|id| self.carries(*id, server)) {
+        } else if !unreached.iter().any(|voter| self.carries(*voter, server)) {
             LostContactDirection::In
         } else {
             LostContactDirection::Mixed
         };
 
-        let obstacles: BTreeMap<NodeId, Vec<VoterObstacle>> = others
+        let obstacles: BTreeMap<NodeId, Vec<VoterObstacle>> = unreached
             .iter()
-            .map(|voter| (*voter, self.blocking_obstacles(server, *voter)))
+            .map(|voter| (*voter, self.find_blocking_obstacles(server, *voter)))
             .collect();
-        let mut origins = needed_faults(members, &obstacles, Duration::ZERO);
+        let mut origins = find_needed_faults(members, &obstacles, Duration::ZERO);
 
-        // The decisive fault is the latest one without which the server would have its majority.
+        // Put the decisive fault first: the latest one without which the server would have its
+        // majority. The faults are latest first, the sort is stable, and `false` sorts first.
         origins.sort_by_cached_key(|origin| {
-            let is_freed = |voter| {
+            let is_reachable_without_fault = |voter| {
                 let mut blockers = obstacles.get(&voter).into_iter().flatten();
                 blockers.all(|blocker| blocker.origin == Some(*origin))
             };
-            !is_majority(members, is_freed)
+            !has_majority(members, is_reachable_without_fault)
         });
 
         ReachableVoters {
-            is_enough: is_majority(members, |id| reached.contains(&id)),
+            is_enough: has_majority(members, |voter| reached.contains(&voter)),
             reached,
             direction,
             origins,

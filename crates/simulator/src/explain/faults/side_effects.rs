@@ -1,11 +1,13 @@
-//! The effects of a command that its words do not suggest. The faults are those right after it.
+//! Finds the effects of a command that its name does not suggest.
+//!
+//! All functions expect the fault history from right after the command.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
 
-use super::{FaultHistory, FaultKind, InjectedFault, SLOW_SYNC, is_delayed};
+use super::{FaultHistory, FaultKind, SLOW_SYNC, is_delayed};
 use crate::explain::cause::StoryLineId;
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 
@@ -18,84 +20,113 @@ pub(crate) struct RepartitionSideEffect {
 }
 
 impl FaultHistory {
-    fn ended_by(&self, line: StoryLineId) -> impl Iterator<Item = &FaultKind> {
-        let ended = self.ended.iter().filter(move |(_, end)| *end == line);
-        ended.map(|(fault, _)| &fault.kind)
+    /// Returns the faults that the command of a line has ended or replaced.
+    fn faults_ended_at(&self, line: StoryLineId) -> impl Iterator<Item = &FaultKind> {
+        self.ended
+            .iter()
+            .filter(move |(_, end_line)| *end_line == line)
+            .map(|(fault, _)| &fault.kind)
     }
 
-    /// Returns which of these servers the partition of a line has reconnected.
-    pub(crate) fn reconnection(&self, line: StoryLineId, all: &[NodeId]) -> Option<RepartitionSideEffect> {
+    /// Returns the servers that the partition of a line has reconnected by replacing an earlier
+    /// one.
+    ///
+    /// Returns `None` if there are none.
+    pub(crate) fn reconnection(
+        &self,
+        line: StoryLineId,
+        all_servers: &[NodeId],
+    ) -> Option<RepartitionSideEffect> {
         let is_partition = |kind: &&FaultKind| matches!(kind, FaultKind::Partition(_));
-        let old = self.ended_by(line).find(is_partition)?;
-        let new = self.on().map(|fault| &fault.kind).find(is_partition)?;
-        let group = |kind: &FaultKind, id| -> Vec<NodeId> {
-            all.iter()
+        let old_partition = self.faults_ended_at(line).find(is_partition)?;
+        let new_partition = self.on().map(|fault| &fault.kind).find(is_partition)?;
+        let group_of = |partition: &FaultKind, server| -> Vec<NodeId> {
+            all_servers
+                .iter()
                 .copied()
-                .filter(|other| !kind.blocks(id, *other))
+                .filter(|other| !partition.blocks(server, *other))
                 .collect()
         };
 
-        let mut groups: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
+        let mut combined_groups: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         let mut servers = Vec::new();
-        for &id in all {
-            groups
-                .entry((group(old, id), group(new, id)))
-                .or_default()
-                .push(id);
+        for &server in all_servers {
+            // With both partitions, servers stay together only if both put them in the same group.
+            let old_and_new_group = (group_of(old_partition, server), group_of(new_partition, server));
+            combined_groups.entry(old_and_new_group).or_default().push(server);
 
-            let host = group(new, id)
+            // The server is reconnected if it has joined a group that it was separated from.
+            // Compare it with the first member of its new group that comes from the largest old
+            // group.
+            let largest_group_member = group_of(new_partition, server)
                 .into_iter()
-                .min_by_key(|other| Reverse(group(old, *other).len()))?;
-            if old.blocks(id, host) && !self.is_cut(id, host) {
-                servers.push(id);
+                .min_by_key(|member| Reverse(group_of(old_partition, *member).len()))?;
+            let was_separated = old_partition.blocks(server, largest_group_member);
+            if was_separated && !self.is_cut(server, largest_group_member) {
+                servers.push(server);
             }
         }
+        if servers.is_empty() {
+            return None;
+        }
 
-        let mut groups: Vec<_> = groups.into_values().collect();
+        let mut groups: Vec<_> = combined_groups.into_values().collect();
         groups.sort();
-        (!servers.is_empty()).then_some(RepartitionSideEffect { servers, groups })
+        Some(RepartitionSideEffect { servers, groups })
     }
 
-    /// Returns the servers whose own disk settings a line has replaced.
+    /// Returns the servers whose individual disk latency a line has replaced with a different one.
     pub(crate) fn replaced_disks(&self, line: StoryLineId) -> Vec<NodeId> {
-        let server = |kind: &FaultKind| match *kind {
-            FaultKind::DiskLatency(Some(id), span) if span != self.sync_time(id) => Some(id),
-            _ => None,
-        };
-        self.ended_by(line).filter_map(server).collect()
+        let mut servers = Vec::new();
+        for kind in self.faults_ended_at(line) {
+            if let FaultKind::DiskLatency(Some(server), old_latency) = *kind
+                && old_latency != self.disk_latency(server)
+            {
+                servers.push(server);
+            }
+        }
+        servers
     }
 
     /// True if a line has replaced the settings of a single link.
     pub(crate) fn has_replaced_links(&self, line: StoryLineId) -> bool {
-        self.ended_by(line)
+        self.faults_ended_at(line)
             .any(|kind| matches!(kind, FaultKind::Loss(Some(_), _)))
     }
 
-    /// Names what is still wrong after a command that sounds like a complete repair.
+    /// Describes what is still wrong after a command that sounds like a complete repair.
+    ///
+    /// Returns e.g. `links still lose messages` after `heal`.
     pub(crate) fn left_by(&self, command: &Command) -> Option<&'static str> {
-        let usual_link = LinkSettings::default().latency;
-        let of_network = |fault: &InjectedFault| match fault.kind {
-            FaultKind::Loss(_, 1..) => Some("links still lose messages"),
-            FaultKind::Latency(_, span) if is_delayed(span, usual_link) => Some("delay stays"),
-            _ => None,
-        };
-
         match *command {
-            Command::Heal => self.on.iter().find_map(of_network),
+            Command::Heal => {
+                let default_latency = LinkSettings::default().latency;
+                self.active.iter().find_map(|fault| match fault.kind {
+                    FaultKind::Loss(_, loss_ppm) if loss_ppm > 0 => Some("links still lose messages"),
+                    FaultKind::Latency(_, latency) if is_delayed(latency, default_latency) => {
+                        Some("delay stays")
+                    }
+                    _ => None,
+                })
+            }
             Command::Mend { from, to } | Command::MendOneWay { from, to } => {
-                let mut blocking = self.blocking(from, to);
-                let is_parted = blocking.any(|fault| matches!(fault.kind, FaultKind::Partition(_)));
-                is_parted.then_some("the partition stays")
+                let mut blockers = self.blocking(from, to);
+                let is_partitioned = blockers.any(|fault| matches!(fault.kind, FaultKind::Partition(_)));
+                is_partitioned.then_some("the partition stays")
             }
             Command::DiskFault {
                 node,
                 fault: DiskFault::Mended,
-            } => (self.sync_time(node).max() > SLOW_SYNC).then_some("it stays slow"),
+            } => {
+                let is_slow = self.disk_latency(node).max() > SLOW_SYNC;
+                is_slow.then_some("it stays slow")
+            }
             Command::Disk {
                 node: Some(id),
                 settings,
             } if settings == DiskSettings::default() => {
-                self.find(&FaultKind::BrokenDisk(id)).map(|_| "it still fails")
+                let is_broken = self.find(&FaultKind::BrokenDisk(id)).is_some();
+                is_broken.then_some("it still fails")
             }
             _ => None,
         }

@@ -12,7 +12,7 @@ use raft_consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
 
 use crate::explain::decision::ConsistencyCheck;
 use crate::explain::faults::SLOW_SYNC;
-use crate::explain::faults::reach::is_majority;
+use crate::explain::faults::reach::has_majority;
 use crate::playground::{Condition, NodeView, RoleView, Timer};
 
 /// Maximum number of remembered entries per server.
@@ -31,13 +31,13 @@ pub(crate) struct NarratorNodeMemory {
     /// The time at which that vote is on disk, once its write has begun.
     pub(crate) vote_saved_at: Option<VirtualTime>,
     /// The end of its last slow write.
-    pub(crate) slow_until: VirtualTime,
+    pub(crate) slow_write_end: VirtualTime,
     /// The time at which it last heard a leader.
-    pub(super) heard: Option<VirtualTime>,
+    pub(super) leader_heard_at: Option<VirtualTime>,
     /// The time of the last answer of each follower.
-    pub(crate) answered: BTreeMap<NodeId, VirtualTime>,
+    pub(crate) answer_times: BTreeMap<NodeId, VirtualTime>,
     /// The time of its last restart.
-    pub(crate) restarted: Option<VirtualTime>,
+    pub(crate) restarted_at: Option<VirtualTime>,
     /// Its configuration. `None` if that is unknown.
     pub(crate) members: Option<Arc<Configuration>>,
     pub(crate) commit: LogIndex,
@@ -51,16 +51,16 @@ pub(crate) struct NarratorNodeMemory {
     /// True if the user fired the timer.
     pub(crate) is_forced: bool,
     /// The moment at which the user last made its election timer expire together with others.
-    pub(super) tied_at: Option<VirtualTime>,
+    pub(super) timer_tied_at: Option<VirtualTime>,
     /// True if the server is not a voter in the last known configuration.
     pub(crate) has_no_vote: bool,
     /// True if the election timer expired without an election, and no message has arrived since.
     pub(crate) has_stayed: bool,
-    /// The check that let the first unsaved entries in, unless a line has told it.
-    pub(crate) untold_check: Option<ConsistencyCheck>,
-    pub(super) repair: LastLogRepairStep,
+    /// The consistency check that the first unsaved entries passed, unless a line has reported it.
+    pub(crate) unreported_check: Option<ConsistencyCheck>,
+    pub(super) last_repair_step: LastLogRepairStep,
     /// The old term of the last heartbeat that it has refused.
-    pub(super) stale_term: Option<Term>,
+    pub(super) last_stale_term: Option<Term>,
     pub(super) entries: BTreeMap<LogIndex, Entry>,
 }
 
@@ -92,61 +92,61 @@ pub(crate) enum RoleDetails {
     /// A leader.
     Leader {
         /// The last entry that each follower has acknowledged.
-        matched: BTreeMap<NodeId, LogIndex>,
+        match_indices: BTreeMap<NodeId, LogIndex>,
         /// The last entry for which the story says that it can't be committed yet.
         withheld: Option<LogPosition>,
     },
 }
 
-/// Returns `None` for the empty configuration of a foreign log.
-fn if_known(configuration: Arc<Configuration>) -> Option<Arc<Configuration>> {
-    (!configuration.voters.is_empty()).then_some(configuration)
+/// Returns `None` for an empty configuration, which stands for an unknown one in a foreign log.
+fn configuration_if_known(configuration: Arc<Configuration>) -> Option<Arc<Configuration>> {
+    if configuration.voters.is_empty() {
+        return None;
+    }
+    Some(configuration)
 }
 
 impl NarratorNodeMemory {
-    pub(super) fn of(view: &NodeView) -> Self {
+    /// Creates the memory of a server from its current state.
+    pub(super) fn from_view(view: &NodeView) -> Self {
         let role = match &view.role {
             RoleView::Follower { .. } => RoleDetails::Follower,
             RoleView::PreCandidate { .. } => RoleDetails::PreCandidate,
             RoleView::Candidate { .. } => RoleDetails::Candidate { asking: None },
             RoleView::Leader { peers, .. } => RoleDetails::Leader {
-                matched: peers.iter().map(|(&id, peer)| (id, peer.matched)).collect(),
+                match_indices: peers.iter().map(|(&id, peer)| (id, peer.matched)).collect(),
                 withheld: None,
             },
         };
+        let last_write_end = view.writes.iter().map(|(_, done_at)| *done_at).max();
+        let snapshot_index = view.snapshot.map(|snapshot| snapshot.last.index);
+
         let mut node = Self {
             term: view.term,
             vote: view.vote,
             vote_saved_at: Some(VirtualTime::default()),
-            slow_until: view
-                .writes
-                .iter()
-                .map(|(_, done)| *done)
-                .max()
-                .unwrap_or_default(),
+            slow_write_end: last_write_end.unwrap_or_default(),
             role,
             is_down: view.condition == Condition::Down,
             is_frozen: view.condition == Condition::Frozen,
-            members: if_known(Arc::clone(view.log.configuration())),
+            members: configuration_if_known(Arc::clone(view.log.configuration())),
             commit: view.commit,
             durable: view.durable,
             has_no_vote: !view.log.configuration().is_voter(view.id),
-            installing: view
-                .snapshot
-                .map(|snapshot| snapshot.last.index)
-                .filter(|last| *last > view.durable),
+            installing: snapshot_index.filter(|index| *index > view.durable),
             ..Self::default()
         };
-        let skipped = view.log.len().saturating_sub(ENTRIES_KEPT as u64);
+
+        // Copy only the newest entries, because older ones would be dropped again.
+        let skipped_count = view.log.len().saturating_sub(ENTRIES_KEPT as u64);
         for (index, entry) in view.log.iter() {
-            if index.number() > skipped {
-                node.keep(index, entry.clone());
+            if index.number() > skipped_count {
+                node.remember_entry(index, entry.clone());
             }
         }
         node
     }
 
-    /// Returns the name of the role.
     pub(crate) fn role(&self) -> RoleName {
         match self.role {
             RoleDetails::Follower => RoleName::Follower,
@@ -156,15 +156,25 @@ impl NarratorNodeMemory {
         }
     }
 
-    /// Returns the servers that have acknowledged the entry at `index`. Includes the leader itself
-    /// if the entry is on its disk.
-    pub(crate) fn holders_of(&self, own: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
-        let RoleDetails::Leader { matched, .. } = &self.role else {
+    /// Returns the servers that have acknowledged the entry at `index` to this server, whose ID is
+    /// `leader`.
+    ///
+    /// Includes the leader itself if the entry is on its disk. Empty if this server does not lead.
+    pub(crate) fn holders_of(&self, leader: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
+        let RoleDetails::Leader { match_indices, .. } = &self.role else {
             return BTreeSet::new();
         };
-        let others = matched.iter().filter(|(_, through)| **through >= index);
-        let own = (self.durable >= index).then_some(own);
-        others.map(|(&id, _)| id).chain(own).collect()
+
+        let mut holders = BTreeSet::new();
+        for (&follower, &match_index) in match_indices {
+            if match_index >= index {
+                holders.insert(follower);
+            }
+        }
+        if self.durable >= index {
+            holders.insert(leader);
+        }
+        holders
     }
 
     /// Returns true if the story already says that this entry can't be committed yet.
@@ -175,8 +185,8 @@ impl NarratorNodeMemory {
         }
     }
 
-    /// Returns the last received message with its sender, if it is an AppendEntries.
-    pub(crate) fn request(&self) -> Option<(NodeId, &AppendEntries)> {
+    /// Returns the sender and the content of the last received message, if it is an AppendEntries.
+    pub(crate) fn received_append_entries(&self) -> Option<(NodeId, &AppendEntries)> {
         let envelope = self.received.as_ref()?;
         match &envelope.message {
             Message::AppendEntries(request) => Some((envelope.from, request)),
@@ -184,8 +194,8 @@ impl NarratorNodeMemory {
         }
     }
 
-    /// Returns the hint in the last received message, if that is a refusal.
-    pub(crate) fn hint(&self) -> Option<LogPosition> {
+    /// Returns the hint in the last received message, if that rejects an AppendEntries.
+    pub(crate) fn received_conflict_hint(&self) -> Option<LogPosition> {
         match self.received.as_ref()?.message {
             Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { hint, .. }) => Some(hint),
             _ => None,
@@ -193,161 +203,221 @@ impl NarratorNodeMemory {
     }
 
     /// Returns the last entry that this leader knows a follower to have.
-    pub(super) fn matched(&self, follower: NodeId) -> LogIndex {
+    pub(super) fn match_index(&self, follower: NodeId) -> LogIndex {
         match &self.role {
-            RoleDetails::Leader { matched, .. } => matched.get(&follower).copied().unwrap_or_default(),
+            RoleDetails::Leader { match_indices, .. } => {
+                match_indices.get(&follower).copied().unwrap_or_default()
+            }
             _ => LogIndex::GENESIS,
         }
     }
 
-    /// Returns when it last heard a leader, or as the leader a majority.
-    pub(crate) fn contact(&self, own: NodeId) -> Option<VirtualTime> {
+    /// Returns when this server last heard a leader or, if it leads, a majority.
+    pub(crate) fn last_contact_time(&self, own_id: NodeId) -> Option<VirtualTime> {
         if self.role() != RoleName::Leader {
-            return self.heard;
+            return self.leader_heard_at;
         }
 
+        // Find the latest time since which a majority has answered. The leader always counts
+        // itself.
         let members = self.members.as_ref()?;
-        let has_majority = |since: &&VirtualTime| {
-            is_majority(members, |id| id == own || self.answered.get(&id) >= Some(since))
+        let has_majority_since = |time: &VirtualTime| {
+            has_majority(members, |voter| {
+                let answer_time = self.answer_times.get(&voter);
+                voter == own_id || answer_time.is_some_and(|answered_at| answered_at >= time)
+            })
         };
-        self.answered.values().filter(has_majority).max().copied()
+        self.answer_times
+            .values()
+            .copied()
+            .filter(has_majority_since)
+            .max()
     }
 
     pub(crate) fn last_position(&self) -> LogPosition {
-        let last = self.entries.last_key_value();
-        last.map_or(LogPosition::GENESIS, |(index, entry)| {
-            LogPosition::new(*index, entry.term)
-        })
+        match self.entries.last_key_value() {
+            Some((index, entry)) => LogPosition::new(*index, entry.term),
+            None => LogPosition::GENESIS,
+        }
     }
 
     pub(crate) fn last_index(&self) -> LogIndex {
         self.entries.keys().next_back().copied().unwrap_or_default()
     }
 
-    /// Returns the check of the request that the server is accepting.
-    pub(crate) fn passed_check(&self) -> Option<ConsistencyCheck> {
-        let (leader, request) = self.request()?;
+    /// Returns the consistency check of the AppendEntries that the server is accepting.
+    pub(crate) fn reconstruct_passed_check(&self) -> Option<ConsistencyCheck> {
+        let (leader, request) = self.received_append_entries()?;
         let previous = request.previous;
 
         // An entry that the narrator has forgotten is committed, so it matches.
-        let own = self.entries.get(&previous.index);
+        let stored_entry = self.entries.get(&previous.index);
+        let stored_term = stored_entry.map_or(previous.term, |entry| entry.term);
         Some(ConsistencyCheck {
             leader,
             previous,
-            own: Some(own.map_or(previous.term, |entry| entry.term)),
+            own: Some(stored_term),
         })
     }
 
-    /// True if the server refuses a heartbeat for the same entry as the request before.
+    /// True if the server refuses a heartbeat for the same previous entry as in its last refusal.
     pub(crate) fn repeats_refusal(&self, previous: LogPosition) -> bool {
         let is_heartbeat = self
-            .request()
+            .received_append_entries()
             .is_some_and(|(_, request)| request.entries.is_empty());
-        is_heartbeat && self.repair == LastLogRepairStep::Refused(self.term, previous)
+        is_heartbeat && self.last_repair_step == LastLogRepairStep::Refused(self.term, previous)
     }
 
     /// True if the server has refused requests, and has neither deleted nor appended entries since.
     pub(crate) fn ends_repair(&self) -> bool {
-        matches!(self.repair, LastLogRepairStep::Refused(..))
+        matches!(self.last_repair_step, LastLogRepairStep::Refused(..))
     }
 
-    /// True for the first refusal of a heartbeat of some earlier term.
+    /// True if `event` refuses a heartbeat for its old term, unless that was also the term of the
+    /// last refused heartbeat.
     pub(crate) fn refuses_new_stale_leader(&self, event: &Event) -> bool {
-        stale_heartbeat(event).is_some_and(|term| Some(term) != self.stale_term)
+        stale_heartbeat_term(event).is_some_and(|term| Some(term) != self.last_stale_term)
     }
 
-    pub(super) fn keep(&mut self, index: LogIndex, entry: Entry) {
+    /// Remembers a log entry, and forgets the oldest one if there are too many.
+    pub(super) fn remember_entry(&mut self, index: LogIndex, entry: Entry) {
         self.entries.insert(index, entry);
         if self.entries.len() > ENTRIES_KEPT {
             self.entries.pop_first();
         }
     }
 
-    pub(super) fn note_write(&mut self, due: VirtualTime, now: VirtualTime) {
-        if due.since(now) > SLOW_SYNC {
-            self.slow_until = due;
+    /// Records a write that begins `now`, and is on disk at `done_at`.
+    pub(super) fn on_write_begun(&mut self, done_at: VirtualTime, now: VirtualTime) {
+        if done_at.since(now) > SLOW_SYNC {
+            self.slow_write_end = done_at;
         }
-        self.vote_saved_at.get_or_insert(due);
+
+        // The first write after a vote is the one that saves it.
+        if self.vote_saved_at.is_none() {
+            self.vote_saved_at = Some(done_at);
+        }
     }
 
-    pub(super) fn note_members(&mut self, own: NodeId, members: &Arc<Configuration>) {
-        self.has_no_vote = !members.is_voter(own);
-        self.members = if_known(Arc::clone(members));
+    fn set_members(&mut self, own_id: NodeId, members: &Arc<Configuration>) {
+        self.has_no_vote = !members.is_voter(own_id);
+        self.members = configuration_if_known(Arc::clone(members));
     }
 
-    pub(super) fn note_contact(&mut self, envelope: &Envelope, now: VirtualTime) {
-        if super::is_of_leader(envelope) {
-            self.heard = Some(now);
+    /// Records the time of a leader's request, or of a follower's answer.
+    pub(super) fn record_contact(&mut self, envelope: &Envelope, now: VirtualTime) {
+        if super::is_sent_by_leader(envelope) {
+            self.leader_heard_at = Some(now);
         } else {
-            self.answered.insert(envelope.from, now);
+            self.answer_times.insert(envelope.from, now);
         }
     }
 
-    pub(super) fn note_timer(&mut self, timer: Timer, after: Duration, now: VirtualTime) {
+    /// Remembers the length of an expired election timer, and whether a command has ended it.
+    pub(super) fn on_timer_fired(&mut self, timer: Timer, length: Duration, now: VirtualTime) {
         // A tie also names servers without an election timer. Their next timeout is a natural one.
-        self.is_forced = timer == Timer::Election && self.tied_at == Some(now);
+        self.is_forced = timer == Timer::Election && self.timer_tied_at == Some(now);
         self.waited = match timer {
-            Timer::Election => Some(after),
+            Timer::Election => Some(length),
             Timer::Heartbeat => None,
         };
     }
 
-    pub(super) fn note(&mut self, own: NodeId, event: &Event) {
+    /// Updates the memory with an event of this server, whose ID is `own_id`.
+    pub(super) fn apply_event(&mut self, own_id: NodeId, event: &Event) {
+        self.update_role_and_vote(own_id, event);
+        self.update_log(own_id, event);
+    }
+
+    /// Applies an event that changes the term, role, vote or election timer. Ignores other events.
+    fn update_role_and_vote(&mut self, own_id: NodeId, event: &Event) {
         match event {
             Event::VoteGranted { candidate, .. } => {
-                (self.vote, self.vote_saved_at) = (Some(*candidate), None);
+                self.vote = Some(*candidate);
+                self.vote_saved_at = None;
+            }
+            Event::PreVoteStarted { .. } => {
+                self.role = RoleDetails::PreCandidate;
+                self.waited = None;
+                self.is_forced = false;
             }
             Event::ElectionStarted { term, asked, .. } => {
-                (self.term, self.vote, self.vote_saved_at) = (*term, Some(own), None);
+                self.term = *term;
+                self.vote = Some(own_id);
+                self.vote_saved_at = None;
                 self.role = RoleDetails::Candidate {
                     asking: Some(asked.clone()),
                 };
-                (self.waited, self.is_forced) = (None, false);
+                self.waited = None;
+                self.is_forced = false;
+            }
+            Event::Stayed { .. } => {
+                self.has_stayed = true;
+                self.is_forced = false;
             }
             Event::BecameLeader { tally, .. } => {
-                self.answered.clear();
-                self.members = if_known(Arc::new(tally.configuration.clone()));
+                self.answer_times.clear();
+                self.members = configuration_if_known(Arc::new(tally.configuration.clone()));
                 self.role = RoleDetails::Leader {
-                    matched: BTreeMap::new(),
+                    match_indices: BTreeMap::new(),
                     withheld: None,
                 };
             }
             Event::AdoptedTerm { .. } => {
+                if let Some(envelope) = &self.received {
+                    self.term = envelope.term;
+                }
                 self.vote = None;
-                self.term = self.received.as_ref().map_or(self.term, |envelope| envelope.term);
                 self.role = RoleDetails::Follower;
-            }
-            Event::Stayed { .. } => (self.has_stayed, self.is_forced) = (true, false),
-            Event::PreVoteStarted { .. } => {
-                self.role = RoleDetails::PreCandidate;
-                (self.waited, self.is_forced) = (None, false);
-            }
-            Event::ReadAppended { index } => self.keep(*index, Entry::noop(self.term)),
-            Event::Stamped { index, time } => {
-                let (term, payload) = (self.term, Payload::ClusterTime(*time));
-                self.keep(*index, Entry { term, payload });
-            }
-            Event::ConfigurationAppended { index, after, .. } => {
-                let entry = Entry::configuration(self.term, after.clone());
-                self.keep(*index, entry);
             }
             Event::RecognisedLeader { .. } | Event::LostQuorum { .. } | Event::RemovedItself { .. } => {
                 self.role = RoleDetails::Follower;
             }
-            Event::Stored { first, last, .. } => self.note_stored(*first, *last),
-            Event::Ignored { .. } => self.stale_term = stale_heartbeat(event).or(self.stale_term),
+            Event::Ignored { .. } => {
+                if let Some(term) = stale_heartbeat_term(event) {
+                    self.last_stale_term = Some(term);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Applies an event that changes the log, its configuration or its replication. Ignores other
+    /// events.
+    fn update_log(&mut self, own_id: NodeId, event: &Event) {
+        match event {
+            // Entries that a leader appends by itself.
+            Event::ReadAppended { index } => self.remember_entry(*index, Entry::noop(self.term)),
+            Event::Stamped { index, time } => {
+                let entry = Entry {
+                    term: self.term,
+                    payload: Payload::ClusterTime(*time),
+                };
+                self.remember_entry(*index, entry);
+            }
+            Event::ConfigurationAppended { index, after, .. } => {
+                self.set_members(own_id, after);
+                self.remember_entry(*index, Entry::configuration(self.term, after.clone()));
+            }
+
+            // A follower's side of replication.
+            Event::ConfigurationChanged { after, .. } => self.set_members(own_id, after),
+            Event::Stored { first, last, .. } => self.on_entries_stored(*first, *last),
             Event::CheckFailed { previous, .. } => {
-                self.repair = LastLogRepairStep::Refused(self.term, *previous);
+                self.last_repair_step = LastLogRepairStep::Refused(self.term, *previous);
             }
             Event::Truncated { from, .. } => {
-                (self.repair, self.untold_check) = (LastLogRepairStep::Deleted, None);
+                self.last_repair_step = LastLogRepairStep::Deleted;
+                self.unreported_check = None;
                 self.entries.split_off(from);
                 self.durable = self.durable.min(from.previous());
             }
-            Event::SnapshotInstalled { last, kept, .. } => self.note_installed(last.index, *kept),
+            Event::SnapshotInstalled { last, kept, .. } => self.on_snapshot_installed(last.index, *kept),
+
+            // Acknowledgements, commits and syncs.
             Event::MatchAdvanced { follower, matched } => {
-                if let RoleDetails::Leader { matched: known, .. } = &mut self.role {
-                    known.insert(*follower, *matched);
+                if let RoleDetails::Leader { match_indices, .. } = &mut self.role {
+                    match_indices.insert(*follower, *matched);
                 }
             }
             Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } => {
@@ -359,51 +429,68 @@ impl NarratorNodeMemory {
                 }
             }
             Event::Flushed { through, .. } => {
-                self.untold_check.take_if(|_| *through > self.durable);
+                // The line for a sync of new entries reports their consistency check.
+                if *through > self.durable {
+                    self.unreported_check = None;
+                }
                 self.durable = *through;
-                self.installing = self.installing.filter(|last| last > through);
+                self.installing = self.installing.filter(|snapshot_index| snapshot_index > through);
             }
             _ => {}
         }
     }
 
-    fn note_installed(&mut self, last: LogIndex, kept: Option<(LogIndex, LogIndex)>) {
-        (self.repair, self.untold_check) = (LastLogRepairStep::None, None);
-        self.entries = match kept {
-            Some((first, _)) => self.entries.split_off(&first),
-            None => BTreeMap::new(),
-        };
-        if kept.is_none() {
+    /// Replaces the log with a snapshot, apart from the range of later entries that the server
+    /// keeps.
+    fn on_snapshot_installed(&mut self, snapshot_index: LogIndex, kept_range: Option<(LogIndex, LogIndex)>) {
+        self.last_repair_step = LastLogRepairStep::None;
+        self.unreported_check = None;
+
+        if let Some((first_kept, _)) = kept_range {
+            self.entries = self.entries.split_off(&first_kept);
+        } else {
+            // The whole log is discarded, so its uncommitted entries don't count as durable.
+            self.entries.clear();
             self.durable = self.durable.min(self.commit);
         }
-        self.installing = (last > self.durable).then_some(last);
-        self.commit = last;
+
+        let is_not_on_disk_yet = snapshot_index > self.durable;
+        self.installing = is_not_on_disk_yet.then_some(snapshot_index);
+        self.commit = snapshot_index;
     }
 
-    fn note_stored(&mut self, first: LogIndex, last: LogIndex) {
-        let is_told = std::mem::take(&mut self.repair) != LastLogRepairStep::None;
-        if !is_told && first == self.durable.next() {
-            self.untold_check = self.passed_check();
+    /// Copies the entries from `first` through `last` out of the last received AppendEntries.
+    fn on_entries_stored(&mut self, first: LogIndex, last: LogIndex) {
+        // During a repair, the story has reported the check already. Otherwise, keep the check of
+        // the first unsaved entries until they are on disk.
+        let is_repairing = self.last_repair_step != LastLogRepairStep::None;
+        if !is_repairing && first == self.durable.next() {
+            self.unreported_check = self.reconstruct_passed_check();
         }
+        self.last_repair_step = LastLogRepairStep::None;
 
-        let Some((_, request)) = self.request() else {
+        let Some((_, request)) = self.received_append_entries() else {
             return;
         };
         let entries = request.entries.starting_at(first);
         for (index, entry) in entries.iter().filter(|(index, _)| *index <= last) {
-            self.keep(index, entry.clone());
+            self.remember_entry(index, entry.clone());
         }
     }
 }
 
-/// Returns the term of a heartbeat, if the event refuses it for its term.
-const fn stale_heartbeat(event: &Event) -> Option<Term> {
+/// Returns the term of a heartbeat, if the event refuses that heartbeat for its old term.
+const fn stale_heartbeat_term(event: &Event) -> Option<Term> {
     match *event {
         Event::Ignored {
             what: IgnoredInput::Message(MessageKind::Heartbeat),
-            reason: IgnoreReason::StaleTerm { theirs, .. },
+            reason:
+                IgnoreReason::StaleTerm {
+                    theirs: heartbeat_term,
+                    ..
+                },
             ..
-        } => Some(theirs),
+        } => Some(heartbeat_term),
         _ => None,
     }
 }

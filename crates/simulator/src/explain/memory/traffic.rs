@@ -1,4 +1,4 @@
-//! The messages that were lost, held or late. A fault is a reason only through one of these.
+//! The messages that were lost, held or late. A fault counts as a reason only if it has hit one.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,69 +35,64 @@ pub enum DeliveryProblem {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct DeliveryIncident {
     pub(crate) problem: DeliveryProblem,
-    /// The line of the fault that has done it.
+    /// The line of the fault or command that has caused the problem.
     pub(crate) origin: Option<StoryLineId>,
-    pub(crate) at: VirtualTime,
-    /// The travel time of a late message.
+    pub(crate) time: VirtualTime,
+    /// The travel time of a late message. Zero for other problems.
     pub(crate) delay: Duration,
 }
 
 impl DeliveryIncident {
-    /// Returns the delivery problem that a record tells of, with its message.
-    pub(crate) fn of<'r>(record: &'r Record, faults: &FaultHistory) -> Option<(&'r Envelope, Self)> {
-        let mut delay = Duration::ZERO;
-        let (envelope, problem, origin) = match &record.what {
+    /// Returns the message and its incident, if a record shows that a message is late, held or
+    /// lost.
+    pub(crate) fn from_record<'r>(record: &'r Record, faults: &FaultHistory) -> Option<(&'r Envelope, Self)> {
+        let record_line = Some(StoryLineId(record.ordinal));
+        let new_incident = |problem, origin| Self {
+            problem,
+            origin,
+            time: record.at,
+            delay: Duration::ZERO,
+        };
+
+        match &record.what {
             TraceEvent::Sent {
                 envelope,
                 due: Some(due),
                 ..
             } if due.since(record.at) > SLOW_MESSAGE => {
-                delay = due.since(record.at);
-                (
-                    envelope,
-                    DeliveryProblem::Late,
-                    faults.origin_of_delay(envelope.from, envelope.to),
-                )
+                let origin = faults.origin_of_slow_message(envelope.from, envelope.to);
+                let incident = Self {
+                    delay: due.since(record.at),
+                    ..new_incident(DeliveryProblem::Late, origin)
+                };
+                Some((envelope, incident))
             }
             TraceEvent::Handled {
                 envelope,
                 how: Handling::Held,
                 ..
-            } => (envelope, DeliveryProblem::Held, Some(StoryLineId(record.ordinal))),
+            } => Some((envelope, new_incident(DeliveryProblem::Held, record_line))),
             TraceEvent::Lost {
                 envelope,
                 reason: Loss::ByHand,
                 ..
-            } => (
-                envelope,
-                DeliveryProblem::Dropped,
-                Some(StoryLineId(record.ordinal)),
-            ),
+            } => Some((envelope, new_incident(DeliveryProblem::Dropped, record_line))),
             TraceEvent::Lost { envelope, reason, .. } => {
                 let Envelope { from, to, .. } = *envelope;
-                let fault = faults.behind_loss(from, to, *reason);
+                let fault = faults.find_fault_behind_loss(from, to, *reason);
+
+                // A link that loses all messages by chance counts as cut.
+                let is_link_dead = fault.is_some_and(|fault| fault.kind.blocks(from, to));
                 let problem = match reason {
                     Loss::ReceiverDown => DeliveryProblem::Down,
-                    Loss::Chance if fault.is_none_or(|fault| !fault.kind.blocks(from, to)) => {
-                        DeliveryProblem::Lost
-                    }
+                    Loss::Chance if !is_link_dead => DeliveryProblem::Lost,
                     _ => DeliveryProblem::Cut,
                 };
-                (envelope, problem, fault.and_then(|fault| fault.origin))
+                let origin = fault.and_then(|fault| fault.origin);
+                Some((envelope, new_incident(problem, origin)))
             }
-            _ => return None,
-        };
-
-        let at = record.at;
-        Some((
-            envelope,
-            Self {
-                problem,
-                origin,
-                at,
-                delay,
-            },
-        ))
+            _ => None,
+        }
     }
 }
 
@@ -107,88 +102,131 @@ pub(crate) struct UndeliveredEntryRange {
     pub(crate) term: Term,
     pub(crate) first: LogIndex,
     pub(crate) last: LogIndex,
-    /// The latest one.
+    /// The latest incident that has hit this range.
     pub(crate) incident: DeliveryIncident,
 }
 
 /// The latest delivery problems, by sender and receiver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DeliveryProblemMemory {
-    latest: BTreeMap<(NodeId, NodeId), DeliveryIncident>,
+    latest_incidents: BTreeMap<(NodeId, NodeId), DeliveryIncident>,
     pub(crate) gaps: BTreeMap<(NodeId, NodeId), UndeliveredEntryRange>,
     /// The line of the latest command that has held a message.
-    pub(crate) holds: BTreeMap<(NodeId, NodeId), StoryLineId>,
-    /// The latest forwarded requests, each with its or its answer's delivery problem. `None` after an arrival.
-    pub(crate) forwards: BTreeMap<ProposalId, Option<DeliveryIncident>>,
+    pub(crate) hold_lines: BTreeMap<(NodeId, NodeId), StoryLineId>,
+    /// The latest forwarded requests, each with the incident of the request or of its answer.
+    /// `None` after an arrival.
+    forwards: BTreeMap<ProposalId, Option<DeliveryIncident>>,
 }
 
 impl DeliveryProblemMemory {
-    /// Returns the line of the fault that has last hit a message between two servers, from a time on.
-    pub(crate) fn obstacle(&self, one: NodeId, other: NodeId, since: VirtualTime) -> Option<StoryLineId> {
-        let both = [(one, other), (other, one)].map(|link| self.latest.get(&link));
-        let recent = both.into_iter().flatten().filter(|own| own.at >= since);
-        recent.max_by_key(|own| own.problem)?.origin
+    /// Returns the line of the fault that has last hit a message between two servers, at `since` or
+    /// later. If both directions were hit, the more severe problem wins.
+    pub(crate) fn find_recent_fault(
+        &self,
+        server: NodeId,
+        peer: NodeId,
+        since: VirtualTime,
+    ) -> Option<StoryLineId> {
+        let worst_incident = [(server, peer), (peer, server)]
+            .iter()
+            .filter_map(|link| self.latest_incidents.get(link))
+            .filter(|incident| incident.time >= since)
+            .max_by_key(|incident| incident.problem)?;
+        worst_incident.origin
     }
 
-    pub(super) fn note_forward(&mut self, id: ProposalId, incident: Option<DeliveryIncident>) {
-        let known = self.forwards.entry(id).or_insert(incident);
-        *known = known.and(incident);
+    /// Returns the incident that has kept a forwarded request or its answer from arriving.
+    pub(crate) fn forward_incident(&self, id: ProposalId) -> Option<DeliveryIncident> {
+        self.forwards.get(&id).copied().flatten()
+    }
+
+    /// Records the incident of a forwarded request. `None` means that it or its answer has arrived.
+    pub(super) fn record_forward_outcome(&mut self, id: ProposalId, incident: Option<DeliveryIncident>) {
+        // After one copy of a request has arrived, an incident of another copy doesn't matter.
+        let has_arrived = matches!(self.forwards.get(&id), Some(None));
+        if !has_arrived {
+            self.forwards.insert(id, incident);
+        }
+
         if self.forwards.len() > FORWARDS_KEPT {
             self.forwards.pop_first();
         }
     }
 
-    /// `matched` is the last entry that the leader on this link knows its follower to have.
-    pub(super) fn note(&mut self, envelope: &Envelope, incident: DeliveryIncident, matched: LogIndex) {
-        let (link, term) = ((envelope.from, envelope.to), envelope.term);
-        self.latest.insert(link, incident);
+    /// Records that a message is late, held or lost.
+    ///
+    /// `match_index` is the last entry that the leader on this link knows its follower to have.
+    pub(super) fn record_incident(
+        &mut self,
+        envelope: &Envelope,
+        incident: DeliveryIncident,
+        match_index: LogIndex,
+    ) {
+        let link = (envelope.from, envelope.to);
+        self.latest_incidents.insert(link, incident);
+
+        // A late message still arrives.
         if incident.problem == DeliveryProblem::Late {
             return;
         }
 
         match &envelope.message {
-            Message::Forward(forward) => self.note_forward(forward.id, Some(incident)),
+            Message::Forward(forward) => self.record_forward_outcome(forward.id, Some(incident)),
             Message::ForwardResponse(answer) => {
-                self.forwards
-                    .entry(answer.id)
-                    .and_modify(|own| *own = Some(incident));
+                if let Some(outcome) = self.forwards.get_mut(&answer.id) {
+                    *outcome = Some(incident);
+                }
             }
             _ => {}
         }
-        if incident.problem == DeliveryProblem::Held {
-            return self.holds.extend(incident.origin.map(|line| (link, line)));
+
+        if incident.problem != DeliveryProblem::Held {
+            self.record_gap(envelope, incident, match_index);
+        } else if let Some(line) = incident.origin {
+            self.hold_lines.insert(link, line);
+        }
+    }
+
+    /// Records the entries that a lost message was about, unless they are acknowledged already.
+    fn record_gap(&mut self, envelope: &Envelope, incident: DeliveryIncident, match_index: LogIndex) {
+        let Some((first, last)) = entry_range_of_message(&envelope.message) else {
+            return;
+        };
+        if last <= match_index {
+            return;
         }
 
-        if let Some((mut first, mut last)) = concerned(&envelope.message).filter(|(_, last)| *last > matched)
+        let link = (envelope.from, envelope.to);
+        let mut gap = UndeliveredEntryRange {
+            term: envelope.term,
+            first,
+            last,
+            incident,
+        };
+
+        // Merge it with an earlier gap of the same term that is still open.
+        if let Some(earlier_gap) = self.gaps.get(&link)
+            && earlier_gap.term == gap.term
+            && earlier_gap.last > match_index
         {
-            if let Some(open) = self
-                .gaps
-                .get(&link)
-                .filter(|gap| gap.term == term && gap.last > matched)
-            {
-                (first, last) = (first.min(open.first), last.max(open.last));
-            }
-            self.gaps.insert(
-                link,
-                UndeliveredEntryRange {
-                    term,
-                    first,
-                    last,
-                    incident,
-                },
-            );
+            gap.first = gap.first.min(earlier_gap.first);
+            gap.last = gap.last.max(earlier_gap.last);
         }
+        self.gaps.insert(link, gap);
     }
 }
 
-/// Returns the first and the last entry that a message brings, confirms or asks for. `None` for a heartbeat.
-pub(crate) fn concerned(message: &Message) -> Option<(LogIndex, LogIndex)> {
+/// Returns the first and the last entry that a message carries, acknowledges or rejects.
+///
+/// The range of a snapshot or an answer begins at `GENESIS`. Returns `None` for a heartbeat, and
+/// for a message that is not about entries.
+pub(crate) fn entry_range_of_message(message: &Message) -> Option<(LogIndex, LogIndex)> {
     match message {
         Message::AppendEntries(request) if !request.entries.is_empty() => {
             Some((request.entries.first_index(), request.entries.last_index()))
         }
-        Message::InstallSnapshot(piece) if !piece.data.is_empty() => {
-            Some((LogIndex::GENESIS, piece.last.index))
+        Message::InstallSnapshot(chunk) if !chunk.data.is_empty() => {
+            Some((LogIndex::GENESIS, chunk.last.index))
         }
         Message::AppendEntriesResponse(
             AppendEntriesResponse::Matched { through: last, .. }

@@ -1,4 +1,4 @@
-//! Why an entry is not committed: where the copy and the confirmation of each voter are.
+//! Explains why an entry is not committed: where each voter's copy and acknowledgement are.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,10 +9,10 @@ use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, 
 
 use super::ClusterOutlook;
 use crate::explain::cause::StoryLineId;
-use crate::explain::faults::needed::{VoterObstacle, outlast};
-use crate::explain::faults::reach::is_majority;
+use crate::explain::faults::needed::{VoterObstacle, is_delayed_beyond};
+use crate::explain::faults::reach::has_majority;
 use crate::explain::faults::{FaultKind, SLOW_MESSAGE, SLOW_SYNC};
-use crate::explain::memory::traffic::{UndeliveredEntryRange, concerned};
+use crate::explain::memory::traffic::{UndeliveredEntryRange, entry_range_of_message};
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
 
 /// The state of the first entry after a server's commit index.
@@ -30,13 +30,15 @@ pub enum NextCommitStatus {
     AtLeader(NodeId),
     /// This leader of the server has another entry there, or none.
     Differs(NodeId),
-    /// The server leads, and must commit it with an entry of its own term (§5.4.2). This is the first one.
+    /// The server leads, and must commit it with an entry of its own term (§5.4.2). This is the
+    /// first one.
     EarlierTerm(Option<LogIndex>),
     /// The server leads, and these voters have not confirmed it.
     Awaits(BTreeMap<NodeId, ReplicationStage>),
 }
 
-/// The place that an entry has reached on its way to a voter and back. A time is the rest of that step.
+/// How far an entry has come on its way to a voter and back. A duration is the time left in that
+/// step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplicationStage {
     /// The voter has it, and waits for its disk.
@@ -45,7 +47,7 @@ pub enum ReplicationStage {
     Answer(Duration),
     /// The entry travels.
     Request(Duration),
-    /// A command holds one of the two.
+    /// A command holds the entry or the confirmation.
     Held,
     /// Neither is under way, because a message was lost.
     Lost,
@@ -67,8 +69,9 @@ pub enum ReplicationStage {
     Unknown,
 }
 
-/// The reason why a confirmation takes longer than usual. A kind is to blame only if the earlier kinds have
-/// left a majority.
+/// The reason why a confirmation takes longer than usual.
+///
+/// The order matters: a variant is blamed only if a majority remains after the earlier variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReplicationDelayReason {
     /// The voter has stopped, or its link carries nothing.
@@ -79,7 +82,7 @@ pub enum ReplicationDelayReason {
     IgnoredTerm,
     /// A command holds a message that it needs.
     Held,
-    /// Such a message is slow.
+    /// A message that it needs is slow.
     SlowNetwork,
     /// The voter waits for a slow sync.
     SlowDisk,
@@ -89,21 +92,32 @@ pub enum ReplicationDelayReason {
     Behind,
 }
 
-/// Returns the servers whose copies of an entry a leader counts. It counts its own once that is on disk.
+/// Returns the servers whose copies of an entry a leader counts.
+///
+/// The leader counts its own copy once that is on disk. Empty if `leader` does not lead.
 pub fn acknowledged(leader: &NodeView, index: LogIndex) -> BTreeSet<NodeId> {
     let RoleView::Leader { peers, .. } = &leader.role else {
         return BTreeSet::new();
     };
 
-    let others = peers.iter().filter(|(_, peer)| peer.matched >= index);
-    let own = (leader.durable >= index).then_some(leader.id);
-    others.map(|(id, _)| *id).chain(own).collect()
+    let mut servers = BTreeSet::new();
+    for (&follower, progress) in peers {
+        if progress.matched >= index {
+            servers.insert(follower);
+        }
+    }
+    if leader.durable >= index {
+        servers.insert(leader.id);
+    }
+    servers
 }
 
-/// Returns the first uncommitted entry of a leader's own term.
-pub(super) fn first_of_own_term(leader: &NodeView) -> Option<LogIndex> {
-    let mut entries = (leader.commit.next().number()..=leader.log.last_index().number()).map(LogIndex::new);
-    entries.find(|index| leader.log.term_at(*index) == Some(leader.term))
+/// Returns the first uncommitted entry of a leader's current term.
+pub(super) fn find_first_uncommitted_in_term(leader: &NodeView) -> Option<LogIndex> {
+    let uncommitted_indices = leader.commit.next().number()..=leader.log.last_index().number();
+    uncommitted_indices
+        .map(LogIndex::new)
+        .find(|index| leader.log.term_at(*index) == Some(leader.term))
 }
 
 const fn is_held(message: &MessageView) -> bool {
@@ -114,89 +128,106 @@ impl<'a> ClusterOutlook<'a> {
     /// Returns the state of the first entry that a server does not know to be committed.
     pub fn commit(&self, node: &'a NodeView) -> NextCommitStatus {
         let index = node.commit.next();
+        if index > node.log.last_index() {
+            return NextCommitStatus::Complete;
+        }
+        if node.condition == Condition::Down {
+            return NextCommitStatus::Down;
+        }
+
         match node.role {
-            _ if index > node.log.last_index() => NextCommitStatus::Complete,
-            _ if node.condition == Condition::Down => NextCommitStatus::Down,
-            RoleView::Leader { .. } if self.counts_copies(node, index) => NextCommitStatus::Awaits(
-                self.awaited(node, index)
-                    .map(|own| (own.voter.id, own.stage()))
-                    .collect(),
-            ),
-            RoleView::Leader { .. } => NextCommitStatus::EarlierTerm(first_of_own_term(node)),
-            RoleView::Follower { leader: Some(id) } => {
-                let Some(leader) = self.cluster.node(id) else {
+            RoleView::Leader { .. } if self.counts_copies(node, index) => {
+                let stages = self
+                    .awaited_acks(node, index)
+                    .map(|ack| (ack.voter.id, ack.determine_stage()));
+                NextCommitStatus::Awaits(stages.collect())
+            }
+            RoleView::Leader { .. } => NextCommitStatus::EarlierTerm(find_first_uncommitted_in_term(node)),
+            RoleView::Follower {
+                leader: Some(leader_id),
+            } => {
+                let Some(leader) = self.cluster.node(leader_id) else {
                     return NextCommitStatus::NoLeader;
                 };
 
-                let is_same = leader.log.term_at(index) == node.log.term_at(index);
-                if self.cluster.is_committed(node, index) || (is_same && leader.commit >= index) {
-                    NextCommitStatus::Unannounced(id)
-                } else if is_same {
-                    NextCommitStatus::AtLeader(id)
+                let has_same_entry = leader.log.term_at(index) == node.log.term_at(index);
+                let is_committed_at_leader = has_same_entry && leader.commit >= index;
+                if self.cluster.is_committed(node, index) || is_committed_at_leader {
+                    NextCommitStatus::Unannounced(leader_id)
+                } else if has_same_entry {
+                    NextCommitStatus::AtLeader(leader_id)
                 } else {
-                    NextCommitStatus::Differs(id)
+                    NextCommitStatus::Differs(leader_id)
                 }
             }
             _ => NextCommitStatus::NoLeader,
         }
     }
 
-    /// True if a leader commits this entry as soon as a majority has it.
+    /// True if a leader commits this entry as soon as a majority has it (§5.4.2).
     pub fn counts_copies(&self, leader: &NodeView, index: LogIndex) -> bool {
-        leader.log.term_at(index) == Some(leader.term) || !self.keeps(Rule::CommitOwnTermOnly)
+        leader.log.term_at(index) == Some(leader.term) || !self.is_rule_on(Rule::CommitOwnTermOnly)
     }
 
-    /// Returns the entry whose copies a leader counts: its first uncommitted one, or else the first of its
-    /// own term, which commits both (§5.4.2). An earlier one is returned only if it looks committed.
+    /// Returns the entry whose copies a leader is counting.
+    ///
+    /// That is its first uncommitted entry. If that is from an earlier term, it is usually the
+    /// first entry of the leader's term instead, which commits both (§5.4.2).
     pub fn counted(&self, leader: &'a NodeView) -> Option<LogIndex> {
-        let first = Some(leader.commit.next()).filter(|first| *first <= leader.log.last_index())?;
-        if self.counts_copies(leader, first) {
-            return Some(first);
+        let first_uncommitted = leader.commit.next();
+        if first_uncommitted > leader.log.last_index() {
+            return None;
+        }
+        if self.counts_copies(leader, first_uncommitted) {
+            return Some(first_uncommitted);
         }
 
-        // Without a no-op, old entries wait as long as no client writes, and the first one is of no interest.
+        // Without a no-op, old entries wait until a client writes, so they are of no interest.
         if is_plain_figure_2(self.cluster.settings.rules) {
-            return first_of_own_term(leader);
+            return find_first_uncommitted_in_term(leader);
         }
 
-        let known = acknowledged(leader, first);
-        if is_majority(&self.members(leader), |id| known.contains(&id))
-            && !self.cluster.is_committed(leader, first)
-        {
-            return Some(first);
+        // Prefer the old entry if it only looks committed, because a majority has it.
+        let holders = acknowledged(leader, first_uncommitted);
+        let is_on_majority = has_majority(&self.members(leader), |voter| holders.contains(&voter));
+        if is_on_majority && !self.cluster.is_committed(leader, first_uncommitted) {
+            return Some(first_uncommitted);
         }
-        first_of_own_term(leader).or(Some(first))
+
+        Some(find_first_uncommitted_in_term(leader).unwrap_or(first_uncommitted))
     }
 
     /// Returns the servers that have an entry of `node` on disk, and the server whose voters count.
     ///
-    /// Servers can disagree about the voters (§6). A leader that has the entry decides, because it would
-    /// commit it.
+    /// Servers can disagree about the voters (§6). A leader that has the entry decides, because it
+    /// would commit it.
     pub fn copies(&self, node: &'a NodeView, index: LogIndex) -> (BTreeSet<NodeId>, &'a NodeView) {
         let has_entry = |leader: &&NodeView| leader.log.term_at(index) == node.log.term_at(index);
-        let counter = match node.role {
+        let counting_server = match node.role {
             RoleView::Leader { .. } => node,
             _ => self.cluster.leaders().into_iter().find(has_entry).unwrap_or(node),
         };
 
         // If the disks can't be seen, or only with a delay, an acknowledgement proves a copy.
         let mut holders = self.cluster.holders(node, index);
-        if !self.sees_all() {
-            holders.extend(acknowledged(counter, index));
+        if !self.is_fully_observable() {
+            holders.extend(acknowledged(counting_server, index));
         }
-        (holders, counter)
+        (holders, counting_server)
     }
 
-    /// Returns the confirmations that a leader lacks for an entry.
-    pub(super) fn awaited(
+    /// Returns the acknowledgements of voters that a leader still lacks for an entry.
+    pub(super) fn awaited_acks(
         &self,
         leader: &'a NodeView,
         index: LogIndex,
     ) -> impl Iterator<Item = AwaitedReplicationAck<'_>> {
-        let (known, members) = (acknowledged(leader, index), self.members(leader));
-        let is_awaited = move |node: &&NodeView| members.is_voter(node.id) && !known.contains(&node.id);
-        let voters = self.cluster.nodes.iter().filter(is_awaited);
-        voters.map(move |voter| AwaitedReplicationAck {
+        let holders = acknowledged(leader, index);
+        let members = self.members(leader);
+        let is_awaited = move |node: &&NodeView| members.is_voter(node.id) && !holders.contains(&node.id);
+
+        let awaited_voters = self.cluster.nodes.iter().filter(is_awaited);
+        awaited_voters.map(move |voter| AwaitedReplicationAck {
             outlook: self,
             leader,
             voter,
@@ -205,7 +236,21 @@ impl<'a> ClusterOutlook<'a> {
     }
 }
 
-/// A confirmation that a leader lacks.
+/// What delays one acknowledgement.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct AckHoldup {
+    pub(super) reason: ReplicationDelayReason,
+    /// The line of the fault behind it.
+    pub(super) origin: Option<StoryLineId>,
+}
+
+impl AckHoldup {
+    const fn new(reason: ReplicationDelayReason, origin: Option<StoryLineId>) -> Self {
+        Self { reason, origin }
+    }
+}
+
+/// One voter's acknowledgement of an entry, which a leader still lacks.
 pub(super) struct AwaitedReplicationAck<'a> {
     outlook: &'a ClusterOutlook<'a>,
     leader: &'a NodeView,
@@ -214,33 +259,38 @@ pub(super) struct AwaitedReplicationAck<'a> {
 }
 
 impl<'a> AwaitedReplicationAck<'a> {
-    fn matched(&self) -> LogIndex {
-        match &self.leader.role {
-            RoleView::Leader { peers, .. } => peers
-                .get(&self.voter.id)
-                .map(|peer| peer.matched)
-                .unwrap_or_default(),
-            _ => LogIndex::GENESIS,
-        }
+    /// Returns the last entry that the leader knows the voter to have.
+    fn match_index(&self) -> LogIndex {
+        let RoleView::Leader { peers, .. } = &self.leader.role else {
+            return LogIndex::GENESIS;
+        };
+        let progress = peers.get(&self.voter.id);
+        progress.map(|progress| progress.matched).unwrap_or_default()
     }
 
-    /// Returns the next fitting message of the leader's term, in either direction.
-    fn next(&self, fits: impl Fn(&Message) -> bool) -> Option<&'a MessageView> {
-        let (leader, voter) = (self.leader.id, self.voter.id);
-        let both = self
-            .outlook
-            .messages(leader, voter)
-            .chain(self.outlook.messages(voter, leader));
-        let fitting = both.filter(|own| own.envelope.term == self.leader.term && fits(&own.envelope.message));
-        fitting.min_by_key(|own| (is_held(own), own.due))
+    /// Returns the matching message of the leader's term that arrives first, in either direction.
+    ///
+    /// Held messages come last.
+    fn find_next_message(&self, is_match: impl Fn(&Message) -> bool) -> Option<&'a MessageView> {
+        let to_voter = self.outlook.messages_on_link(self.leader.id, self.voter.id);
+        let to_leader = self.outlook.messages_on_link(self.voter.id, self.leader.id);
+        to_voter
+            .chain(to_leader)
+            .filter(|view| view.envelope.term == self.leader.term && is_match(&view.envelope.message))
+            .min_by_key(|view| (is_held(view), view.due))
     }
 
-    fn request(&self) -> Option<&'a MessageView> {
-        self.next(|own| matches!(own, Message::AppendEntries(own) if own.entries.entry(self.index).is_some()))
+    /// Returns the next AppendEntries that carries the entry.
+    fn find_request_in_flight(&self) -> Option<&'a MessageView> {
+        self.find_next_message(|message| match message {
+            Message::AppendEntries(request) => request.entries.entry(self.index).is_some(),
+            _ => false,
+        })
     }
 
-    fn answer(&self) -> Option<&'a MessageView> {
-        self.next(|own| match own {
+    /// Returns the next response that acknowledges the entry.
+    fn find_answer_in_flight(&self) -> Option<&'a MessageView> {
+        self.find_next_message(|message| match message {
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
                 *through >= self.index
             }
@@ -248,169 +298,245 @@ impl<'a> AwaitedReplicationAck<'a> {
         })
     }
 
-    /// Returns the lost entries that come before the confirmation, or else the lost answers.
-    fn gap(&self) -> Option<&'a UndeliveredEntryRange> {
-        let (leader, voter) = (self.leader.id, self.voter.id);
-        let gaps =
-            [(leader, voter), (voter, leader)].map(|link| self.outlook.trace_facts().traffic.gaps.get(&link));
+    /// Returns the lost entries that the voter needs for this acknowledgement, or else the lost
+    /// answers.
+    fn find_open_gap(&self) -> Option<&'a UndeliveredEntryRange> {
+        let gaps = &self.outlook.trace_facts().traffic.gaps;
+        let lost_entries = gaps.get(&(self.leader.id, self.voter.id));
+        let lost_answers = gaps.get(&(self.voter.id, self.leader.id));
+
         let is_open = |gap: &&UndeliveredEntryRange| {
-            gap.term == self.leader.term && gap.first <= self.index && gap.last > self.matched()
+            gap.term == self.leader.term && gap.first <= self.index && gap.last > self.match_index()
         };
-        gaps.into_iter().flatten().find(is_open)
+        [lost_entries, lost_answers].into_iter().flatten().find(is_open)
     }
 
-    fn has(&self, index: LogIndex) -> bool {
-        self.voter.log.base().index > index || self.voter.log.term_at(index) == self.leader.log.term_at(index)
+    /// True if the voter has the leader's entry at `index`, in its log or in its snapshot.
+    fn voter_has_entry(&self, index: LogIndex) -> bool {
+        let is_in_snapshot = self.voter.log.base().index > index;
+        is_in_snapshot || self.voter.log.term_at(index) == self.leader.log.term_at(index)
     }
 
-    pub(super) fn stage(&self) -> ReplicationStage {
+    /// Returns how far the entry has come on its way to the voter and back, or what stops it.
+    pub(super) fn determine_stage(&self) -> ReplicationStage {
         let Self {
             outlook,
             leader,
             voter,
             ..
         } = *self;
-        if !outlook.sees_all() {
-            // A foreign log can lack entries, and still tell of crashes and cuts.
-            return match voter.condition {
-                _ if outlook.cluster.is_observed => ReplicationStage::Unknown,
-                Condition::Down => ReplicationStage::Down,
-                Condition::Frozen => ReplicationStage::Frozen,
-                Condition::Up if outlook.faults().is_cut(leader.id, voter.id) => ReplicationStage::Unreached,
-                Condition::Up if outlook.faults().is_cut(voter.id, leader.id) => ReplicationStage::Unheard,
-                Condition::Up => ReplicationStage::Unknown,
+        if !outlook.is_fully_observable() {
+            return self.determine_stage_from_faults();
+        }
+
+        // An answer that travels is not affected by the state of the voter.
+        let answer = self.find_answer_in_flight();
+        if let Some(time_left) = self.time_until_arrival(answer) {
+            return ReplicationStage::Answer(time_left);
+        }
+
+        match voter.condition {
+            Condition::Down => return ReplicationStage::Down,
+            Condition::Frozen => return ReplicationStage::Frozen,
+            Condition::Up => {}
+        }
+
+        let can_reach_voter = self.is_link_open(leader.id, voter.id);
+        let can_hear_voter = self.is_link_open(voter.id, leader.id);
+        if !can_hear_voter {
+            return if can_reach_voter {
+                ReplicationStage::Unheard
+            } else {
+                ReplicationStage::Unreached
             };
         }
 
-        let (request, answer) = (self.request(), self.answer());
-        let left =
-            |message: Option<&MessageView>| Some(outlook.until(message.filter(|own| !is_held(own))?.due));
-        if let Some(left) = left(answer) {
-            return ReplicationStage::Answer(left);
+        // The link to the voter doesn't matter if the entry has arrived, or is travelling already.
+        if let Some(time_left) = outlook.time_until_disk_idle(voter)
+            && self.voter_has_entry(self.index)
+        {
+            return ReplicationStage::Disk(time_left);
+        }
+        let request = self.find_request_in_flight();
+        let request_time_left = self.time_until_arrival(request);
+        if request_time_left.is_none() && !can_reach_voter {
+            return ReplicationStage::Unreached;
         }
 
-        // A frozen leader is no fault of its links.
-        let is_open = |from, to| {
-            outlook
-                .faults()
-                .blocking(from, to)
-                .all(|own| own.kind == FaultKind::Frozen(leader.id))
-        };
-        let (is_reached, is_heard) = (is_open(leader.id, voter.id), is_open(voter.id, leader.id));
-        match (voter.condition, outlook.busy(voter), left(request)) {
-            (Condition::Down, ..) => ReplicationStage::Down,
-            (Condition::Frozen, ..) => ReplicationStage::Frozen,
-            _ if !is_heard && is_reached => ReplicationStage::Unheard,
-            _ if !is_heard => ReplicationStage::Unreached,
-            (_, Some(left), _) if self.has(self.index) => ReplicationStage::Disk(left),
-            (.., None) if !is_reached => ReplicationStage::Unreached,
-            _ if voter.term > leader.term => ReplicationStage::LaterTerm,
-            _ if outlook.ignores_term(voter, leader.term) => ReplicationStage::IgnoresTerm,
-            (.., Some(left)) => ReplicationStage::Request(left),
-            _ if request.or(answer).is_some() => ReplicationStage::Held,
-            _ if self.gap().is_some() => ReplicationStage::Lost,
-            _ => ReplicationStage::Unsent,
+        if voter.term > leader.term {
+            ReplicationStage::LaterTerm
+        } else if outlook.would_ignore_term(voter, leader.term) {
+            ReplicationStage::IgnoresTerm
+        } else if let Some(time_left) = request_time_left {
+            ReplicationStage::Request(time_left)
+        } else if request.is_some() || answer.is_some() {
+            ReplicationStage::Held
+        } else if self.find_open_gap().is_some() {
+            ReplicationStage::Lost
+        } else {
+            ReplicationStage::Unsent
         }
     }
 
-    /// Returns the least time that it still needs from its stage on.
-    pub(super) fn rest(&self, stage: ReplicationStage) -> Duration {
-        let (leader, voter) = (self.leader.id, self.voter.id);
-        let back = if voter == leader {
+    /// Returns the stage for real servers and foreign logs, whose messages are not all known.
+    fn determine_stage_from_faults(&self) -> ReplicationStage {
+        if self.outlook.cluster.is_observed {
+            return ReplicationStage::Unknown;
+        }
+
+        // A foreign log can lack entries, and still show crashes and cuts.
+        let faults = self.outlook.faults();
+        match self.voter.condition {
+            Condition::Down => ReplicationStage::Down,
+            Condition::Frozen => ReplicationStage::Frozen,
+            Condition::Up if faults.is_cut(self.leader.id, self.voter.id) => ReplicationStage::Unreached,
+            Condition::Up if faults.is_cut(self.voter.id, self.leader.id) => ReplicationStage::Unheard,
+            Condition::Up => ReplicationStage::Unknown,
+        }
+    }
+
+    /// Returns the time until a message arrives, or `None` if there is no message or it is held.
+    fn time_until_arrival(&self, message: Option<&MessageView>) -> Option<Duration> {
+        let message = message?;
+        if is_held(message) {
+            return None;
+        }
+        Some(self.outlook.time_until(message.due))
+    }
+
+    /// True if no fault blocks a link. A frozen leader does not count as a fault of its links.
+    fn is_link_open(&self, from: NodeId, to: NodeId) -> bool {
+        let mut blockers = self.outlook.faults().blocking(from, to);
+        blockers.all(|fault| fault.kind == FaultKind::Frozen(self.leader.id))
+    }
+
+    /// Returns the least time from `stage` until the leader has the acknowledgement.
+    ///
+    /// Returns `Duration::MAX` if nothing is under way.
+    pub(super) fn min_remaining_time(&self, stage: ReplicationStage) -> Duration {
+        let answer_time = if self.voter.id == self.leader.id {
             Duration::ZERO
         } else {
-            self.outlook.cluster.link(voter, leader).latency.min()
+            self.outlook
+                .cluster
+                .link(self.voter.id, self.leader.id)
+                .latency
+                .min()
         };
+
         match stage {
-            ReplicationStage::Answer(left) => left,
-            ReplicationStage::Disk(left) => left + back,
-            ReplicationStage::Request(left) => left + self.outlook.faults().sync_time(voter).min() + back,
+            ReplicationStage::Answer(time_left) => time_left,
+            ReplicationStage::Disk(time_left) => time_left + answer_time,
+            ReplicationStage::Request(time_left) => {
+                let sync_time = self.outlook.faults().disk_latency(self.voter.id).min();
+                time_left + sync_time + answer_time
+            }
             _ => Duration::MAX,
         }
     }
 
-    /// Returns the faults that have held it up for the time `waited`, or would have. `kind` and `origin`
-    /// describe its present [holdup](Self::holdup).
-    pub(super) fn obstacles(
-        &self,
-        kind: ReplicationDelayReason,
-        origin: Option<StoryLineId>,
-        waited: Duration,
-    ) -> Vec<VoterObstacle> {
-        let (leader, voter) = (self.leader.id, self.voter.id);
+    /// Returns the faults that have delayed the acknowledgement for the time `waited`, or would
+    /// have.
+    ///
+    /// `holdup` is what delays it at its current stage.
+    pub(super) fn collect_obstacles(&self, holdup: AckHoldup, waited: Duration) -> Vec<VoterObstacle> {
         let faults = self.outlook.faults();
 
-        // The entry may not have reached a slow part yet, or a crash may hide that.
-        let mut obstacles = faults.delaying_obstacles(leader, voter);
-        if kind == ReplicationDelayReason::Blocked {
-            obstacles.extend(faults.blocking_obstacles(leader, voter));
-        } else if !outlast(&obstacles, waited) {
-            obstacles.push(VoterObstacle::blocking(origin));
+        // Include all slow settings: the entry may not have reached a slow link or disk yet, or a
+        // crash may hide the delay.
+        let mut obstacles = faults.find_delaying_obstacles(self.leader.id, self.voter.id);
+
+        if holdup.reason == ReplicationDelayReason::Blocked {
+            obstacles.extend(faults.find_blocking_obstacles(self.leader.id, self.voter.id));
+        } else if !is_delayed_beyond(&obstacles, waited) {
+            // The slow settings don't explain the whole wait, so count the holdup as blocking.
+            obstacles.push(VoterObstacle::new_blocking(holdup.origin));
         }
         obstacles
     }
 
-    /// Returns what holds it up at its stage, with the line of the fault.
-    pub(super) fn holdup(
-        &self,
-        stage: ReplicationStage,
-    ) -> Option<(ReplicationDelayReason, Option<StoryLineId>)> {
-        let faults = self.outlook.faults();
-        let slow = |message: Option<&MessageView>| {
-            let Envelope { from, to, .. } = message?.envelope;
-            match message? {
-                own if is_held(own) => Some((
-                    ReplicationDelayReason::Held,
-                    self.outlook.trace_facts().traffic.holds.get(&(from, to)).copied(),
-                )),
-                own => (own.due.since(own.sent) > SLOW_MESSAGE).then(|| {
-                    (
-                        ReplicationDelayReason::SlowNetwork,
-                        faults.origin_of_delay(from, to),
-                    )
-                }),
-            }
-        };
-        let slow_disk = || {
-            (self.outlook.busy(self.voter)? > SLOW_SYNC).then(|| {
-                (
-                    ReplicationDelayReason::SlowDisk,
-                    faults.origin_of_slow_disk(self.voter.id),
-                )
-            })
-        };
-
-        // A loss has cost time only if the message that travels now has left after it.
-        let lost_before = |message: Option<&MessageView>| {
-            let gap = self
-                .gap()
-                .filter(|gap| message.is_none_or(|own| gap.incident.at < own.sent))?;
-            Some((ReplicationDelayReason::Lost, gap.incident.origin))
-        };
-
+    /// Returns what delays the acknowledgement at `stage`, or `None` if no delay is known.
+    pub(super) fn find_holdup(&self, stage: ReplicationStage) -> Option<AckHoldup> {
         match stage {
             ReplicationStage::Down
             | ReplicationStage::Frozen
             | ReplicationStage::Unreached
-            | ReplicationStage::Unheard => Some((ReplicationDelayReason::Blocked, None)),
-            ReplicationStage::LaterTerm => Some((ReplicationDelayReason::LaterTerm, None)),
-            ReplicationStage::IgnoresTerm => Some((
-                ReplicationDelayReason::IgnoredTerm,
-                faults.origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm)),
-            )),
-            ReplicationStage::Held => slow(self.answer().or(self.request())),
-            ReplicationStage::Disk(_) => slow_disk(),
-            ReplicationStage::Answer(_) => slow(self.answer()),
-            ReplicationStage::Request(_) => slow(self.request()).or_else(|| lost_before(self.request())),
-            ReplicationStage::Lost => lost_before(None),
-            ReplicationStage::Unsent => {
-                // A leader sends an entry only when it knows where the voter's log ends.
-                let earlier = self.next(|own| concerned(own).is_some_and(|(_, last)| last > self.matched()));
-                let behind =
-                    (!self.has(self.index.previous())).then_some((ReplicationDelayReason::Behind, None));
-                slow(earlier).or_else(slow_disk).or(behind)
+            | ReplicationStage::Unheard => Some(AckHoldup::new(ReplicationDelayReason::Blocked, None)),
+            ReplicationStage::LaterTerm => Some(AckHoldup::new(ReplicationDelayReason::LaterTerm, None)),
+            ReplicationStage::IgnoresTerm => {
+                let rule_off = FaultKind::RuleOff(Rule::StepDownOnHigherTerm);
+                let origin = self.outlook.faults().origin_of(&rule_off);
+                Some(AckHoldup::new(ReplicationDelayReason::IgnoredTerm, origin))
             }
+            ReplicationStage::Held => {
+                let held_message = self.find_answer_in_flight().or(self.find_request_in_flight())?;
+                self.find_message_holdup(held_message)
+            }
+            ReplicationStage::Disk(_) => self.find_disk_holdup(),
+            ReplicationStage::Answer(_) => self.find_message_holdup(self.find_answer_in_flight()?),
+            ReplicationStage::Request(_) => {
+                let request = self.find_request_in_flight();
+                let message_holdup = request.and_then(|request| self.find_message_holdup(request));
+                message_holdup.or_else(|| self.find_loss_holdup(request))
+            }
+            ReplicationStage::Lost => self.find_loss_holdup(None),
+            ReplicationStage::Unsent => self.find_holdup_of_unsent_entry(),
             ReplicationStage::Unknown => None,
         }
+    }
+
+    /// Returns a holdup if a message is held or slow.
+    fn find_message_holdup(&self, message: &MessageView) -> Option<AckHoldup> {
+        let Envelope { from, to, .. } = message.envelope;
+
+        if is_held(message) {
+            let hold_lines = &self.outlook.trace_facts().traffic.hold_lines;
+            let origin = hold_lines.get(&(from, to)).copied();
+            return Some(AckHoldup::new(ReplicationDelayReason::Held, origin));
+        }
+
+        if message.due.since(message.sent) > SLOW_MESSAGE {
+            let origin = self.outlook.faults().origin_of_slow_message(from, to);
+            return Some(AckHoldup::new(ReplicationDelayReason::SlowNetwork, origin));
+        }
+        None
+    }
+
+    /// Returns a holdup if the voter's disk stays busy for unusually long.
+    fn find_disk_holdup(&self) -> Option<AckHoldup> {
+        let time_left = self.outlook.time_until_disk_idle(self.voter)?;
+        if time_left <= SLOW_SYNC {
+            return None;
+        }
+
+        let origin = self.outlook.faults().origin_of_slow_disk(self.voter.id);
+        Some(AckHoldup::new(ReplicationDelayReason::SlowDisk, origin))
+    }
+
+    /// Returns a holdup if a lost message has delayed the acknowledgement.
+    fn find_loss_holdup(&self, request_in_flight: Option<&MessageView>) -> Option<AckHoldup> {
+        let loss = self.find_open_gap()?.incident;
+
+        // A loss has cost time only if the request that travels now was sent after it.
+        if request_in_flight.is_some_and(|request| request.sent <= loss.time) {
+            return None;
+        }
+        Some(AckHoldup::new(ReplicationDelayReason::Lost, loss.origin))
+    }
+
+    /// Returns why the leader has not sent the entry yet.
+    fn find_holdup_of_unsent_entry(&self) -> Option<AckHoldup> {
+        // A leader sends an entry only when it knows where the voter's log ends. So it can be
+        // waiting for a message about earlier entries, or for the voter to save them.
+        let earlier_message = self.find_next_message(|message| {
+            entry_range_of_message(message).is_some_and(|(_, last)| last > self.match_index())
+        });
+        let message_holdup = earlier_message.and_then(|message| self.find_message_holdup(message));
+        if let Some(holdup) = message_holdup.or_else(|| self.find_disk_holdup()) {
+            return Some(holdup);
+        }
+
+        let is_behind = !self.voter_has_entry(self.index.previous());
+        is_behind.then_some(AckHoldup::new(ReplicationDelayReason::Behind, None))
     }
 }

@@ -1,7 +1,7 @@
-//! Whether a server can win: its running election, or one that it would start now.
+//! Predicts whether a server can win its running election, or one that it would start now.
 //!
-//! "No" holds for all delays and timers. "Yes" holds for all delays, unless a new timer is unlucky. Between
-//! them, the answer names what decides.
+//! "No" holds for all delays and timers. "Yes" holds for all delays, unless a new timer is unlucky.
+//! In all other cases, the answer names the factor that decides.
 
 mod race;
 
@@ -13,19 +13,19 @@ use raft_consensus::types::{NodeId, Term};
 
 use self::race::VoteForecaster;
 use super::ClusterOutlook;
-use crate::explain::faults::reach::is_majority;
+use crate::explain::faults::reach::has_majority;
 use crate::playground::NodeView;
 
 /// The prospects of a server in one term.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ElectionForecast {
-    /// The term.
+    /// The term that the server would lead.
     pub term: Term,
-    /// The reason why it would not even ask.
+    /// The reason why it would not even ask for votes.
     pub obstacle: Option<CampaignObstacle>,
-    /// One for each voter.
+    /// The state of each voter's vote.
     pub prospects: BTreeMap<NodeId, VoteProspect>,
-    /// Their sum.
+    /// Whether the server can win.
     pub chance: Feasibility,
 }
 
@@ -34,7 +34,7 @@ pub struct ElectionForecast {
 pub enum CampaignObstacle {
     /// It is down or frozen.
     NotRunning,
-    /// It is no voter in its configuration (§6).
+    /// It is not a voter in its configuration (§6).
     NoVoter,
     /// With CheckQuorum, it waits for a while after a heartbeat or a restart.
     Waits,
@@ -47,7 +47,7 @@ pub enum CampaignObstacle {
 pub enum Feasibility {
     /// It can.
     Yes,
-    /// That is open.
+    /// It may or may not, depending on this factor.
     Depends(UncertaintyFactor),
     /// It can't, unless a command changes something.
     No,
@@ -96,72 +96,98 @@ pub enum VoteProspect {
 impl<'a> ClusterOutlook<'a> {
     /// Predicts a candidate's election. For another server, predicts the one after a timeout now.
     pub fn forecast_election(&self, candidate: &'a NodeView) -> ElectionForecast {
-        let race = VoteForecaster::new(self, candidate);
+        let forecaster = VoteForecaster::new(self, candidate);
         let members = self.members(candidate);
-        let asked = self.cluster.nodes.iter().filter(|node| members.is_voter(node.id));
-        let votes: BTreeMap<NodeId, _> = asked.map(|voter| (voter.id, race.vote(voter))).collect();
-        let is_enough = |chance: &Feasibility| {
-            is_majority(&members, |id| votes.get(&id).is_some_and(|own| own.1 <= *chance))
-        };
-        let of_votes = votes.values().map(|(_, chance)| *chance).filter(is_enough).min();
 
-        let obstacle = self.bar(candidate).or(match votes.get(&candidate.id) {
-            Some((VoteProspect::Loyal, _)) => Some(CampaignObstacle::Waits),
-            Some((VoteProspect::Late, _)) => Some(CampaignObstacle::Unsaved),
+        let mut prospects = BTreeMap::new();
+        let mut vote_chances = BTreeMap::new();
+        for voter in self.cluster.nodes.iter().filter(|node| members.is_voter(node.id)) {
+            let (prospect, chance) = forecaster.forecast_vote(voter);
+            prospects.insert(voter.id, prospect);
+            vote_chances.insert(voter.id, chance);
+        }
+
+        // Find the best chance that a majority of the votes has. Better chances sort first.
+        let is_reached_by_majority = |chance: &Feasibility| {
+            has_majority(&members, |voter| {
+                vote_chances
+                    .get(&voter)
+                    .is_some_and(|vote_chance| vote_chance <= chance)
+            })
+        };
+        let majority_chance = vote_chances
+            .values()
+            .copied()
+            .filter(is_reached_by_majority)
+            .min();
+
+        // The candidate's vote for itself shows whether it can start at all.
+        let own_vote_obstacle = match prospects.get(&candidate.id) {
+            Some(VoteProspect::Loyal) => Some(CampaignObstacle::Waits),
+            Some(VoteProspect::Late) => Some(CampaignObstacle::Unsaved),
             _ => None,
-        });
-        let chance = match of_votes {
-            Some(chance) if obstacle.is_none() => chance.max(race.start()),
+        };
+        let obstacle = self.find_campaign_obstacle(candidate).or(own_vote_obstacle);
+
+        // It needs both a start and a majority, so the worse of the two chances counts.
+        let chance = match majority_chance {
+            Some(chance) if obstacle.is_none() => chance.max(forecaster.forecast_start()),
             _ => Feasibility::No,
         };
-        let prospects = votes
-            .into_iter()
-            .map(|(id, (prospect, _))| (id, prospect))
-            .collect();
         ElectionForecast {
-            term: race.term,
+            term: forecaster.term,
             obstacle,
             prospects,
             chance,
         }
     }
 
-    fn bar(&self, node: &'a NodeView) -> Option<CampaignObstacle> {
+    /// Returns an obstacle if a server can't campaign, because it does not run or is not a voter.
+    fn find_campaign_obstacle(&self, node: &'a NodeView) -> Option<CampaignObstacle> {
         if !node.is_up() {
             return Some(CampaignObstacle::NotRunning);
         }
 
         // The others can need a server until its removal is committed (thesis §4.2.2).
-        let was_voter = match node.log.configurations() {
-            [.., (_, before), (index, _)] => *index > node.commit && before.is_voter(node.id),
+        let was_voter_before_uncommitted_change = match node.log.configurations() {
+            [.., (_, old_members), (change_index, _)] => {
+                *change_index > node.commit && old_members.is_voter(node.id)
+            }
             _ => false,
         };
         let is_voter = self
             .cluster
             .configuration_of(node)
-            .is_none_or(|own| own.is_voter(node.id));
-        (!is_voter && !was_voter).then_some(CampaignObstacle::NoVoter)
+            .is_none_or(|members| members.is_voter(node.id));
+        if is_voter || was_voter_before_uncommitted_change {
+            return None;
+        }
+        Some(CampaignObstacle::NoVoter)
     }
 
-    /// True if a server's log keeps it from every majority, even if all servers run.
+    /// True if a server's log is too old to get a majority of the votes, even if all servers run.
     pub fn is_too_old(&self, node: &'a NodeView) -> bool {
-        let would_vote = |id| {
+        let would_accept_log = |id| {
             self.cluster
                 .node(id)
-                .is_some_and(|voter| !self.refuses_log(voter, node))
+                .is_some_and(|voter| !self.would_refuse_log(voter, node))
         };
-        !is_majority(&self.members(node), would_vote)
+        !has_majority(&self.members(node), would_accept_log)
     }
 
-    /// True if a voter refuses a candidate for its log (§5.4.1).
-    fn refuses_log(&self, voter: &NodeView, candidate: &NodeView) -> bool {
-        let (own, theirs) = (voter.log.last_position(), candidate.log.last_position());
-        let mut broken = AnyRule::broken_in(self.cluster.settings.rules);
-        let is_older = if broken.any(|rule| rule == AnyRule::Part(Pitfall::LastTermFirst)) {
-            theirs.index < own.index
+    /// True if a voter would refuse a candidate because the candidate's log is older (§5.4.1).
+    fn would_refuse_log(&self, voter: &NodeView, candidate: &NodeView) -> bool {
+        let voter_last = voter.log.last_position();
+        let candidate_last = candidate.log.last_position();
+
+        // Positions compare by term, then by index. With this pitfall, voters compare only indices.
+        let mut broken_rules = AnyRule::broken_in(self.cluster.settings.rules);
+        let ignores_terms = broken_rules.any(|rule| rule == AnyRule::Part(Pitfall::LastTermFirst));
+        let is_older = if ignores_terms {
+            candidate_last.index < voter_last.index
         } else {
-            theirs < own
+            candidate_last < voter_last
         };
-        is_older && self.keeps(Rule::UpToDateCheck)
+        is_older && self.is_rule_on(Rule::UpToDateCheck)
     }
 }

@@ -9,7 +9,7 @@ use super::ClusterOutlook;
 use super::forecast::Feasibility;
 use super::wait::WaitReasonKind;
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
-use crate::explain::faults::reach::{ReachableVoters, is_majority};
+use crate::explain::faults::reach::{ReachableVoters, has_majority};
 use crate::explain::story::history::StoryHistory;
 use crate::explain::story::row_content::RowContent;
 use crate::playground::{NodeView, Place, RoleView};
@@ -22,7 +22,8 @@ const SEARCHED_ROWS: usize = 8;
 pub enum LeadershipSituation<'a> {
     /// No server leads. If waiting will not help, this is the reason.
     NoLeader(Option<NoLeaderReason>),
-    /// The only leader can't go on, because too many voters have left its term. This is the highest term.
+    /// The only leader can't go on, because too many voters have left its term. This is the highest
+    /// term.
     Outdated(&'a NodeView, Term),
     /// The only leader is frozen.
     Frozen(&'a NodeView),
@@ -46,118 +47,156 @@ pub enum NoLeaderReason {
 }
 
 impl<'a> ClusterOutlook<'a> {
-    /// Returns the situation. `passed` lines of the Story have happened.
-    pub fn situation(&self, story: &StoryHistory, passed: usize) -> LeadershipSituation<'a> {
+    /// Returns which servers lead, or why none can, after the first `line_count` lines of the
+    /// Story.
+    pub fn situation(&self, story: &StoryHistory, line_count: usize) -> LeadershipSituation<'a> {
         let leaders = self.cluster.leaders();
-        match leaders[..] {
-            [] => return LeadershipSituation::NoLeader(self.leaderless(story, passed)),
-            [leader] if self.is_outdated(leader) => {
-                let terms = self.cluster.nodes.iter().map(|node| node.term);
-                return LeadershipSituation::Outdated(leader, terms.fold(leader.term, Term::max));
-            }
-            [leader] if !leader.is_up() => return LeadershipSituation::Frozen(leader),
-            [leader] => {
-                if let Some(outsider) = self.outsider()
-                    && self.reaches_majority(leader)
-                {
-                    return LeadershipSituation::Disturbed(leader, outsider);
-                }
-            }
-            _ => {}
+        if leaders.is_empty() {
+            return LeadershipSituation::NoLeader(self.leaderless(story, line_count));
         }
-        LeadershipSituation::Led(
-            leaders
-                .into_iter()
-                .map(|leader| (leader, self.reach(leader)))
-                .collect(),
-        )
+
+        if let [leader] = leaders[..] {
+            if self.is_leader_outdated(leader) {
+                let terms = self.cluster.nodes.iter().map(|node| node.term);
+                let highest_term = terms.fold(leader.term, Term::max);
+                return LeadershipSituation::Outdated(leader, highest_term);
+            }
+            if !leader.is_up() {
+                return LeadershipSituation::Frozen(leader);
+            }
+            if let Some(outsider) = self.find_disruptive_outsider()
+                && self.can_reach_majority(leader)
+            {
+                return LeadershipSituation::Disturbed(leader, outsider);
+            }
+        }
+
+        let leaders_with_reach = leaders.into_iter().map(|leader| (leader, self.reach(leader)));
+        LeadershipSituation::Led(leaders_with_reach.collect())
     }
 
-    /// True if a leader's reach keeps it from committing its last entry. Confirmations can be under way.
+    /// True if a leader can't commit its last entry, because it is frozen or reaches no majority.
+    ///
+    /// A leader is not stalled if enough acknowledgements are already under way.
     pub fn is_stalled(&self, leader: &'a NodeView) -> bool {
-        let wait = self.wait_at(leader, leader.log.last_index(), Duration::MAX);
-        wait.is_some_and(|wait| {
+        let wait_reason = self.explain_missing_acks(leader, leader.log.last_index(), Duration::MAX);
+        wait_reason.is_some_and(|reason| {
             matches!(
-                wait.kind,
+                reason.kind,
                 WaitReasonKind::OutOfReach(..) | WaitReasonKind::Frozen(_)
             )
         })
     }
 
-    fn is_outdated(&self, leader: &'a NodeView) -> bool {
-        let follows = |id| self.cluster.node(id).is_none_or(|node| node.term <= leader.term);
+    /// True if the only leader can't go on, because too many voters are in a later term.
+    fn is_leader_outdated(&self, leader: &'a NodeView) -> bool {
+        // An entry of a later term shows that another server has won, even if that server is down.
+        if self.cluster.current_leader().is_none() {
+            return true;
+        }
 
-        // Until another server has won, a cut says more than the terms behind it.
-        let is_cut_off = || leader.is_up() && !self.reaches_majority(leader);
-        self.cluster.current_leader().is_none()
-            || (!is_majority(&self.members(leader), follows) && !is_cut_off())
+        let accepts_term = |voter| {
+            self.cluster
+                .node(voter)
+                .is_none_or(|node| node.term <= leader.term)
+        };
+        if has_majority(&self.members(leader), accepts_term) {
+            return false;
+        }
+
+        // Until another server has won, a cut explains more than the later terms behind it.
+        let is_cut_off = leader.is_up() && !self.can_reach_majority(leader);
+        !is_cut_off
     }
 
-    /// Returns why waiting will bring no leader.
-    pub fn leaderless(&self, story: &StoryHistory, passed: usize) -> Option<NoLeaderReason> {
-        let nodes = || self.cluster.nodes.iter().filter(|node| node.is_up());
-        if nodes().next().is_none() {
+    /// Returns why waiting will bring no leader, or `None` if it may.
+    ///
+    /// Looks at the first `line_count` lines of the Story.
+    pub fn leaderless(&self, story: &StoryHistory, line_count: usize) -> Option<NoLeaderReason> {
+        let running_nodes = || self.cluster.nodes.iter().filter(|node| node.is_up());
+        if running_nodes().next().is_none() {
             return Some(NoLeaderReason::NoneRuns);
         }
 
-        // The votes for a candidate can have left before the fault.
-        let has_hope = |node: &'a NodeView| {
-            let has_asked = matches!(node.role, RoleView::Candidate { .. }) && self.sees_all();
-            has_asked && self.forecast_election(node).chance != Feasibility::No
-        };
-        if !nodes().any(|node| self.reaches_majority(node)) {
-            return (!nodes().any(has_hope)).then_some(NoLeaderReason::NoMajority);
+        if !running_nodes().any(|node| self.can_reach_majority(node)) {
+            // A candidate can still win with votes that were sent before the fault.
+            let can_still_win = |node: &'a NodeView| {
+                matches!(node.role, RoleView::Candidate { .. })
+                    && self.is_fully_observable()
+                    && self.forecast_election(node).chance != Feasibility::No
+            };
+            if running_nodes().any(can_still_win) {
+                return None;
+            }
+            return Some(NoLeaderReason::NoMajority);
         }
-        if let Some(outsider) = self.outsider() {
+
+        if let Some(outsider) = self.find_disruptive_outsider() {
             return Some(NoLeaderReason::Outsider(outsider));
         }
 
-        let failure = repeated_failure(story, passed)?;
-        nodes()
-            .all(|node| self.forecast_election(node).chance != Feasibility::Yes)
-            .then_some(NoLeaderReason::Failing(failure))
+        let failure = find_repeated_election_failure(story, line_count)?;
+        let has_sure_winner =
+            running_nodes().any(|node| self.forecast_election(node).chance == Feasibility::Yes);
+        if has_sure_winner {
+            return None;
+        }
+        Some(NoLeaderReason::Failing(failure))
     }
 
-    /// Returns a running server that the others have removed without its knowledge, if it can disturb them.
-    fn outsider(&self) -> Option<NodeId> {
+    /// Returns a running server that was removed without knowing it, if its elections can disturb
+    /// the others.
+    fn find_disruptive_outsider(&self) -> Option<NodeId> {
         let cluster = self.cluster;
         let protections = cluster.settings.protections;
-        let is_ignored =
-            protections.check_quorum || protections.pre_vote || !self.keeps(Rule::StepDownOnHigherTerm);
-        if is_ignored || cluster.is_observed {
+        let are_outsiders_ignored =
+            protections.check_quorum || protections.pre_vote || !self.is_rule_on(Rule::StepDownOnHigherTerm);
+        if are_outsiders_ignored || cluster.is_observed {
             return None;
         }
 
-        // A server that still hears its leader will learn of its removal.
-        let disturbs = |node: &&'a NodeView| {
-            matches!(
+        let is_disruptive = |node: &&'a NodeView| {
+            // A server that still hears its leader will learn of its removal.
+            let has_no_leader = matches!(
                 node.role,
                 RoleView::Candidate { .. } | RoleView::Follower { leader: None }
-            ) && cluster.place(node.id) == Place::Outsider
-                && cluster.place_in(node.id, node) == Place::Voter
-                && self.reaches_majority(node)
+            );
+            let is_removed = || cluster.place(node.id) == Place::Outsider;
+            let believes_it_votes = || cluster.place_in(node.id, node) == Place::Voter;
+            has_no_leader && is_removed() && believes_it_votes() && self.can_reach_majority(node)
         };
-        cluster.nodes.iter().find(disturbs).map(|node| node.id)
+        cluster.nodes.iter().find(is_disruptive).map(|node| node.id)
     }
 }
 
-/// Returns why the elections since the last command have failed, if that can hit any candidate.
-fn repeated_failure(story: &StoryHistory, passed: usize) -> Option<ElectionFailure> {
+/// Returns why the elections since the last command keep failing, if that can hit any candidate.
+fn find_repeated_election_failure(story: &StoryHistory, line_count: usize) -> Option<ElectionFailure> {
     use ElectionFailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork};
 
-    let rows = story.rows().all()[..story.begun(passed)].iter().rev();
-    let contents = rows.take(SEARCHED_ROWS).map(|row| row.after(passed));
-    let mut since_command = contents.take_while(|content| !matches!(content, RowContent::Actions(_)));
-    let election = since_command.find_map(|content| match content {
+    // Search the latest rows backwards for an election, and stop at a command.
+    let begun_rows = &story.rows().all()[..story.begun(line_count)];
+    let latest_contents = begun_rows
+        .iter()
+        .rev()
+        .take(SEARCHED_ROWS)
+        .map(|row| row.after(line_count));
+    let mut since_last_command =
+        latest_contents.take_while(|content| !matches!(content, RowContent::Actions(_)));
+    let election = since_last_command.find_map(|content| match content {
         RowContent::Election(election) => Some(election),
         _ => None,
     })?;
 
     let failure = election.failure?;
-    let is_general = matches!(
+    let affects_any_candidate = matches!(
         failure.kind,
         IgnoredTerm | Lost | ShortTimeout(_) | SlowDisk | SlowNetwork
     );
+
+    // Failed pre-votes don't advance the term, so only real elections must span three terms.
     let has_failed_often = election.last > election.first.next() || !election.is_real;
-    (is_general && has_failed_often && election.winner.is_none()).then_some(failure)
+    if affects_any_candidate && has_failed_often && election.winner.is_none() {
+        return Some(failure);
+    }
+    None
 }

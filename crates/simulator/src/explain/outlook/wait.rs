@@ -1,4 +1,5 @@
-//! Why a request still waits. That is no event, so it has no line with a cause.
+//! Explains why a request is still waiting. Waiting is not an event, so it has no line with a
+//! cause.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -7,10 +8,13 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId};
 
 use super::ClusterOutlook;
-use super::commit::{ReplicationDelayReason, ReplicationStage, first_of_own_term};
+use super::commit::{
+    AckHoldup, AwaitedReplicationAck, ReplicationDelayReason, ReplicationStage,
+    find_first_uncommitted_in_term,
+};
 use crate::explain::cause::StoryLineId;
-use crate::explain::faults::needed::needed_faults;
-use crate::explain::faults::reach::{ReachableVoters, decisive, is_majority};
+use crate::explain::faults::needed::find_needed_faults;
+use crate::explain::faults::reach::{ReachableVoters, find_decisive_obstacle, has_majority};
 use crate::explain::faults::{FaultHistory, FaultKind, SLOW_MESSAGE};
 use crate::explain::line_facts::{LifelineRole, LineFacts, RequestContent};
 use crate::explain::story::row_content::TrackedRequest;
@@ -19,7 +23,7 @@ use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts}
 /// The obstacle of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WaitReason {
-    /// Its kind.
+    /// What the request waits for.
     pub kind: WaitReasonKind,
     /// The lines that have caused it. The main one is first.
     pub causes: Vec<StoryLineId>,
@@ -32,9 +36,9 @@ pub enum WaitReasonKind {
     Frozen(NodeId),
     /// No server leads its term or a later one.
     NoLeader,
-    /// No leader has its entry. This is the newest one.
+    /// No leader has its entry. This server is the newest leader.
     NotInLog(NodeId),
-    /// This leader can exchange messages with no majority.
+    /// This leader can't exchange messages with a majority.
     OutOfReach(NodeId, ReachableVoters),
     /// This leader must commit an entry of its own term first (§5.4.2).
     EarlierTerm(NodeId),
@@ -54,189 +58,258 @@ impl WaitReason {
         Self { kind, causes }
     }
 
-    fn frozen(id: NodeId, faults: &FaultHistory) -> Self {
-        Self::new(
-            WaitReasonKind::Frozen(id),
-            faults.origin_of(&FaultKind::Frozen(id)),
-        )
+    fn from_frozen_server(id: NodeId, faults: &FaultHistory) -> Self {
+        let freeze_line = faults.origin_of(&FaultKind::Frozen(id));
+        Self::new(WaitReasonKind::Frozen(id), freeze_line)
     }
 
-    fn out_of_reach(leader: NodeId, reach: ReachableVoters) -> Self {
+    fn from_unreachable_majority(leader: NodeId, reach: ReachableVoters) -> Self {
         let causes = reach.origins.clone();
         Self::new(WaitReasonKind::OutOfReach(leader, reach), causes)
     }
 
-    /// Returns why a request waited at a line of the past. A line does not say where the messages were, so
-    /// only an obstacle that has stopped all of them counts.
-    pub fn at_line(request: &TrackedRequest, then: &LineFacts) -> Option<Self> {
-        let leaders = then
-            .lifelines
-            .iter()
-            .filter(|own| own.role == LifelineRole::Leader);
+    /// Returns why a request was waiting at an earlier line, which has the facts `line_facts`.
+    ///
+    /// A line does not say where the messages were, so only an obstacle that has stopped all of
+    /// them counts.
+    pub fn at_line(request: &TrackedRequest, line_facts: &LineFacts) -> Option<Self> {
+        let servers = &line_facts.lifelines;
+
         if request.is_withheld() {
-            return Some(Self::new(
-                WaitReasonKind::EarlierTerm(leaders.max_by_key(|own| own.term)?.id),
-                None,
-            ));
+            let leaders = servers
+                .iter()
+                .filter(|server| server.role == LifelineRole::Leader);
+            let newest_leader = leaders.max_by_key(|leader| leader.term)?;
+            return Some(Self::new(WaitReasonKind::EarlierTerm(newest_leader.id), None));
         }
 
-        let server = then
-            .lifelines
+        let server = servers
             .iter()
-            .find(|own| Some(own.id) == request.server())?;
+            .find(|server| Some(server.id) == request.server())?;
         if server.is_frozen {
-            return Some(Self::frozen(server.id, &then.faults));
+            return Some(Self::from_frozen_server(server.id, &line_facts.faults));
         }
 
-        let reach = then.faults.reach(server.id, &request.voters(&then.lifelines));
-        let is_from_start = reach.origins.iter().all(|origin| *origin < request.lines.sent);
-        (server.role == LifelineRole::Leader && !reach.is_enough && is_from_start)
-            .then(|| Self::out_of_reach(server.id, reach))
+        let reach = line_facts.faults.reach(server.id, &request.voters(servers));
+        if server.role == LifelineRole::Leader && was_cut_off_before_request(&reach, request) {
+            return Some(Self::from_unreachable_majority(server.id, reach));
+        }
+        None
+    }
+}
+
+/// True if a server reaches no majority, because of faults that all began before the request was
+/// sent.
+fn was_cut_off_before_request(reach: &ReachableVoters, request: &TrackedRequest) -> bool {
+    !reach.is_enough && reach.origins.iter().all(|origin| *origin < request.lines.sent)
+}
+
+/// A holdup with its rank. When looking for the decisive holdup, voters are left out in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct RankedHoldup {
+    /// The reason, except that a slow disk ranks like a slow network.
+    category: ReplicationDelayReason,
+    /// A leader does not wait for its slowest voters, so those come first. Zero for other holdups.
+    remaining_time: Reverse<Duration>,
+    holdup: AckHoldup,
+}
+
+impl RankedHoldup {
+    fn new(holdup: AckHoldup, ack: &AwaitedReplicationAck<'_>, stage: ReplicationStage) -> Self {
+        match holdup.reason {
+            ReplicationDelayReason::SlowNetwork | ReplicationDelayReason::SlowDisk => Self {
+                category: ReplicationDelayReason::SlowNetwork,
+                remaining_time: Reverse(ack.min_remaining_time(stage)),
+                holdup,
+            },
+            reason => Self {
+                category: reason,
+                remaining_time: Reverse(Duration::ZERO),
+                holdup,
+            },
+        }
     }
 }
 
 impl<'a> ClusterOutlook<'a> {
-    /// Returns why a request waits now. `None` if neither the cluster nor the record shows a reason.
+    /// Returns why a request is waiting now, or `None` if neither the cluster nor the trace shows
+    /// why.
     pub fn wait(&self, request: &TrackedRequest) -> Option<WaitReason> {
         if let Some(entry) = &request.entry {
-            return self.wait_of_entry(entry.position, request);
+            return self.explain_uncommitted_entry(entry.position, request);
         }
 
         let server = self.cluster.node(request.server()?)?;
         if server.condition == Condition::Frozen {
-            return Some(WaitReason::frozen(server.id, self.faults()));
+            return Some(WaitReason::from_frozen_server(server.id, self.faults()));
         }
-        if let Some(wait) = self.wait_of_forwarded(request, server.id) {
-            return Some(wait);
+        if let Some(reason) = self.explain_forwarded_request(request, server.id) {
+            return Some(reason);
         }
-        if !matches!(
-            (&request.content, &server.role),
-            (RequestContent::Read(..), RoleView::Leader { .. })
-        ) {
+
+        // The only case left is a read that waits for a majority to confirm the leader.
+        let is_read = matches!(request.content, RequestContent::Read(..));
+        let is_leader = matches!(server.role, RoleView::Leader { .. });
+        if !is_read || !is_leader {
             return None;
         }
 
         let reach = self.reach(server);
-        if !reach.is_enough && reach.origins.iter().all(|origin| *origin < request.lines.sent) {
-            return Some(WaitReason::out_of_reach(server.id, reach));
+        if was_cut_off_before_request(&reach, request) {
+            return Some(WaitReason::from_unreachable_majority(server.id, reach));
         }
         Some(WaitReason::new(WaitReasonKind::Unconfirmed(server.id), None))
     }
 
-    fn wait_of_forwarded(&self, request: &TrackedRequest, server: NodeId) -> Option<WaitReason> {
-        let is_it = |own: &&MessageView| {
-            matches!(&own.envelope.message, Message::Forward(forward) if forward.id == request.id)
-                && !matches!(own.whereabouts, Whereabouts::Held { .. })
+    /// Returns why a request that `forwarder` has forwarded to its leader is waiting.
+    ///
+    /// Returns `None` if the request is not in flight, and no problem has hit it or its answer.
+    fn explain_forwarded_request(&self, request: &TrackedRequest, forwarder: NodeId) -> Option<WaitReason> {
+        let carries_request = |view: &&MessageView| {
+            let is_held = matches!(view.whereabouts, Whereabouts::Held { .. });
+            !is_held
+                && matches!(&view.envelope.message, Message::Forward(forward) if forward.id == request.id)
         };
-        let Some(message) = self.cluster.messages.iter().find(is_it) else {
-            let incident = (*self.trace_facts().traffic.forwards.get(&request.id)?)?;
+        let Some(message) = self.cluster.messages.iter().find(carries_request) else {
+            let incident = self.trace_facts().traffic.forward_incident(request.id)?;
             return Some(WaitReason::new(
-                WaitReasonKind::NotForwarded(server),
+                WaitReasonKind::NotForwarded(forwarder),
                 incident.origin,
             ));
         };
 
+        // A message stays in flight after its arrival only if its receiver is frozen.
         let leader = message.envelope.to;
-        Some(if message.whereabouts == Whereabouts::Arrived {
-            WaitReason::frozen(leader, self.faults())
-        } else if message.due.since(message.sent) > SLOW_MESSAGE {
-            WaitReason::new(
-                WaitReasonKind::HeldUp(server, ReplicationDelayReason::SlowNetwork),
-                self.faults().origin_of_delay(server, leader),
-            )
-        } else {
-            WaitReason::new(WaitReasonKind::OnTheWay, None)
-        })
-    }
-
-    fn wait_of_entry(&self, entry: LogPosition, request: &TrackedRequest) -> Option<WaitReason> {
-        let waited = self.cluster.now.since(request.at);
-        let mut leaders = self.cluster.leaders();
-        leaders.retain(|leader| leader.term >= entry.term);
-        let has_it = |leader: &&&NodeView| leader.log.term_at(entry.index) == Some(entry.term);
-        let leader = match (leaders.iter().find(has_it), leaders.first()) {
-            (Some(leader), _) => *leader,
-            (None, Some(newest)) => {
-                return self
-                    .sees_all()
-                    .then(|| WaitReason::new(WaitReasonKind::NotInLog(newest.id), None));
-            }
-            (None, None) => return Some(WaitReason::new(WaitReasonKind::NoLeader, None)),
-        };
-        if self.counts_copies(leader, entry.index) {
-            return self.wait_at(leader, entry.index, waited);
+        if message.whereabouts == Whereabouts::Arrived {
+            return Some(WaitReason::from_frozen_server(leader, self.faults()));
         }
 
-        let earlier_term = WaitReason::new(WaitReasonKind::EarlierTerm(leader.id), None);
-        let of_own = first_of_own_term(leader).and_then(|own| self.wait_at(leader, own, waited));
-        let of_own = of_own.filter(|own| own.kind != WaitReasonKind::OnTheWay || !request.is_withheld());
-        Some(of_own.unwrap_or(earlier_term))
+        if message.due.since(message.sent) > SLOW_MESSAGE {
+            let kind = WaitReasonKind::HeldUp(forwarder, ReplicationDelayReason::SlowNetwork);
+            let fault_line = self.faults().origin_of_slow_message(forwarder, leader);
+            return Some(WaitReason::new(kind, fault_line));
+        }
+        Some(WaitReason::new(WaitReasonKind::OnTheWay, None))
     }
 
-    /// Returns why a leader has too few confirmations of an entry, for which it has `waited` so far.
-    pub(super) fn wait_at(
+    /// Returns why the log entry of a request is not committed yet.
+    fn explain_uncommitted_entry(&self, entry: LogPosition, request: &TrackedRequest) -> Option<WaitReason> {
+        // Only a leader of the entry's term or a later one can commit it.
+        let mut leaders = self.cluster.leaders();
+        leaders.retain(|leader| leader.term >= entry.term);
+        let Some(newest_leader) = leaders.first() else {
+            return Some(WaitReason::new(WaitReasonKind::NoLeader, None));
+        };
+
+        let has_entry = |leader: &&NodeView| leader.log.term_at(entry.index) == Some(entry.term);
+        let Some(leader) = leaders.iter().copied().find(has_entry) else {
+            // If the logs are not fully known, a leader may have the entry after all.
+            if !self.is_fully_observable() {
+                return None;
+            }
+            return Some(WaitReason::new(WaitReasonKind::NotInLog(newest_leader.id), None));
+        };
+
+        let waited = self.cluster.now.since(request.at);
+        if self.counts_copies(leader, entry.index) {
+            return self.explain_missing_acks(leader, entry.index, waited);
+        }
+
+        // The entry is from an earlier term, so it waits for the first entry of the leader's term
+        // (§5.4.2). If the commit was withheld and that entry is merely under way, name the rule.
+        if let Some(index) = find_first_uncommitted_in_term(leader)
+            && let Some(reason) = self.explain_missing_acks(leader, index, waited)
+            && (reason.kind != WaitReasonKind::OnTheWay || !request.is_withheld())
+        {
+            return Some(reason);
+        }
+        Some(WaitReason::new(WaitReasonKind::EarlierTerm(leader.id), None))
+    }
+
+    /// Returns why a leader has too few acknowledgements of an entry, after it has `waited` for
+    /// them.
+    pub(super) fn explain_missing_acks(
         &self,
         leader: &'a NodeView,
         index: LogIndex,
         waited: Duration,
     ) -> Option<WaitReason> {
         if leader.condition == Condition::Frozen {
-            return Some(WaitReason::frozen(leader.id, self.faults()));
+            return Some(WaitReason::from_frozen_server(leader.id, self.faults()));
         }
 
+        // Find where each missing acknowledgement is, and what delays it.
         let mut stages = BTreeMap::new();
         let mut holdups = BTreeMap::new();
         let mut obstacles = BTreeMap::new();
-        for awaited in self.awaited(leader, index) {
-            let (id, stage) = (awaited.voter.id, awaited.stage());
-            stages.insert(id, stage);
-            if let Some((kind, origin)) = awaited.holdup(stage) {
-                // A leader does not wait for its slowest voters, so those are left out first.
-                let rank = match kind {
-                    ReplicationDelayReason::SlowNetwork | ReplicationDelayReason::SlowDisk => {
-                        (ReplicationDelayReason::SlowNetwork, Reverse(awaited.rest(stage)))
-                    }
-                    _ => (kind, Reverse::default()),
-                };
-                holdups.insert(id, (rank, kind, origin));
-                obstacles.insert(id, awaited.obstacles(kind, origin, waited));
+        for ack in self.awaited_acks(leader, index) {
+            let voter = ack.voter.id;
+            let stage = ack.determine_stage();
+            stages.insert(voter, stage);
+            if let Some(holdup) = ack.find_holdup(stage) {
+                holdups.insert(voter, RankedHoldup::new(holdup, &ack, stage));
+                obstacles.insert(voter, ack.collect_obstacles(holdup, waited));
             }
         }
 
-        let (members, reach) = (self.members(leader), self.reach(leader));
-        let holdup = decisive(&members, &holdups);
-        if !reach.is_enough
-            && (matches!(holdup, Some((_, ReplicationDelayReason::Blocked, _))) || !self.sees_all())
-        {
-            return Some(WaitReason::out_of_reach(leader.id, reach));
-        }
-        if let Some((_, kind, origin)) = holdup {
-            let Some(origin) = origin else {
-                return Some(WaitReason::new(WaitReasonKind::HeldUp(leader.id, kind), None));
-            };
+        let members = self.members(leader);
+        let decisive_holdup = find_decisive_obstacle(&members, &holdups).map(|ranked| ranked.holdup);
 
-            // The reason must be about a fault that is needed, and that fault is the main cause.
-            let mut causes = needed_faults(&members, &obstacles, waited);
-            let others = holdups
-                .values()
-                .filter_map(|&(_, kind, origin)| Some((kind, origin?)));
-            let mut candidates = [(kind, origin)].into_iter().chain(others);
-            let (kind, origin) = candidates
-                .find(|(_, origin)| causes.contains(origin))
-                .unwrap_or((kind, origin));
-
-            causes.retain(|cause| *cause != origin);
-            causes.insert(0, origin);
-            return Some(WaitReason::new(WaitReasonKind::HeldUp(leader.id, kind), causes));
+        // Unreachable voters are the reason if they cost the majority, or if the messages are
+        // unknown.
+        let reach = self.reach(leader);
+        let is_blocked =
+            decisive_holdup.is_some_and(|holdup| holdup.reason == ReplicationDelayReason::Blocked);
+        if !reach.is_enough && (is_blocked || !self.is_fully_observable()) {
+            return Some(WaitReason::from_unreachable_majority(leader.id, reach));
         }
 
-        let moves = |stage: &ReplicationStage| {
+        if let Some(holdup) = decisive_holdup {
+            if holdup.origin.is_none() {
+                return Some(WaitReason::new(
+                    WaitReasonKind::HeldUp(leader.id, holdup.reason),
+                    None,
+                ));
+            }
+            let needed_faults = find_needed_faults(&members, &obstacles, waited);
+            return Some(blame_needed_fault(leader.id, holdup, &holdups, needed_faults));
+        }
+
+        // No holdup costs the majority. Check that enough acknowledgements are really under way.
+        let is_under_way = |stage: &ReplicationStage| {
             matches!(
                 stage,
                 ReplicationStage::Request(_) | ReplicationStage::Disk(_) | ReplicationStage::Answer(_)
             )
         };
-        is_majority(&members, |id| stages.get(&id).is_none_or(moves))
-            .then(|| WaitReason::new(WaitReasonKind::OnTheWay, None))
+        if has_majority(&members, |voter| stages.get(&voter).is_none_or(is_under_way)) {
+            return Some(WaitReason::new(WaitReasonKind::OnTheWay, None));
+        }
+        None
     }
+}
+
+/// Builds the reason for a leader whose acknowledgements are held up, with the needed faults as
+/// causes.
+///
+/// The reason should be about a needed fault. So if the fault behind `decisive_holdup` is not
+/// needed, the first other holdup with a needed fault takes its place.
+fn blame_needed_fault(
+    leader: NodeId,
+    decisive_holdup: AckHoldup,
+    holdups: &BTreeMap<NodeId, RankedHoldup>,
+    mut needed_faults: Vec<StoryLineId>,
+) -> WaitReason {
+    let has_needed_fault =
+        |holdup: &AckHoldup| holdup.origin.is_some_and(|line| needed_faults.contains(&line));
+    let other_holdups = holdups.values().map(|ranked| ranked.holdup);
+    let mut decisive_first = [decisive_holdup].into_iter().chain(other_holdups);
+    let main_holdup = decisive_first.find(has_needed_fault).unwrap_or(decisive_holdup);
+
+    // The main cause comes first.
+    if let Some(main_cause) = main_holdup.origin {
+        needed_faults.retain(|line| *line != main_cause);
+        needed_faults.insert(0, main_cause);
+    }
+    WaitReason::new(WaitReasonKind::HeldUp(leader, main_holdup.reason), needed_faults)
 }

@@ -1,116 +1,151 @@
-//! Finds why a server has not heard from its leader, from what has become of the heartbeats.
+//! Finds why a server has not heard from its leader, from what has happened to the heartbeats.
 
 use raft_consensus::RoleName;
 use raft_consensus::types::{NodeId, Term};
 
-use super::{CauseContext, ElectionTriggers, ServerElectionTriggers};
-use crate::explain::cause::{MissedHeartbeatReason, StoryLineId};
-use crate::explain::faults::{FaultKind, InjectedFault};
+use super::{CauseContext, ElectionTriggers, ServerElectionTriggers, Silence};
+use crate::explain::cause::MissedHeartbeatReason;
+use crate::explain::faults::FaultKind;
 use crate::explain::memory::traffic::DeliveryProblem;
 use crate::playground::{Command, Settings};
 
-/// A reason with the line that caused it.
-type MissedHeartbeatCause = (MissedHeartbeatReason, Option<StoryLineId>);
-
 impl ElectionTriggers {
-    pub(super) fn silence(&self, cx: CauseContext<'_>, own: NodeId) -> Option<MissedHeartbeatCause> {
-        let (server, node) = (self.servers.get(&own)?, cx.memory.node(own));
-        let newest = cx.memory.elections.newest_win().map(|win| win.candidate);
-        if newest.is_none() && node.term == Term::default() {
-            return Some((MissedHeartbeatReason::NoLeaderYet, None));
+    /// Returns why a server has not heard from any leader, or `None` if the trace shows no reason.
+    pub(super) fn explain_silence(&self, context: CauseContext<'_>, id: NodeId) -> Option<Silence> {
+        let server = self.servers.get(&id)?;
+        let node = context.memory.node(id);
+        let newest_leader = context.memory.elections.newest_win().map(|win| win.candidate);
+        let is_newest_leader = newest_leader == Some(id);
+
+        // First, the cases in which no leader sends heartbeats to this server.
+        if newest_leader.is_none() && node.term == Term::default() {
+            return Some(Silence::new(MissedHeartbeatReason::NoLeaderYet, None));
         }
-        if cx.memory.is_removed(own) && newest != Some(own) {
-            let silence = if node.has_no_vote {
+        if context.memory.is_removed(id) && !is_newest_leader {
+            let reason = if node.has_no_vote {
                 MissedHeartbeatReason::RemovedUnconfirmed
             } else {
                 MissedHeartbeatReason::Removed
             };
-            return Some((silence, server.removal));
+            return Some(Silence::new(reason, server.removal));
         }
-        if newest == Some(own)
-            && let Some((line, _)) = server.fall
-        {
-            return Some((MissedHeartbeatReason::WasLeader, line));
+        if is_newest_leader && let Some(leadership_end) = server.leadership_end {
+            return Some(Silence::new(
+                MissedHeartbeatReason::WasLeader,
+                leadership_end.line,
+            ));
         }
 
-        // A follower can have missed the election of the newest leader. A candidate has given its own one up.
-        let followed = if node.role() == RoleName::Follower {
+        // A follower can have missed the election of the newest leader, so the leader that it
+        // follows comes first. A candidate has given up on its old leader.
+        let followed_leader = if node.role() == RoleName::Follower {
             server.leader
         } else {
             None
         };
-        let mut leaders = [followed, newest].into_iter().flatten().filter(|id| *id != own);
-        let found = leaders.find_map(|leader| self.silence_of(cx, own, server, leader));
-        found.or_else(|| {
-            cx.commands
-                .just_given(cx.at, |command| *command == Command::Thaw(own))?;
-            Some((
-                MissedHeartbeatReason::WasFrozen,
-                cx.faults.since(server.heard, &FaultKind::Frozen(own))?.origin,
-            ))
-        })
+        for leader in [followed_leader, newest_leader].into_iter().flatten() {
+            if leader != id
+                && let Some(silence) = self.explain_silence_of_leader(context, id, server, leader)
+            {
+                return Some(silence);
+            }
+        }
+
+        // The last possibility: the server was just thawed, and its timer ran out while frozen.
+        let is_thaw = |command: &Command| *command == Command::Thaw(id);
+        context.commands.find_command_given_at(context.now, is_thaw)?;
+        let freeze = context
+            .faults
+            .find_active_since(server.last_contact, &FaultKind::Frozen(id))?;
+        Some(Silence::new(MissedHeartbeatReason::WasFrozen, freeze.origin))
     }
 
-    fn silence_of(
+    /// Returns why server `id`, whose triggers are `server`, has not heard from one specific
+    /// leader.
+    fn explain_silence_of_leader(
         &self,
-        cx: CauseContext<'_>,
-        own: NodeId,
+        context: CauseContext<'_>,
+        id: NodeId,
         server: &ServerElectionTriggers,
         leader: NodeId,
-    ) -> Option<MissedHeartbeatCause> {
-        let of_leader = server.missed.iter().filter(|((id, _), _)| *id == leader);
-        let most = of_leader.max_by_key(|(_, (count, _))| *count);
-        let missed = most.map(|(&(_, problem), &(count, origin))| {
-            let silence = match problem {
-                DeliveryProblem::Cut | DeliveryProblem::Down => MissedHeartbeatReason::Cut(leader),
-                DeliveryProblem::Lost => MissedHeartbeatReason::Lost(leader, count),
-                DeliveryProblem::Held | DeliveryProblem::Dropped => {
-                    MissedHeartbeatReason::Intercepted(leader)
-                }
-                DeliveryProblem::Late => MissedHeartbeatReason::Late(leader),
-            };
-            (silence, origin)
-        });
+    ) -> Option<Silence> {
+        let faults = context.faults;
+        let missed_messages = server.find_most_common_delivery_problem(leader);
 
-        // A leader that sends nothing is a reason by itself. Only a cut can have come before that.
-        let frozen = |fault: &InjectedFault| (MissedHeartbeatReason::Frozen(leader), fault.origin);
-        let fall = self.servers.get(&leader).and_then(|leader| leader.fall);
-        let down = cx.faults.find(&FaultKind::Down(leader));
-        let ends = [
-            fall.map(|(line, silence)| (silence, line)),
-            down.map(|fault| (MissedHeartbeatReason::Down(leader), fault.origin)),
-            cx.faults.find(&FaultKind::Frozen(leader)).map(frozen),
-        ];
-        if let Some(end) = ends.into_iter().flatten().min_by_key(|(_, line)| *line) {
-            let cut = missed
-                .filter(|(silence, line)| *silence == MissedHeartbeatReason::Cut(leader) && *line < end.1);
-            return cut.or(Some(end));
-        }
-
-        // A usual timer outlasts two heartbeats, so a single delivery problem is the reason only if there is no other.
-        let usual = Settings::default();
-        let waited = cx.memory.node(own).waited;
-        let hasty = (
-            MissedHeartbeatReason::Hasty(leader),
-            cx.faults.origin_of_short_timer(own),
-        );
-        if waited.is_some_and(|waited| waited < usual.heartbeat) {
-            return Some(hasty);
-        }
-        if most.is_some_and(|(_, (count, _))| *count > 1) {
-            return missed;
-        }
-
-        let thawed = cx
-            .faults
-            .since(server.heard, &FaultKind::Frozen(leader))
-            .map(frozen);
-        thawed.or(missed).or_else(|| {
-            if waited? < 2 * usual.heartbeat {
-                return Some(hasty);
+        // A leader that sends nothing is a reason by itself. Only an earlier cut takes precedence.
+        if let Some(outage) = self.find_leader_outage(context, leader) {
+            if let Some((silence, _)) = missed_messages
+                && silence.reason == MissedHeartbeatReason::Cut(leader)
+                && silence.line < outage.line
+            {
+                return Some(silence);
             }
-            let rare = cx.faults.since(server.heard, &FaultKind::RareHeartbeats)?;
-            Some((MissedHeartbeatReason::Hasty(leader), rare.origin))
-        })
+            return Some(outage);
+        }
+
+        // A timer that is shorter than the default heartbeat interval needs no other reason.
+        let default_heartbeat = Settings::default().heartbeat;
+        let timer_length = context.memory.node(id).waited;
+        let short_timer = Silence::new(
+            MissedHeartbeatReason::Hasty(leader),
+            faults.origin_of_short_timer(id),
+        );
+        if timer_length.is_some_and(|length| length < default_heartbeat) {
+            return Some(short_timer);
+        }
+
+        // A default timer outlasts two heartbeats. So a single missed message is the reason only
+        // if the leader has not been frozen.
+        if let Some((silence, count)) = missed_messages
+            && count > 1
+        {
+            return Some(silence);
+        }
+        if let Some(freeze) = faults.find_active_since(server.last_contact, &FaultKind::Frozen(leader)) {
+            return Some(Silence::new(MissedHeartbeatReason::Frozen(leader), freeze.origin));
+        }
+        if let Some((silence, _)) = missed_messages {
+            return Some(silence);
+        }
+
+        // No message was missed, so the timer is too short for the heartbeat interval.
+        if timer_length? < 2 * default_heartbeat {
+            return Some(short_timer);
+        }
+        let rare_heartbeats = faults.find_active_since(server.last_contact, &FaultKind::RareHeartbeats)?;
+        Some(Silence::new(
+            MissedHeartbeatReason::Hasty(leader),
+            rare_heartbeats.origin,
+        ))
+    }
+
+    /// Returns the earliest reason why a leader sends nothing: it has stepped down, stopped or
+    /// frozen.
+    fn find_leader_outage(&self, context: CauseContext<'_>, leader: NodeId) -> Option<Silence> {
+        let crash = context.faults.find(&FaultKind::Down(leader));
+        let freeze = context.faults.find(&FaultKind::Frozen(leader));
+
+        let outages = [
+            self.leadership_end(leader),
+            crash.map(|fault| Silence::new(MissedHeartbeatReason::Down(leader), fault.origin)),
+            freeze.map(|fault| Silence::new(MissedHeartbeatReason::Frozen(leader), fault.origin)),
+        ];
+        outages.into_iter().flatten().min_by_key(|outage| outage.line)
+    }
+}
+
+impl ServerElectionTriggers {
+    /// Returns the problem that has hit the most messages from a leader, and the number of them.
+    fn find_most_common_delivery_problem(&self, leader: NodeId) -> Option<(Silence, u32)> {
+        let from_leader = self.missed.iter().filter(|((sender, _), _)| *sender == leader);
+        let ((_, problem), missed) = from_leader.max_by_key(|(_, missed)| missed.count)?;
+
+        let reason = match problem {
+            DeliveryProblem::Cut | DeliveryProblem::Down => MissedHeartbeatReason::Cut(leader),
+            DeliveryProblem::Lost => MissedHeartbeatReason::Lost(leader, missed.count),
+            DeliveryProblem::Held | DeliveryProblem::Dropped => MissedHeartbeatReason::Intercepted(leader),
+            DeliveryProblem::Late => MissedHeartbeatReason::Late(leader),
+        };
+        Some((Silence::new(reason, missed.origin), missed.count))
     }
 }

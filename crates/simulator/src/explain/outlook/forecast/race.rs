@@ -1,4 +1,5 @@
-//! Follows each vote of an election ahead: over the disks and the links, against timers and rivals.
+//! Predicts each vote of an election: its way over disks and links, in a race with timers and
+//! rivals.
 
 use std::time::Duration;
 
@@ -6,21 +7,24 @@ use raft_consensus::Rule;
 use raft_consensus::types::{ElectionOrigin, Message, RequestVoteResponse, Term, VirtualTime};
 
 use super::{ClusterOutlook, Feasibility, UncertaintyFactor, VoteProspect};
-use crate::explain::memory::is_of_leader;
+use crate::explain::memory::is_sent_by_leader;
 use crate::playground::{MessageView, NodeView, RoleView, Span, Whereabouts};
 
-/// The time from now to a step of a vote, and the chance that it gets there.
+const DEPENDS_ON_TIMING: Feasibility = Feasibility::Depends(UncertaintyFactor::Timing);
+
+/// The time from now until a step of a vote is done, and the chance that it happens at all.
 #[derive(Clone, Copy)]
-struct VoteArrivalEstimate {
+struct StepEstimate {
     earliest: Duration,
     latest: Duration,
     chance: Feasibility,
 }
 
-const TIMING: Feasibility = Feasibility::Depends(UncertaintyFactor::Timing);
+impl StepEstimate {
+    const NOW: Self = Self::certain_between(Duration::ZERO, Duration::ZERO);
 
-impl VoteArrivalEstimate {
-    const fn within(earliest: Duration, latest: Duration) -> Self {
+    /// Creates an estimate for a step that is sure to be done between these two times.
+    const fn certain_between(earliest: Duration, latest: Duration) -> Self {
         Self {
             earliest,
             latest,
@@ -28,377 +32,502 @@ impl VoteArrivalEstimate {
         }
     }
 
-    /// Adds a step, which can have to wait for earlier work.
-    fn after(self, step: Span, queue: Option<Duration>) -> Self {
+    /// Adds a step that takes `latency`. It can have to wait for earlier work, up to `queue_end`.
+    fn add_step(self, latency: Span, queue_end: Option<Duration>) -> Self {
+        let latest_without_queue = self.latest + latency.max();
         Self {
-            earliest: self.earliest + step.min(),
-            latest: (self.latest + step.max()).max(queue.unwrap_or_default()),
+            earliest: self.earliest + latency.min(),
+            latest: latest_without_queue.max(queue_end.unwrap_or_default()),
             ..self
         }
     }
 
-    fn doubted(self, is_doubtful: bool, factor: UncertaintyFactor) -> Self {
-        let chance = if is_doubtful {
-            self.chance.max(Feasibility::Depends(factor))
-        } else {
-            self.chance
-        };
-        Self { chance, ..self }
+    /// Makes the chance depend on `factor` if `is_uncertain`, unless the chance is worse already.
+    fn mark_uncertain_if(mut self, is_uncertain: bool, factor: UncertaintyFactor) -> Self {
+        if is_uncertain {
+            self.chance = self.chance.max(Feasibility::Depends(factor));
+        }
+        self
     }
 }
 
+/// Predicts the votes for one candidate in one term.
 pub(super) struct VoteForecaster<'a> {
     outlook: &'a ClusterOutlook<'a>,
     candidate: &'a NodeView,
     pub(super) term: Term,
-    is_running: bool,
-    has_pre_vote: bool,
+    /// True if the election is under way. False if it would start with a timeout now.
+    has_started: bool,
+    /// True if the candidate must win a pre-vote first.
+    needs_pre_vote: bool,
 }
 
 impl<'a> VoteForecaster<'a> {
-    const NOW: VoteArrivalEstimate = VoteArrivalEstimate::within(Duration::ZERO, Duration::ZERO);
-
     pub(super) fn new(outlook: &'a ClusterOutlook<'a>, candidate: &'a NodeView) -> Self {
-        let is_running = matches!(candidate.role, RoleView::Candidate { .. });
+        let has_started = matches!(candidate.role, RoleView::Candidate { .. });
+        let term = if has_started {
+            candidate.term
+        } else {
+            candidate.term.next()
+        };
         Self {
             outlook,
             candidate,
-            term: if is_running {
-                candidate.term
+            term,
+            has_started,
+            needs_pre_vote: outlook.cluster.settings.protections.pre_vote && !has_started,
+        }
+    }
+
+    /// Returns the chance that the candidate starts its election at all, and can store its first
+    /// entry.
+    pub(super) fn forecast_start(&self) -> Feasibility {
+        let candidate = self.candidate;
+        if self.has_started {
+            let can_disk_fill_up = candidate.disk.room.is_some();
+            return if can_disk_fill_up {
+                Feasibility::Depends(UncertaintyFactor::Disk)
             } else {
-                candidate.term.next()
-            },
-            is_running,
-            has_pre_vote: outlook.cluster.settings.protections.pre_vote && !is_running,
-        }
-    }
-
-    /// Returns the chance that the candidate begins at all, and can store its first entry.
-    pub(super) fn start(&self) -> Feasibility {
-        let own = self.candidate;
-        let is_installing = own.snapshot.is_some() && !own.writes.is_empty();
-        match self.loyalty(own, Self::NOW) {
-            _ if self.is_running => {
-                Self::NOW
-                    .doubted(own.disk.room.is_some(), UncertaintyFactor::Disk)
-                    .chance
-            }
-            Feasibility::Yes if is_installing || (self.has_pre_vote && self.hears_leader(own)) => TIMING,
-            chance => chance,
-        }
-    }
-
-    pub(super) fn vote(&self, voter: &NodeView) -> (VoteProspect, Feasibility) {
-        let (outlook, candidate) = (self.outlook, self.candidate);
-        if matches!(&candidate.role, RoleView::Candidate { granted, .. } if granted.contains(&voter.id)) {
-            return (VoteProspect::Counted, Feasibility::Yes);
-        }
-
-        let (prospect, arrival) = match self.way_of_vote(voter) {
-            Ok(found) => found,
-            Err(prospect) => return (prospect, Feasibility::No),
-        };
-
-        // Half of all new timers are longer than the mean.
-        let timeouts = outlook.cluster.settings.election_timeout;
-        let [likely, longest] = match candidate.timer {
-            _ if outlook.cluster.settings.manual => [Duration::MAX; 2],
-            Some(timer) if self.is_running => [outlook.until(timer.deadline); 2],
-            _ => [(timeouts.min() + timeouts.max()) / 2, timeouts.max()]
-                .map(|own| candidate.clock.lasting(own)),
-        };
-
-        // A second vote restarts the candidate's timer.
-        if arrival.earliest > longest && outlook.keeps(Rule::OneVotePerTerm) {
-            return (VoteProspect::Late, Feasibility::No);
-        }
-        let is_close = arrival.latest >= likely || self.has_rival(candidate, self.term.next(), arrival);
-        (
-            prospect,
-            arrival.doubted(is_close, UncertaintyFactor::Timing).chance,
-        )
-    }
-
-    /// Returns the state of a vote and its arrival at the candidate, or else why it never arrives.
-    fn way_of_vote(&self, voter: &NodeView) -> Result<(VoteProspect, VoteArrivalEstimate), VoteProspect> {
-        let (faults, candidate) = (self.outlook.faults(), self.candidate);
-        if voter.id == candidate.id {
-            return match self.start() {
-                _ if self.is_running => Ok((VoteProspect::Saving, self.begun_write(voter))),
-                Feasibility::No => Err(VoteProspect::Loyal),
-                _ => Ok((VoteProspect::Willing, self.saved(voter, Self::NOW))),
+                Feasibility::Yes
             };
         }
 
-        let is_vote = |own: &Message| *own == Message::RequestVoteResponse(RequestVoteResponse::Granted);
-        let is_request = |own: &Message| matches!(own, Message::RequestVote(_));
-        let request = self.under_way(candidate, voter, is_request);
-        if let Some(mut arrival) = self.under_way(voter, candidate, is_vote) {
+        let chance = self.forecast_stickiness_expiry(candidate, StepEstimate::NOW);
+        if chance != Feasibility::Yes {
+            return chance;
+        }
+
+        let may_be_installing_snapshot = candidate.snapshot.is_some() && !candidate.writes.is_empty();
+        if may_be_installing_snapshot || (self.needs_pre_vote && self.can_hear_leader(candidate)) {
+            return DEPENDS_ON_TIMING;
+        }
+        Feasibility::Yes
+    }
+
+    /// Returns the state of one vote, and the chance that the candidate counts it before it times
+    /// out.
+    pub(super) fn forecast_vote(&self, voter: &NodeView) -> (VoteProspect, Feasibility) {
+        if let RoleView::Candidate { granted, .. } = &self.candidate.role
+            && granted.contains(&voter.id)
+        {
+            return (VoteProspect::Counted, Feasibility::Yes);
+        }
+
+        let (prospect, arrival) = match self.estimate_vote_arrival(voter) {
+            Ok(estimate) => estimate,
+            Err(prospect) => return (prospect, Feasibility::No),
+        };
+
+        // A vote can't be too late if servers vote twice: a second vote restarts the candidate's
+        // timer.
+        let (likely_timeout, latest_timeout) = self.estimate_candidate_timeout();
+        if arrival.earliest > latest_timeout && self.outlook.is_rule_on(Rule::OneVotePerTerm) {
+            return (VoteProspect::Late, Feasibility::No);
+        }
+
+        let is_close_race = arrival.latest >= likely_timeout
+            || self.can_rival_arrive_first(self.candidate, self.term.next(), arrival);
+        let arrival = arrival.mark_uncertain_if(is_close_race, UncertaintyFactor::Timing);
+        (prospect, arrival.chance)
+    }
+
+    /// Returns the likely and the longest time from now until the candidate's election timer
+    /// expires.
+    fn estimate_candidate_timeout(&self) -> (Duration, Duration) {
+        let settings = &self.outlook.cluster.settings;
+
+        // In manual mode, timers expire only when the user says so.
+        if settings.manual {
+            return (Duration::MAX, Duration::MAX);
+        }
+
+        if self.has_started
+            && let Some(timer) = self.candidate.timer
+        {
+            let time_left = self.outlook.time_until(timer.deadline);
+            return (time_left, time_left);
+        }
+
+        // The timer is not drawn yet. Half of all new timers are longer than the mean.
+        let timeouts = settings.election_timeout;
+        let mean_timeout = (timeouts.min() + timeouts.max()) / 2;
+        let clock = self.candidate.clock;
+        (clock.lasting(mean_timeout), clock.lasting(timeouts.max()))
+    }
+
+    /// Returns the state of a vote and its arrival at the candidate, or else why it never arrives.
+    fn estimate_vote_arrival(&self, voter: &NodeView) -> Result<(VoteProspect, StepEstimate), VoteProspect> {
+        let candidate = self.candidate;
+        if voter.id == candidate.id {
+            return self.estimate_own_vote();
+        }
+
+        // The vote can be on the network already.
+        let is_request = |message: &Message| matches!(message, Message::RequestVote(_));
+        let is_granted_vote =
+            |message: &Message| *message == Message::RequestVoteResponse(RequestVoteResponse::Granted);
+        let travelling_request = self.estimate_message_in_flight(candidate, voter, is_request);
+        if let Some(mut arrival) = self.estimate_message_in_flight(voter, candidate, is_granted_vote) {
             // The answer to a duplicate of the request can overtake it.
-            arrival.earliest = request.map_or(arrival.earliest, |own| own.earliest.min(arrival.earliest));
+            if let Some(duplicate) = travelling_request {
+                arrival.earliest = arrival.earliest.min(duplicate.earliest);
+            }
             return Ok((VoteProspect::Travelling, arrival));
         }
 
-        let is_reached = faults.carries(candidate.id, voter.id);
+        // Any other vote needs the link back to the candidate.
+        let faults = self.outlook.faults();
+        let can_reach_voter = faults.carries(candidate.id, voter.id);
         if !faults.carries(voter.id, candidate.id) {
-            return Err(if is_reached {
+            return Err(if can_reach_voter {
                 VoteProspect::Unheard
             } else {
                 VoteProspect::Unreached
             });
         }
-        if self.is_running
-            && (voter.term, voter.vote) == (self.term, Some(candidate.id))
-            && !voter.writes.is_empty()
-        {
+
+        // The voter can be saving its vote.
+        let has_granted = self.has_started && voter.term == self.term && voter.vote == Some(candidate.id);
+        if has_granted && !voter.writes.is_empty() {
+            let vote_saved = self.estimate_running_write(voter);
             return Ok((
                 VoteProspect::Saving,
-                self.sent(voter, candidate, self.begun_write(voter)),
+                self.add_network_step(voter, candidate, vote_saved),
             ));
         }
 
-        let asked = match request {
-            None if !is_reached => return Err(VoteProspect::Unreached),
-            None => self.departure().map(|leaves| self.sent(candidate, voter, leaves)),
-            travelling => travelling,
+        // Otherwise, the request has yet to arrive.
+        let request_arrival = if travelling_request.is_some() {
+            travelling_request
+        } else if can_reach_voter {
+            let departure = self.estimate_request_departure();
+            departure.map(|departure| self.add_network_step(candidate, voter, departure))
+        } else {
+            return Err(VoteProspect::Unreached);
         };
-        let loyalty = asked.map_or(Feasibility::Yes, |asked| self.loyalty(voter, asked));
-        if let Some(refusal) = self.refusal(voter, loyalty) {
+        self.estimate_answer_to_request(voter, request_arrival)
+    }
+
+    /// Returns when the candidate's vote for itself is on disk, or else why it does not campaign.
+    fn estimate_own_vote(&self) -> Result<(VoteProspect, StepEstimate), VoteProspect> {
+        if self.has_started {
+            return Ok((VoteProspect::Saving, self.estimate_running_write(self.candidate)));
+        }
+        if self.forecast_start() == Feasibility::No {
+            return Err(VoteProspect::Loyal);
+        }
+        Ok((
+            VoteProspect::Willing,
+            self.add_disk_step(self.candidate, StepEstimate::NOW),
+        ))
+    }
+
+    /// Returns when the vote of an undecided voter reaches the candidate, or else why it never
+    /// does.
+    ///
+    /// `request_arrival` is `None` if the request was sent earlier, and is not travelling any more.
+    fn estimate_answer_to_request(
+        &self,
+        voter: &NodeView,
+        request_arrival: Option<StepEstimate>,
+    ) -> Result<(VoteProspect, StepEstimate), VoteProspect> {
+        let stickiness_expiry = match request_arrival {
+            Some(arrival) => self.forecast_stickiness_expiry(voter, arrival),
+            None => Feasibility::Yes,
+        };
+        if let Some(refusal) = self.predict_refusal(voter, stickiness_expiry) {
             return Err(refusal);
         }
 
-        let Some(asked) = asked else {
-            // A server that votes twice remembers only the last vote, but still sends the first.
-            let busy = self.outlook.busy(voter).ok_or(VoteProspect::Missed)?;
-            if self.outlook.keeps(Rule::OneVotePerTerm) {
-                return Err(VoteProspect::Missed);
+        let Some(request_arrival) = request_arrival else {
+            // A server that votes twice remembers only the last vote, but still sends the first
+            // one when its disk is done.
+            if !self.outlook.is_rule_on(Rule::OneVotePerTerm)
+                && let Some(disk_time_left) = self.outlook.time_until_disk_idle(voter)
+            {
+                let arrival = StepEstimate {
+                    earliest: Duration::ZERO,
+                    latest: disk_time_left,
+                    chance: DEPENDS_ON_TIMING,
+                };
+                return Ok((VoteProspect::Willing, arrival));
             }
-            return Ok((
-                VoteProspect::Willing,
-                VoteArrivalEstimate::within(Duration::ZERO, busy).doubted(true, UncertaintyFactor::Timing),
-            ));
+            return Err(VoteProspect::Missed);
         };
 
-        let is_close =
-            loyalty != Feasibility::Yes || self.has_rival(voter, self.term, asked) || self.gets_ahead(voter);
-        let saved = self.saved(voter, asked.doubted(is_close, UncertaintyFactor::Timing));
-        Ok((VoteProspect::Willing, self.sent(voter, candidate, saved)))
+        // The voter is willing now, but that can change before the request arrives.
+        let can_change_mind = stickiness_expiry != Feasibility::Yes
+            || self.can_rival_arrive_first(voter, self.term, request_arrival)
+            || self.can_get_newer_log(voter);
+        let vote_granted = request_arrival.mark_uncertain_if(can_change_mind, UncertaintyFactor::Timing);
+        let vote_saved = self.add_disk_step(voter, vote_granted);
+        Ok((
+            VoteProspect::Willing,
+            self.add_network_step(voter, self.candidate, vote_saved),
+        ))
     }
 
-    fn refusal(&self, voter: &NodeView, loyalty: Feasibility) -> Option<VoteProspect> {
+    /// Returns why a voter would refuse or ignore the request, or `None` if it would grant its
+    /// vote.
+    fn predict_refusal(&self, voter: &NodeView, stickiness_expiry: Feasibility) -> Option<VoteProspect> {
         let outlook = self.outlook;
-        let has_voted =
-            voter.vote.is_some_and(|vote| vote != self.candidate.id) && outlook.keeps(Rule::OneVotePerTerm);
-        if outlook.ignores_term(voter, self.term) {
+        let has_voted_for_rival = voter.vote.is_some_and(|vote| vote != self.candidate.id);
+        let is_vote_spent = has_voted_for_rival && outlook.is_rule_on(Rule::OneVotePerTerm);
+        let refuses_in_same_term = is_vote_spent || self.needs_pre_vote;
+        let is_term_taken = voter.term > self.term || (voter.term == self.term && refuses_in_same_term);
+
+        if outlook.would_ignore_term(voter, self.term) {
             Some(VoteProspect::IgnoresTerm)
-        } else if loyalty == Feasibility::No {
+        } else if stickiness_expiry == Feasibility::No {
             Some(VoteProspect::Loyal)
-        } else if voter.term > self.term || (voter.term == self.term && (has_voted || self.has_pre_vote)) {
+        } else if is_term_taken {
             Some(VoteProspect::Taken)
+        } else if outlook.would_refuse_log(voter, self.candidate) {
+            Some(VoteProspect::NewerLog)
         } else {
-            outlook
-                .refuses_log(voter, self.candidate)
-                .then_some(VoteProspect::NewerLog)
+            None
         }
     }
 
-    /// Returns when the requests leave. `None` if they have left.
-    fn departure(&self) -> Option<VoteArrivalEstimate> {
+    /// Returns when the candidate sends its requests, or `None` if it has sent them already.
+    ///
+    /// It sends them once its vote for itself is on disk.
+    fn estimate_request_departure(&self) -> Option<StepEstimate> {
         match &self.candidate.role {
             RoleView::Candidate { granted, .. } if granted.contains(&self.candidate.id) => None,
-            RoleView::Candidate { .. } => Some(self.begun_write(self.candidate)),
-            _ => Some(self.saved(self.candidate, Self::NOW)),
+            RoleView::Candidate { .. } => Some(self.estimate_running_write(self.candidate)),
+            _ => Some(self.add_disk_step(self.candidate, StepEstimate::NOW)),
         }
     }
 
-    fn under_way(
+    /// Returns when the first matching message of this term arrives, or `None` if none is
+    /// travelling.
+    fn estimate_message_in_flight(
         &self,
         from: &NodeView,
         to: &NodeView,
-        fits: impl Fn(&Message) -> bool,
-    ) -> Option<VoteArrivalEstimate> {
-        let is_it = |own: &&MessageView| {
-            own.envelope.term == self.term
-                && own.whereabouts == Whereabouts::OnTheWire
-                && fits(&own.envelope.message)
+        is_match: impl Fn(&Message) -> bool,
+    ) -> Option<StepEstimate> {
+        let is_travelling_match = |view: &&MessageView| {
+            view.envelope.term == self.term
+                && view.whereabouts == Whereabouts::OnTheWire
+                && is_match(&view.envelope.message)
         };
-        let left = self
+
+        let time_left = self
             .outlook
-            .messages(from.id, to.id)
-            .filter(is_it)
-            .map(|own| self.outlook.until(own.due))
+            .messages_on_link(from.id, to.id)
+            .filter(is_travelling_match)
+            .map(|view| self.outlook.time_until(view.due))
             .min()?;
-        Some(VoteArrivalEstimate::within(left, left))
+        Some(StepEstimate::certain_between(time_left, time_left))
     }
 
-    fn sent(&self, from: &NodeView, to: &NodeView, leaves: VoteArrivalEstimate) -> VoteArrivalEstimate {
+    /// Returns when a message arrives if it is sent at `departure`.
+    fn add_network_step(&self, from: &NodeView, to: &NodeView, departure: StepEstimate) -> StepEstimate {
         let link = self.outlook.cluster.link(from.id, to.id);
-        let queue = self
+        let has_stragglers = link.reordering_ppm > 0 || link.straggling_ppm > 0;
+
+        // A link keeps its order, so the message can have to wait for those that are in flight.
+        let queue_end = self
             .outlook
-            .messages(from.id, to.id)
-            .map(|own| self.outlook.until(own.due))
+            .messages_on_link(from.id, to.id)
+            .map(|message| self.outlook.time_until(message.due))
             .max();
-        leaves
-            .after(link.latency, queue)
-            .doubted(link.loss_ppm > 0, UncertaintyFactor::Loss)
-            .doubted(
-                link.reordering_ppm > 0 || link.straggling_ppm > 0,
-                UncertaintyFactor::Timing,
-            )
+
+        departure
+            .add_step(link.latency, queue_end)
+            .mark_uncertain_if(link.loss_ppm > 0, UncertaintyFactor::Loss)
+            .mark_uncertain_if(has_stragglers, UncertaintyFactor::Timing)
     }
 
-    fn saved(&self, node: &NodeView, mut begun: VoteArrivalEstimate) -> VoteArrivalEstimate {
-        if self.outlook.keeps(Rule::PersistVoteBeforeAnswering) {
-            begun = begun.after(self.outlook.faults().sync_time(node.id), self.outlook.busy(node));
-        }
-        begun.doubted(
-            node.disk.syncs_fail || node.disk.room.is_some(),
-            UncertaintyFactor::Disk,
-        )
+    /// Returns when a server may act on a vote that it begins to save at `write_start`.
+    fn add_disk_step(&self, node: &NodeView, write_start: StepEstimate) -> StepEstimate {
+        let write_end = if self.outlook.is_rule_on(Rule::PersistVoteBeforeAnswering) {
+            let latency = self.outlook.faults().disk_latency(node.id);
+            write_start.add_step(latency, self.outlook.time_until_disk_idle(node))
+        } else {
+            write_start
+        };
+
+        let can_write_fail = node.disk.syncs_fail || node.disk.room.is_some();
+        write_end.mark_uncertain_if(can_write_fail, UncertaintyFactor::Disk)
     }
 
-    /// Returns the end of the write of a vote. A server writes nothing after that in the same term.
-    fn begun_write(&self, node: &NodeView) -> VoteArrivalEstimate {
-        let left = self.outlook.busy(node).unwrap_or_default();
-        let waits = self.outlook.keeps(Rule::PersistVoteBeforeAnswering);
-        VoteArrivalEstimate::within(if waits { left } else { Duration::ZERO }, left)
-            .doubted(node.disk.syncs_fail, UncertaintyFactor::Disk)
+    /// Returns when a server may act on the vote that it is saving now.
+    fn estimate_running_write(&self, node: &NodeView) -> StepEstimate {
+        // A server writes nothing after its vote in the same term, so the vote is its last write.
+        let time_left = self.outlook.time_until_disk_idle(node).unwrap_or_default();
+        let waits_for_disk = self.outlook.is_rule_on(Rule::PersistVoteBeforeAnswering);
+        let earliest = if waits_for_disk { time_left } else { Duration::ZERO };
+
+        StepEstimate::certain_between(earliest, time_left)
+            .mark_uncertain_if(node.disk.syncs_fail, UncertaintyFactor::Disk)
     }
 
-    /// Returns the chance that a server no longer ignores candidates when it is asked.
-    fn loyalty(&self, node: &NodeView, asked: VoteArrivalEstimate) -> Feasibility {
-        let (outlook, settings) = (self.outlook, &self.outlook.cluster.settings);
-        let is_own = node.id == self.candidate.id;
-        let checks_quorum = settings.protections.check_quorum;
-        if !checks_quorum && (is_own || !self.has_pre_vote) {
+    /// Returns the chance that a server's leader stickiness has expired when a request arrives.
+    ///
+    /// With CheckQuorum or PreVote, a server ignores candidates for the minimum election timeout
+    /// after it has heard a leader (thesis §4.2.3).
+    fn forecast_stickiness_expiry(&self, node: &NodeView, request_arrival: StepEstimate) -> Feasibility {
+        let is_candidate = node.id == self.candidate.id;
+        let has_check_quorum = self.outlook.cluster.settings.protections.check_quorum;
+        let is_asked_for_pre_vote = self.needs_pre_vote && !is_candidate;
+        if !has_check_quorum && !is_asked_for_pre_vote {
             return Feasibility::Yes;
         }
 
-        let patience = node.clock.lasting(settings.election_timeout.min());
-        let restart = outlook.trace_facts().restarts.get(&node.id).copied();
-        let events = [
-            (self.contact(node), outlook.keeps(Rule::PromiseRunOut)),
-            (restart, checks_quorum && outlook.keeps(Rule::RestartedVoterQuiet)),
-        ];
-        let latest = events
-            .into_iter()
-            .filter(|(_, counts)| *counts)
-            .filter_map(|(at, _)| at)
-            .max();
-        let left = latest
-            .map(|at| outlook.until(at.after(patience)))
-            .unwrap_or_default();
+        // Voters ignore only a candidate that has timed out, never the target of a transfer.
+        let is_request_after_timeout = |message: &Message| matches!(message, Message::RequestVote(request) if request.origin == ElectionOrigin::Timeout);
+        let can_ignore_request = !self.has_started
+            || self
+                .estimate_message_in_flight(self.candidate, node, is_request_after_timeout)
+                .is_some();
 
-        // Voters never ignore the target of a transfer.
-        let is_timeout =
-            |own: &Message| matches!(own, Message::RequestVote(own) if own.origin == ElectionOrigin::Timeout);
-        let can_ignore = !self.is_running || self.under_way(self.candidate, node, is_timeout).is_some();
-        if left > asked.latest && can_ignore {
+        let time_left = self.time_until_stickiness_expires(node);
+        if time_left > request_arrival.latest && can_ignore_request {
             Feasibility::No
-        } else if !left.is_zero() || (!is_own && self.hears_leader(node)) {
-            TIMING
+        } else if !time_left.is_zero() || (!is_candidate && self.can_hear_leader(node)) {
+            DEPENDS_ON_TIMING
         } else {
             Feasibility::Yes
         }
     }
 
-    /// Without a record, a follower's timer shows when it last heard its leader.
-    fn contact(&self, node: &NodeView) -> Option<VirtualTime> {
-        let recorded = self.outlook.trace_facts().contacts.get(&node.id).copied();
-        recorded.or_else(|| match node.role {
-            RoleView::Leader { .. } if self.outlook.recorded.is_none() => Some(self.outlook.cluster.now),
+    /// Returns how long a server still ignores candidates, after its last heartbeat or its restart.
+    fn time_until_stickiness_expires(&self, node: &NodeView) -> Duration {
+        let outlook = self.outlook;
+        let settings = &outlook.cluster.settings;
+
+        let mut sticky_since = None;
+        if outlook.is_rule_on(Rule::PromiseRunOut) {
+            sticky_since = self.find_last_contact_time(node);
+        }
+        if settings.protections.check_quorum && outlook.is_rule_on(Rule::RestartedVoterQuiet) {
+            let restart_time = outlook.trace_facts().restart_times.get(&node.id).copied();
+            sticky_since = sticky_since.max(restart_time);
+        }
+
+        let sticky_period = node.clock.lasting(settings.election_timeout.min());
+        match sticky_since {
+            Some(start) => outlook.time_until(start.after(sticky_period)),
+            None => Duration::ZERO,
+        }
+    }
+
+    /// Returns when a server last heard a leader or, if it leads, a majority.
+    fn find_last_contact_time(&self, node: &NodeView) -> Option<VirtualTime> {
+        if let Some(time) = self.outlook.trace_facts().contact_times.get(&node.id) {
+            return Some(*time);
+        }
+
+        match node.role {
+            // Without a trace, assume that a leader is in contact with a majority.
+            RoleView::Leader { .. } if self.outlook.recorded_facts.is_none() => {
+                Some(self.outlook.cluster.now)
+            }
+            // A follower restarted its election timer when it last heard its leader.
             RoleView::Follower { leader: Some(_) } => {
                 let timer = node.timer?;
-                let begun = timer
-                    .deadline
-                    .since(VirtualTime::default())
-                    .saturating_sub(timer.duration);
-                Some(VirtualTime::default().after(begun))
+                let run_start = VirtualTime::default();
+                let timer_start = timer.deadline.since(run_start).saturating_sub(timer.duration);
+                Some(run_start.after(timer_start))
             }
             _ => None,
-        })
+        }
     }
 
     fn messages_to(&self, node: &NodeView) -> impl Iterator<Item = &MessageView> {
-        self.outlook
-            .cluster
-            .messages
-            .iter()
-            .filter(move |own| own.envelope.to == node.id)
+        let messages = self.outlook.cluster.messages.iter();
+        messages.filter(move |message| message.envelope.to == node.id)
     }
 
-    /// Returns the leaders whose messages a server would accept.
-    fn leaders_of(&self, node: &NodeView) -> impl Iterator<Item = &NodeView> {
+    /// Returns the leaders whose messages reach a server, and have a term that it would accept.
+    fn leaders_reaching(&self, node: &NodeView) -> impl Iterator<Item = &NodeView> {
         let leaders = self.outlook.cluster.leaders().into_iter();
         leaders.filter(|leader| leader.term >= node.term && self.outlook.faults().carries(leader.id, node.id))
     }
 
-    fn hears_leader(&self, node: &NodeView) -> bool {
-        let is_heartbeat = |own: &MessageView| is_of_leader(&own.envelope);
-        self.leaders_of(node).next().is_some() || self.messages_to(node).any(is_heartbeat)
+    /// True if a leader reaches a server, or a leader's message to it is still in flight.
+    fn can_hear_leader(&self, node: &NodeView) -> bool {
+        let is_reached_by_leader = self.leaders_reaching(node).next().is_some();
+        is_reached_by_leader
+            || self
+                .messages_to(node)
+                .any(|message| is_sent_by_leader(&message.envelope))
     }
 
     /// True if a voter can get an entry that the candidate lacks.
-    fn gets_ahead(&self, voter: &NodeView) -> bool {
-        let (outlook, last) = (self.outlook, self.candidate.log.last_position());
-        let has_more = |leader: &NodeView| {
-            let will_append =
-                outlook.cluster.settings.load.is_some() || leader.log.configuration().is_joint();
-            will_append || leader.log.last_position() > last
+    fn can_get_newer_log(&self, voter: &NodeView) -> bool {
+        let candidate_last = self.candidate.log.last_position();
+        let has_client_load = self.outlook.cluster.settings.load.is_some();
+
+        let can_send_newer_entry = |leader: &NodeView| {
+            // A leader in a joint configuration appends the final configuration by itself.
+            let will_append = has_client_load || leader.log.configuration().is_joint();
+            will_append || leader.log.last_position() > candidate_last
         };
-        let brings_more = |own: &MessageView| match &own.envelope.message {
+        let can_bring_newer_entry = |view: &MessageView| match &view.envelope.message {
             Message::AppendEntries(request) => request
                 .entries
                 .iter()
-                .any(|(index, entry)| (entry.term, index) > (last.term, last.index)),
-            message => matches!(message, Message::InstallSnapshot(_) | Message::Forward(_)),
+                .any(|(index, entry)| (entry.term, index) > (candidate_last.term, candidate_last.index)),
+            Message::InstallSnapshot(_) | Message::Forward(_) => true,
+            _ => false,
         };
-        self.leaders_of(voter).any(has_more) || self.messages_to(voter).any(brings_more)
+
+        self.leaders_reaching(voter).any(can_send_newer_entry)
+            || self.messages_to(voter).any(can_bring_newer_entry)
     }
 
-    /// True if a server can enter this term or a later one for another server, before something arrives.
-    fn has_rival(&self, node: &NodeView, term: Term, arrival: VoteArrivalEstimate) -> bool {
-        let outlook = self.outlook;
+    /// True if a server other than the candidate can move `node` to `term` or a later one before
+    /// `arrival`.
+    fn can_rival_arrive_first(&self, node: &NodeView, term: Term, arrival: StepEstimate) -> bool {
+        let cluster = self.outlook.cluster;
 
-        // The pre-votes take a round trip, too.
-        let horizon = if self.has_pre_vote {
+        // A pre-vote adds a round trip before the request, which makes three messages in a row.
+        let horizon = if self.needs_pre_vote {
             3 * arrival.latest
         } else {
             arrival.latest
         };
-        let is_rival = |other: &NodeView| {
-            let times_out = other
-                .timer
-                .is_some_and(|timer| outlook.until(timer.deadline) <= horizon);
-            match other.role {
-                _ if other.term > self.term => true,
-                // A leader that is no voter any more hands over, too.
-                RoleView::Leader { transfer, .. } => {
-                    other.term == self.term
-                        || transfer.is_some()
-                        || !other.log.configuration().voters.contains(&other.id)
-                }
-                RoleView::Candidate { .. } => other.term.next() >= self.term,
-                RoleView::PreCandidate { .. } => other.term.next() >= term,
-                RoleView::Follower { .. } => {
-                    times_out && (other.term.next() >= term || horizon > outlook.cluster.settings.heartbeat)
-                }
-            }
+        let is_rival_reaching_node = |other: &NodeView| {
+            other.id != self.candidate.id
+                && self.can_become_rival(other, term, horizon)
+                && self.outlook.faults().carries(other.id, node.id)
         };
-        let is_of_rival =
-            |own: &MessageView| own.envelope.from != self.candidate.id && own.envelope.term >= term;
+        let is_from_rival =
+            |view: &MessageView| view.envelope.from != self.candidate.id && view.envelope.term >= term;
+        let starts_election = |view: &MessageView| matches!(view.envelope.message, Message::TimeoutNow(_));
 
-        let mut others = outlook
-            .cluster
-            .nodes
-            .iter()
-            .filter(|other| other.id != self.candidate.id);
-        others.any(|other| is_rival(other) && outlook.faults().carries(other.id, node.id))
-            || self.messages_to(node).any(is_of_rival)
-            || outlook
-                .cluster
-                .messages
-                .iter()
-                .any(|own| matches!(own.envelope.message, Message::TimeoutNow(_)))
+        cluster.nodes.iter().any(is_rival_reaching_node)
+            || self.messages_to(node).any(is_from_rival)
+            || cluster.messages.iter().any(starts_election)
+    }
+
+    /// True if `other` competes with the candidate, or can start an election for `term` or a later
+    /// one within the time `horizon`.
+    fn can_become_rival(&self, other: &NodeView, term: Term, horizon: Duration) -> bool {
+        if other.term > self.term {
+            return true;
+        }
+
+        match other.role {
+            RoleView::Leader { transfer, .. } => {
+                // A leader hands over during a transfer, and also after it has removed itself.
+                let will_hand_over =
+                    transfer.is_some() || !other.log.configuration().voters.contains(&other.id);
+                other.term == self.term || will_hand_over
+            }
+            RoleView::Candidate { .. } => other.term.next() >= self.term,
+            RoleView::PreCandidate { .. } => other.term.next() >= term,
+            RoleView::Follower { .. } => {
+                let times_out = other
+                    .timer
+                    .is_some_and(|timer| self.outlook.time_until(timer.deadline) <= horizon);
+                let outlasts_heartbeat = horizon > self.outlook.cluster.settings.heartbeat;
+                times_out && (other.term.next() >= term || outlasts_heartbeat)
+            }
+        }
     }
 }
