@@ -1,7 +1,8 @@
-//! "You are the server": one server, one message, and what Figure 2 makes of them.
+//! The drill "You are the server": how one server handles one message, according to Figure 2.
 //!
-//! A [`case`] is in the paper's words. The [`real_core`] gives its outcome, and [`figure`] explains that
-//! step by step. Each [`kind`] of [`exercise`] draws a case, and each [`mistake`] adds a wrong choice.
+//! A [`case`] describes the server and the message with the paper's fields. [`real_core`] runs the
+//! case on the Raft implementation, and [`figure`] explains the outcome step by step. Each [`kind`]
+//! of [`exercise`] generates a random case, and each [`mistake`] adds a wrong choice.
 
 pub(crate) mod card;
 pub(crate) mod case;

@@ -1,15 +1,15 @@
-//! Finds the sentences that have the words of a question.
+//! Full-text search in the teaching material: finds the passages that best answer a question.
 //!
-//! | module | its step |
+//! | module | its job |
 //! |---|---|
-//! | `material` | from the `glossary`, the rules, the scenes, the course and the lectures to [`SearchArticle`]s |
-//! | `terms` | from a text to the words that count |
-//! | `spelling` | from an unfinished or mistyped word to known terms |
-//! | `question` | from a question to the terms that it wants, and their weights |
-//! | `ranking` | from those to the best [`ArticlePassage`] of each article |
+//! | `material` | turns the `glossary`, rules, scenes, course and lectures into [`SearchArticle`]s |
+//! | `terms` | splits a text into stemmed search terms |
+//! | `spelling` | matches an unfinished or mistyped word to known terms |
+//! | `question` | turns a question into weighted terms |
+//! | `ranking` | finds the best [`ArticlePassage`] of each article, and sorts the results |
 //!
-//! There are fewer than a thousand passages, so a search simply reads the terms of all of them. That lets the
-//! screen add articles for its current keys and commands.
+//! There are fewer than a thousand passages, so a search scans the terms of all of them, without an
+//! index. That lets the screen add articles for its current keys and commands.
 
 mod glossary;
 mod material;
@@ -22,9 +22,9 @@ pub use self::glossary::{GlossaryEntry, glossary};
 pub use self::material::{SearchTarget, material};
 pub use self::ranking::{SearchHit, best};
 pub use self::spelling::spelling_notice;
-use self::terms::{SearchTermCounts, term_of};
+use self::terms::{SearchTermCounts, to_search_term};
 
-/// The passages about one subject. They give at most one answer.
+/// The passages about one subject. A search returns at most one hit per article.
 #[derive(Debug)]
 pub struct SearchArticle {
     /// The heading.
@@ -34,23 +34,23 @@ pub struct SearchArticle {
     kind: ArticleKind,
     /// A command or an entry of the glossary can have several names.
     names: Vec<ArticleName>,
-    /// The terms of texts that help to find it, but are never shown.
-    mentioned: SearchTermCounts,
+    /// The terms of texts that help to find the article, but are never shown.
+    hidden_terms: SearchTermCounts,
 }
 
 /// One name of an article.
 #[derive(Debug)]
 struct ArticleName {
     terms: SearchTermCounts,
-    /// Its term, if it is written as one word.
-    whole: String,
+    /// The term for the name written as one word, e.g. `matchindex` for `match index`.
+    joined_term: String,
 }
 
 impl ArticleName {
     fn new(text: &str) -> Self {
         Self {
-            terms: SearchTermCounts::of(text),
-            whole: term_of(text),
+            terms: SearchTermCounts::from_text(text),
+            joined_term: to_search_term(text),
         }
     }
 }
@@ -66,75 +66,80 @@ enum ArticleKind {
     Control,
 }
 
-/// The words of a slide, a step or a definition.
+/// The text of a slide, a step or a definition.
 #[derive(Debug)]
 pub struct ArticlePassage {
     /// The sentences. A question and its answer count as one.
     pub sentences: Vec<String>,
-    /// The place that plays them.
+    /// The slide, step or scene that opens if the user selects this passage.
     pub target: Option<SearchTarget>,
     terms: SearchTermCounts,
-    /// The length of the sentences that name no server, in bytes. The others say little without their picture.
+    /// The total length of the sentences that name no server, in bytes. A sentence about a specific
+    /// server says little without its picture.
     general_bytes: usize,
 }
 
 impl SearchArticle {
-    /// Returns the article of a key or a command.
+    /// Creates the article for a key or a command, with `effect` as its only passage.
     pub fn control(name: &str, effect: &str) -> Self {
-        Self::single(ArticleKind::Control, name, effect, None)
+        Self::with_single_passage(ArticleKind::Control, name, effect, None)
     }
 
-    /// Returns an article with one passage, which is always shown whole.
-    fn single(kind: ArticleKind, title: &str, text: &str, target: Option<SearchTarget>) -> Self {
+    /// Creates an article with one passage. It counts as one sentence, so it is never shortened.
+    fn with_single_passage(kind: ArticleKind, title: &str, text: &str, target: Option<SearchTarget>) -> Self {
         let mut article = Self::new(kind, title);
-        article.say(vec![text.to_owned()], target);
+        article.add_passage(vec![text.to_owned()], target);
         article
     }
 
+    /// Creates an article without passages. `title` may list several names, as in `majority, quorum`.
     fn new(kind: ArticleKind, title: &str) -> Self {
         Self {
             title: title.to_owned(),
             passages: Vec::new(),
             kind,
             names: title.split(", ").map(ArticleName::new).collect(),
-            mentioned: SearchTermCounts::default(),
+            hidden_terms: SearchTermCounts::default(),
         }
     }
 
-    /// Adds a passage.
-    fn say(&mut self, sentences: Vec<String>, target: Option<SearchTarget>) {
-        let general = sentences.iter().filter(|sentence| !names_a_server(sentence));
+    fn add_passage(&mut self, sentences: Vec<String>, target: Option<SearchTarget>) {
+        let general_sentences = sentences
+            .iter()
+            .filter(|sentence| !mentions_server_name(sentence));
         self.passages.push(ArticlePassage {
-            terms: SearchTermCounts::of(&sentences.join(" ")),
-            general_bytes: general.map(String::len).sum(),
+            terms: SearchTermCounts::from_text(&sentences.join(" ")),
+            general_bytes: general_sentences.map(String::len).sum(),
             sentences,
             target,
         });
     }
 
-    /// Adds a name that its title does not show.
+    /// Adds a name that finds the article, but is not part of its title.
     pub fn add_name(&mut self, name: &str) {
         self.names.push(ArticleName::new(name));
     }
 
     /// Adds a text that helps to find the article, but is never shown.
     pub fn mention(&mut self, text: &str) {
-        self.mentioned.add(text);
+        self.hidden_terms.add_text(text);
     }
 
-    /// Returns the terms of each of its texts.
-    fn terms(&self) -> impl Iterator<Item = &SearchTermCounts> {
-        let of_passages = self.passages.iter().map(|passage| &passage.terms);
-        let of_names = self.names.iter().map(|name| &name.terms);
-        of_passages.chain(of_names).chain([&self.mentioned])
+    /// Returns the term counts of each passage, of each name, and of the hidden texts.
+    fn all_term_counts(&self) -> impl Iterator<Item = &SearchTermCounts> {
+        let passage_terms = self.passages.iter().map(|passage| &passage.terms);
+        let name_terms = self.names.iter().map(|name| &name.terms);
+        passage_terms.chain(name_terms).chain([&self.hidden_terms])
     }
 }
 
-fn names_a_server(sentence: &str) -> bool {
-    let mut pairs = sentence.as_bytes().windows(2);
-    pairs.any(|pair| pair[0] == b'S' && pair[1].is_ascii_digit())
+/// Returns true if `sentence` contains a server name such as `S1`.
+fn mentions_server_name(sentence: &str) -> bool {
+    let mut byte_pairs = sentence.as_bytes().windows(2);
+    byte_pairs.any(|pair| pair[0] == b'S' && pair[1].is_ascii_digit())
 }
 
-fn real(count: usize) -> f64 {
+/// Converts a count for use in a score. Saturates at `u32::MAX`.
+fn count_to_f64(count: usize) -> f64 {
     u32::try_from(count).unwrap_or(u32::MAX).into()
 }

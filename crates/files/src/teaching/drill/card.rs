@@ -1,4 +1,5 @@
-//! A server or a message as rows of names and values. The terminal, the page and the sheet draw them.
+//! Cards, which show a server or a message as rows of names and values. The terminal, the web page
+//! and the printed sheet all render them.
 
 use std::fmt;
 
@@ -9,12 +10,12 @@ use super::case::{
     DrillCase, DrillFollowerProgress, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState,
 };
 
-/// A server or a message.
+/// A titled table that describes a server or a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct DrillCard {
-    /// What it is.
+    /// The heading, e.g. `S3, a follower`.
     pub title: String,
-    /// Its fields.
+    /// The rows, from top to bottom.
     pub fields: Vec<DrillCardField>,
 }
 
@@ -27,23 +28,24 @@ pub struct DrillCardField {
     pub value: DrillCardValue,
 }
 
-/// A value.
+/// The value in a row of a card, or in a choice of an exercise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
 pub enum DrillCardValue {
     /// Words or a number.
     Text(String),
-    /// Entries. There is at least one.
+    /// One or more log entries.
     Entries {
-        /// Their terms.
+        /// The term of each entry.
         terms: Vec<u64>,
-        /// The commit index, if they are a server's log. Such entries are shown with their indices.
+        /// The commit index, if the entries are a server's log. A log is shown with its indices.
         commit: Option<u64>,
     },
 }
 
 impl DrillCardValue {
-    pub(super) fn entries(terms: &[u64], commit: Option<u64>) -> Self {
+    /// Returns entries with these terms, or the text `none` if `terms` is empty.
+    pub(super) fn from_entry_terms(terms: &[u64], commit: Option<u64>) -> Self {
         if terms.is_empty() {
             return Self::Text("none".to_owned());
         }
@@ -54,141 +56,162 @@ impl DrillCardValue {
     }
 }
 
-fn field(name: &'static str, value: impl fmt::Display) -> DrillCardField {
-    DrillCardField {
-        name,
-        value: DrillCardValue::Text(value.to_string()),
+impl DrillCardField {
+    fn from_text(name: &'static str, value: impl fmt::Display) -> Self {
+        Self {
+            name,
+            value: DrillCardValue::Text(value.to_string()),
+        }
     }
 }
 
 impl DrillServerState {
-    pub(super) fn vote_name(&self) -> String {
+    /// Returns the value of `votedFor`, e.g. `S2` or `none`.
+    pub(super) fn format_voted_for(&self) -> String {
         self.vote.map_or("none".to_owned(), |id| id.to_string())
+    }
+
+    /// Formats one index for each follower, e.g. `S2:4 S3:2`.
+    fn format_follower_indices(&self, select_index: fn(&DrillFollowerProgress) -> u64) -> String {
+        let labeled_indices: Vec<String> = self
+            .followers
+            .iter()
+            .map(|(id, progress)| format!("{id}:{}", select_index(progress)))
+            .collect();
+        labeled_indices.join(" ")
     }
 }
 
 impl DrillCase {
-    /// Returns the server and the message.
+    /// Returns the card of the server, followed by the card of the message or timeout.
     pub fn cards(&self) -> [DrillCard; 2] {
-        [self.card_of(&self.state), self.message_card()]
+        [self.build_server_card(&self.state), self.build_input_card()]
     }
 
-    /// Returns the server afterwards, with its reply.
+    /// Returns the card of the server after it has handled the case, with its reply and its timer.
     pub fn card_after(&self, outcome: &DrillOutcome) -> DrillCard {
-        let mut card = self.card_of(&outcome.state);
-        card.fields.extend(
-            outcome
-                .reply
-                .map(|reply| field("reply", self.reply_in_words(reply, outcome.state.term))),
-        );
-        card.fields.extend(
-            outcome
-                .restarts_timer
-                .map(|restarts| field("timer", if restarts { "restarts" } else { "keeps running" })),
-        );
+        let mut card = self.build_server_card(&outcome.state);
+
+        if let Some(is_accepted) = outcome.reply {
+            let reply = self.format_reply(is_accepted, outcome.state.term);
+            card.fields.push(DrillCardField::from_text("reply", reply));
+        }
+        if let Some(restarts_timer) = outcome.restarts_timer {
+            let timer = if restarts_timer {
+                "restarts"
+            } else {
+                "keeps running"
+            };
+            card.fields.push(DrillCardField::from_text("timer", timer));
+        }
         card
     }
 
-    pub(super) fn reply_in_words(&self, reply: bool, term: u64) -> String {
-        let is_vote = self
-            .message
-            .as_ref()
-            .is_some_and(|it| matches!(it.body, DrillMessageBody::RequestVote { .. }));
-        format!(
-            "term {term}, {} {reply}",
-            if is_vote { "voteGranted" } else { "success" }
-        )
+    /// Formats the reply to this case's request, e.g. `term 3, voteGranted true`.
+    pub(super) fn format_reply(&self, is_accepted: bool, term: u64) -> String {
+        let request = self.message.as_ref().map(|message| &message.body);
+        let field_name = match request {
+            Some(DrillMessageBody::RequestVote { .. }) => "voteGranted",
+            _ => "success",
+        };
+        format!("term {term}, {field_name} {is_accepted}")
     }
 
-    fn card_of(&self, state: &DrillServerState) -> DrillCard {
-        let each = |value: fn(&DrillFollowerProgress) -> u64| {
-            let pairs = state
-                .followers
-                .iter()
-                .map(|(id, follower)| format!("{id}:{}", value(follower)));
-            pairs.collect::<Vec<_>>().join(" ")
-        };
-
+    /// Builds the card of this case's server in `state`, which is from before or after the message.
+    fn build_server_card(&self, state: &DrillServerState) -> DrillCard {
         let mut fields = vec![
-            field("currentTerm", state.term),
-            field("votedFor", state.vote_name()),
-            field("commitIndex", state.commit),
+            DrillCardField::from_text("currentTerm", state.term),
+            DrillCardField::from_text("votedFor", state.format_voted_for()),
+            DrillCardField::from_text("commitIndex", state.commit),
         ];
         match state.role {
             DrillRole::Follower => {}
-            DrillRole::Candidate => fields.push(field("votes", node_names(&state.votes))),
-            DrillRole::Leader => fields.extend([
-                field("nextIndex", each(|it| it.next)),
-                field("matchIndex", each(|it| it.matched)),
-            ]),
+            DrillRole::Candidate => fields.push(DrillCardField::from_text("votes", node_names(&state.votes))),
+            DrillRole::Leader => {
+                let next_indices = state.format_follower_indices(|progress| progress.next);
+                let match_indices = state.format_follower_indices(|progress| progress.matched);
+                fields.push(DrillCardField::from_text("nextIndex", next_indices));
+                fields.push(DrillCardField::from_text("matchIndex", match_indices));
+            }
         }
         fields.push(DrillCardField {
             name: "log",
-            value: DrillCardValue::entries(&state.log, Some(state.commit)),
+            value: DrillCardValue::from_entry_terms(&state.log, Some(state.commit)),
         });
 
+        // The cluster size only matters to a server that counts votes or copies.
         let title = match state.role {
             DrillRole::Follower => format!("{}, a follower", self.id),
-            role => format!("{}, a {} among {} servers", self.id, role.word(), self.servers),
+            role => format!("{}, a {} among {} servers", self.id, role.name(), self.servers),
         };
         DrillCard { title, fields }
     }
 
-    fn message_card(&self) -> DrillCard {
+    /// Builds the card of the incoming message, or of the election timeout if there is no message.
+    fn build_input_card(&self) -> DrillCard {
         let Some(message) = &self.message else {
             return DrillCard {
                 title: "Election timeout".to_owned(),
-                fields: vec![field("timer", "has run out")],
+                fields: vec![DrillCardField::from_text("timer", "has run out")],
             };
         };
-        body_card(&message.body, message.term, &format!("from {}", message.from))
+        build_message_card(&message.body, message.term, &format!("from {}", message.from))
     }
 }
 
-/// `way` names the sender or the receivers.
-pub(super) fn body_card(body: &DrillMessageBody, term: u64, way: &str) -> DrillCard {
-    let (name, rest) = match *body {
-        DrillMessageBody::RequestVote {
-            last_index,
-            last_term,
-        } => (
-            "RequestVote",
-            vec![field("lastLogIndex", last_index), field("lastLogTerm", last_term)],
-        ),
-        DrillMessageBody::AppendEntries(ref request) => (
-            "AppendEntries",
-            vec![
-                field("prevLogIndex", request.previous),
-                field("prevLogTerm", request.previous_term),
+/// Builds the card of a message. `direction` ends the title, e.g. `from S1` or `to S2 S3`.
+pub(super) fn build_message_card(body: &DrillMessageBody, term: u64, direction: &str) -> DrillCard {
+    let mut fields = vec![DrillCardField::from_text("term", term)];
+    fields.extend(body.to_card_fields());
+
+    DrillCard {
+        title: format!("{} {direction}", body.rpc_name()),
+        fields,
+    }
+}
+
+impl DrillMessageBody {
+    fn rpc_name(&self) -> &'static str {
+        match self {
+            Self::RequestVote { .. } => "RequestVote",
+            Self::AppendEntries(_) => "AppendEntries",
+            Self::VoteReply { .. } => "RequestVote reply",
+            Self::AppendReply { .. } => "AppendEntries reply",
+        }
+    }
+
+    fn to_card_fields(&self) -> Vec<DrillCardField> {
+        match *self {
+            Self::RequestVote {
+                last_index,
+                last_term,
+            } => vec![
+                DrillCardField::from_text("lastLogIndex", last_index),
+                DrillCardField::from_text("lastLogTerm", last_term),
+            ],
+            Self::AppendEntries(ref request) => vec![
+                DrillCardField::from_text("prevLogIndex", request.previous),
+                DrillCardField::from_text("prevLogTerm", request.previous_term),
                 DrillCardField {
                     name: "entries",
-                    value: DrillCardValue::entries(&request.entries, None),
+                    value: DrillCardValue::from_entry_terms(&request.entries, None),
                 },
-                field("leaderCommit", request.commit),
+                DrillCardField::from_text("leaderCommit", request.commit),
             ],
-        ),
-        DrillMessageBody::VoteReply { is_granted } => {
-            ("RequestVote reply", vec![field("voteGranted", is_granted)])
+            Self::VoteReply { is_granted } => vec![DrillCardField::from_text("voteGranted", is_granted)],
+            Self::AppendReply {
+                is_success,
+                previous,
+                count,
+            } => {
+                let noun = if count == 1 { "entry" } else { "entries" };
+                vec![
+                    DrillCardField::from_text("success", is_success),
+                    DrillCardField::from_text("you had sent", format!("{count} {noun}")),
+                    DrillCardField::from_text("after index", previous),
+                ]
+            }
         }
-        DrillMessageBody::AppendReply {
-            is_success,
-            previous,
-            count,
-        } => (
-            "AppendEntries reply",
-            vec![
-                field("success", is_success),
-                field(
-                    "you had sent",
-                    format!("{count} {}", if count == 1 { "entry" } else { "entries" }),
-                ),
-                field("after index", previous),
-            ],
-        ),
-    };
-    DrillCard {
-        title: format!("{name} {way}"),
-        fields: [field("term", term)].into_iter().chain(rest).collect(),
     }
 }
 
@@ -204,8 +227,9 @@ impl fmt::Display for DrillCardValue {
 impl fmt::Display for DrillCard {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.title)?;
-        self.fields
-            .iter()
-            .try_for_each(|DrillCardField { name, value }| write!(formatter, "\n  {name:14}{value}"))
+        for DrillCardField { name, value } in &self.fields {
+            write!(formatter, "\n  {name:14}{value}")?;
+        }
+        Ok(())
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_consensus::types::NodeId;
 use serde::Serialize;
 
-/// A server, and what happens to it.
+/// A server, and the message or election timeout that it must handle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DrillCase {
     pub(super) id: NodeId,
@@ -27,9 +27,9 @@ pub(super) struct DrillServerState {
     pub(super) log: Vec<u64>,
     #[serde(rename = "commitIndex")]
     pub(super) commit: u64,
-    /// The votes of a candidate, with its own. Empty in other roles.
+    /// The servers that have voted for a candidate, including itself. Empty in other roles.
     pub(super) votes: BTreeSet<NodeId>,
-    /// What a leader knows of each follower. Empty in other roles.
+    /// A leader's replication progress for each follower. Empty in other roles.
     pub(super) followers: BTreeMap<NodeId, DrillFollowerProgress>,
 }
 
@@ -71,7 +71,7 @@ pub(super) enum DrillMessageBody {
     VoteReply {
         is_granted: bool,
     },
-    /// `previous` and `count` describe the request: its `prevLogIndex`, and the number of its entries.
+    /// `previous` is the `prevLogIndex` of the answered request, and `count` its number of entries.
     #[serde(skip)]
     AppendReply {
         is_success: bool,
@@ -86,59 +86,71 @@ pub(super) struct DrillAppendEntries {
     pub(super) previous: u64,
     #[serde(rename = "prevLogTerm")]
     pub(super) previous_term: u64,
+    /// The term of each entry.
     pub(super) entries: Vec<u64>,
     #[serde(rename = "leaderCommit")]
     pub(super) commit: u64,
 }
 
-/// What a server has done.
+/// The result of a case: the server's reply, the effect on its election timer, and its new state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DrillOutcome {
     /// `voteGranted` or `success`, if the message was a request.
     pub(super) reply: Option<bool>,
-    /// `None` if the paper leaves that open.
+    /// True if the election timer restarts. `None` if the paper doesn't specify it.
     pub(super) restarts_timer: Option<bool>,
     pub(super) state: DrillServerState,
 }
 
 impl DrillCase {
-    pub(super) fn others(&self) -> impl Iterator<Item = NodeId> {
+    /// Returns the IDs of all servers except this one, in ascending order.
+    pub(super) fn peer_ids(&self) -> impl Iterator<Item = NodeId> {
         (1..=self.servers).map(NodeId::new).filter(|id| *id != self.id)
     }
 
-    pub(super) fn majority(&self) -> u64 {
+    pub(super) fn majority_size(&self) -> u64 {
         self.servers / 2 + 1
     }
 }
 
 impl DrillServerState {
-    pub(super) fn last(&self) -> u64 {
+    pub(super) fn last_index(&self) -> u64 {
         self.log.len() as u64
     }
 
-    /// The place before the first entry has term 0.
+    /// Returns the term of the entry at `index`, or `None` past the end. Index 0 has term 0.
     pub(super) fn term_at(&self, index: u64) -> Option<u64> {
-        match usize::try_from(index).ok()?.checked_sub(1) {
-            Some(place) => self.log.get(place).copied(),
-            None => Some(0),
+        if index == 0 {
+            return Some(0);
         }
+        let offset = usize::try_from(index).ok()? - 1;
+        self.log.get(offset).copied()
     }
 
     pub(super) fn last_term(&self) -> u64 {
         self.log.last().copied().unwrap_or(0)
     }
 
-    /// Returns the highest index that a leader knows to be in this number of logs.
-    pub(super) fn copied_to(&self, count: u64) -> u64 {
-        let ends = || self.followers.values().map(|it| it.matched).chain([self.last()]);
-        let is_common = |index: &u64| ends().filter(|end| end >= index).count() as u64 >= count;
-        ends().filter(is_common).max().unwrap_or(0)
+    /// Returns the highest index that a leader knows to be stored on at least `server_count`
+    /// servers, including itself. Returns 0 if there is none.
+    pub(super) fn highest_index_stored_on(&self, server_count: u64) -> u64 {
+        let mut match_indices: Vec<u64> = self.followers.values().map(|progress| progress.matched).collect();
+        match_indices.push(self.last_index());
+
+        let count_copies =
+            |index: u64| match_indices.iter().filter(|matched| **matched >= index).count() as u64;
+        match_indices
+            .iter()
+            .copied()
+            .filter(|index| count_copies(*index) >= server_count)
+            .max()
+            .unwrap_or(0)
     }
 }
 
 impl DrillRole {
-    pub(super) fn word(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             Self::Follower => "follower",
             Self::Candidate => "candidate",
@@ -148,7 +160,8 @@ impl DrillRole {
 }
 
 impl DrillAppendEntries {
-    pub(super) fn last(&self) -> u64 {
+    /// Returns the index of the request's last entry, or `prevLogIndex` for a heartbeat.
+    pub(super) fn last_index(&self) -> u64 {
         self.previous + self.entries.len() as u64
     }
 }

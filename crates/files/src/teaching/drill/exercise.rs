@@ -5,14 +5,14 @@ use raft_simulator::fuzz::Random;
 
 use super::card::DrillCardValue;
 use super::case::{DrillCase, DrillOutcome};
-use super::figure::{Figure2Step, mark};
+use super::figure::{Figure2Step, mark_deciding_step};
 use super::kind::ExerciseKind;
-use super::mistake::DrillDistractorMistake;
+use super::mistake::DrillMistake;
 
 /// A question about a case.
 #[derive(Clone, Debug)]
 pub struct DrillExercise {
-    /// Its kind.
+    /// The kind of exercise that generated the case.
     pub kind: ExerciseKind,
     /// The server and the message.
     pub case: DrillCase,
@@ -20,14 +20,14 @@ pub struct DrillExercise {
     pub text: String,
     /// Two or three choices. One is right.
     pub choices: Vec<AnswerChoice>,
-    /// Figure 2 for this case.
+    /// The steps of Figure 2 that lead to the right answer.
     pub steps: Vec<Figure2Step>,
-    /// Why the most tempting mistake is one.
+    /// Explains why the most tempting wrong choice is wrong.
     pub lesson: &'static str,
-    /// The rule whose story shows the harm of that mistake.
+    /// The rule whose counterexample shows the harm of that wrong choice.
     pub story: Option<AnyRule>,
     #[cfg(test)]
-    pub(super) aspect: DrillQuestionAspect,
+    pub(super) aspect: QuestionAspect,
 }
 
 /// A possible answer.
@@ -41,17 +41,19 @@ pub struct AnswerChoice {
 
 /// The part of an outcome that a question is about.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum DrillQuestionAspect {
+pub(super) enum QuestionAspect {
     Reply,
     Log,
     Commit,
     Timer,
+    /// The server's role, term and vote.
     Standing,
+    /// The leader's `nextIndex` and `matchIndex` for the sender.
     Progress,
 }
 
-impl DrillQuestionAspect {
-    fn question(self) -> &'static str {
+impl QuestionAspect {
+    fn question_text(self) -> &'static str {
         match self {
             Self::Reply => "What do you reply?",
             Self::Log => "What is your log afterwards?",
@@ -62,69 +64,79 @@ impl DrillQuestionAspect {
         }
     }
 
-    pub(super) fn of(self, case: &DrillCase, outcome: &DrillOutcome) -> Option<DrillCardValue> {
+    /// Returns the answer that `outcome` gives to this question, e.g. `commitIndex 3`. Returns
+    /// `None` if the outcome lacks this aspect, such as a reply after a timeout.
+    pub(super) fn extract_answer(self, case: &DrillCase, outcome: &DrillOutcome) -> Option<DrillCardValue> {
         let state = &outcome.state;
-        Some(DrillCardValue::Text(match self {
-            Self::Log => return Some(DrillCardValue::entries(&state.log, None)),
-            Self::Reply => case.reply_in_words(outcome.reply?, state.term),
+        let text = match self {
+            Self::Log => return Some(DrillCardValue::from_entry_terms(&state.log, None)),
+            Self::Reply => case.format_reply(outcome.reply?, state.term),
             Self::Commit => format!("commitIndex {}", state.commit),
             Self::Timer if outcome.restarts_timer? => "It restarts".to_owned(),
             Self::Timer => "It keeps running".to_owned(),
             Self::Standing => format!(
                 "{} in term {}, votedFor {}",
-                state.role.word(),
+                state.role.name(),
                 state.term,
-                state.vote_name()
+                state.format_voted_for()
             ),
             Self::Progress => {
-                let follower = state.followers.get(&case.message.as_ref()?.from)?;
-                format!("nextIndex {}, matchIndex {}", follower.next, follower.matched)
+                let sender = case.message.as_ref()?.from;
+                let progress = state.followers.get(&sender)?;
+                format!("nextIndex {}, matchIndex {}", progress.next, progress.matched)
             }
-        }))
+        };
+        Some(DrillCardValue::Text(text))
     }
 }
 
 impl DrillExercise {
-    /// `step` is the deciding one, from 1. Mistakes that make no difference are left out.
+    /// Builds a question about one `aspect` of `case`, with its choices in random order.
+    ///
+    /// `deciding_step` is the number of the step to highlight, from 1. `mistakes` lists the most
+    /// tempting mistake first. Each adds a wrong choice, unless its answer is already offered.
     pub(super) fn new(
         kind: ExerciseKind,
         case: DrillCase,
-        (aspect, step): (DrillQuestionAspect, usize),
-        mistakes: &[DrillDistractorMistake],
+        aspect: QuestionAspect,
+        deciding_step: usize,
+        mistakes: &[DrillMistake],
         random: &mut Random,
     ) -> Self {
-        let right = aspect
-            .of(&case, &case.outcome())
+        let right_answer = aspect
+            .extract_answer(&case, &case.outcome())
             .expect("a kind asks for what its case has");
         let mut choices = vec![AnswerChoice {
-            value: right,
+            value: right_answer,
             mistake: None,
         }];
-        let mut tempting = None;
+
+        let mut first_mistake = None;
         for &mistake in mistakes {
-            let wrong = mistake
-                .outcome(&case)
-                .and_then(|outcome| aspect.of(&case, &outcome));
-            if let Some(value) = wrong.filter(|wrong| choices.iter().all(|choice| choice.value != *wrong)) {
+            if let Some(wrong_outcome) = mistake.compute_wrong_outcome(&case)
+                && let Some(wrong_answer) = aspect.extract_answer(&case, &wrong_outcome)
+                && choices.iter().all(|choice| choice.value != wrong_answer)
+            {
                 choices.push(AnswerChoice {
-                    value,
-                    mistake: Some(mistake.reason()),
+                    value: wrong_answer,
+                    mistake: Some(mistake.explanation()),
                 });
-                tempting.get_or_insert(mistake);
+                first_mistake.get_or_insert(mistake);
             }
         }
-        let tempting = tempting.expect("a test finds a wrong choice in each kind");
+        let first_mistake = first_mistake.expect("a test finds a wrong choice in each kind");
 
         let mut steps = case.steps();
-        mark(&mut steps, step - 1);
+        mark_deciding_step(&mut steps, deciding_step - 1);
+
         Self {
             kind,
-            text: format!("You are {}. {}", case.id, aspect.question()),
+            text: format!("You are {}. {}", case.id, aspect.question_text()),
             case,
             choices: random.shuffled(choices),
             steps,
-            lesson: tempting.reason(),
-            story: tempting.rule(),
+            lesson: first_mistake.explanation(),
+            story: first_mistake.broken_rule(),
             #[cfg(test)]
             aspect,
         }

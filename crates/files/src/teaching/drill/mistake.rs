@@ -1,59 +1,61 @@
-//! The wrong choices. Each is the same step with one rule broken.
+//! The wrong choices of an exercise. Each is the outcome of the same case with one rule broken.
 
 use raft_consensus::__private::{AnyRule, Pitfall};
 use raft_consensus::{Rule, RuleSet};
 
 use super::case::{DrillCase, DrillMessageBody, DrillOutcome, DrillRole};
 
+/// An error that a student may make when handling a case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DrillDistractorMistake {
-    // The core can make these itself.
+pub(super) enum DrillMistake {
+    // The Raft implementation makes these mistakes itself if a rule is switched off.
     VotesTwice,
     VotesForAnyLog,
-    PrefersLength,
-    RestartsAtRefusal,
+    PrefersLongerLog,
+    RestartsTimerAtRefusal,
     ObeysOldTerm,
-    SkipsCheck,
+    SkipsConsistencyCheck,
     AlwaysTruncates,
     CommitsUnchecked,
     ClearsVote,
     TrustsOldReply,
     KeepsTerm,
     CommitsOldEntry,
-    // For these, the case or its outcome is changed.
-    RefusesRepetition,
+
+    // These mistakes are simulated by editing the message or the correct outcome.
+    RefusesRepeatedRequest,
     KeepsOldVote,
-    SleepsAtMismatch,
+    KeepsTimerAtMismatch,
     AppendsAtEnd,
     KeepsTail,
-    CountsTwice,
+    CountsVoteTwice,
     MatchesWholeLog,
     /// Nothing changes. The text says why that is wrong.
-    Waits(&'static str),
+    ChangesNothing(&'static str),
     /// The server refuses a request that it must accept. The text says why.
     Refuses(&'static str),
     /// The timer keeps running. The text says why that is wrong.
     KeepsTimer(&'static str),
     /// The server takes a refusal for a success.
     IgnoresRefusal,
-    /// The server ends its role without a higher term.
-    GivesUp,
+    /// A candidate or leader becomes a follower without seeing a higher term.
+    StepsDownEarly,
     /// The follower commits more than its leader has.
     CommitsWhatMatches,
     /// The candidate leads without a majority.
     LeadsEarly,
 }
 
-impl DrillDistractorMistake {
-    /// Returns the rule without which the core makes this mistake. Its story shows the harm.
-    pub(super) fn rule(self) -> Option<AnyRule> {
+impl DrillMistake {
+    /// Returns the rule to switch off so that the Raft implementation makes this mistake, if any.
+    pub(super) fn broken_rule(self) -> Option<AnyRule> {
         Some(match self {
             Self::VotesTwice => AnyRule::Whole(Rule::OneVotePerTerm),
             Self::VotesForAnyLog => AnyRule::Whole(Rule::UpToDateCheck),
-            Self::PrefersLength => AnyRule::Part(Pitfall::LastTermFirst),
-            Self::RestartsAtRefusal => AnyRule::Part(Pitfall::RefusalKeepsTimer),
+            Self::PrefersLongerLog => AnyRule::Part(Pitfall::LastTermFirst),
+            Self::RestartsTimerAtRefusal => AnyRule::Part(Pitfall::RefusalKeepsTimer),
             Self::ObeysOldTerm => AnyRule::Part(Pitfall::RefuseOldTerms),
-            Self::SkipsCheck => AnyRule::Whole(Rule::CheckPreviousEntry),
+            Self::SkipsConsistencyCheck => AnyRule::Whole(Rule::CheckPreviousEntry),
             Self::AlwaysTruncates => AnyRule::Whole(Rule::TruncateOnlyOnConflict),
             Self::CommitsUnchecked => AnyRule::Whole(Rule::CommitWithinRequest),
             Self::ClearsVote => AnyRule::Part(Pitfall::KeepVoteInTerm),
@@ -64,8 +66,8 @@ impl DrillDistractorMistake {
         })
     }
 
-    /// Says why it is wrong.
-    pub(super) fn reason(self) -> &'static str {
+    /// Returns the text that tells the student why this is a mistake.
+    pub(super) fn explanation(self) -> &'static str {
         match self {
             Self::VotesTwice => {
                 "You have one vote in a term. With a second one, two candidates could both get a majority."
@@ -73,16 +75,16 @@ impl DrillDistractorMistake {
             Self::VotesForAnyLog => {
                 "This candidate may lack a committed entry that you have. As leader, it would delete it."
             }
-            Self::PrefersLength => {
+            Self::PrefersLongerLog => {
                 "The last term counts first. A leader that was cut off can have a long log of entries that were never committed."
             }
-            Self::RestartsAtRefusal => {
+            Self::RestartsTimerAtRefusal => {
                 "Only a granted vote restarts the timer. Otherwise a candidate that can't win keeps you from ever trying."
             }
             Self::ObeysOldTerm => {
                 "That term is over. A message from it says nothing about who leads or votes in your term."
             }
-            Self::SkipsCheck => {
+            Self::SkipsConsistencyCheck => {
                 "An entry matches only with the same term, also in a heartbeat. Your log differs from the leader's."
             }
             Self::AlwaysTruncates => {
@@ -103,13 +105,13 @@ impl DrillDistractorMistake {
             Self::CommitsOldEntry => {
                 "An entry of an earlier term is not safe even on a majority. A server with a later last term could still replace it."
             }
-            Self::RefusesRepetition => {
+            Self::RefusesRepeatedRequest => {
                 "The same candidate may ask again, because your first reply can be lost. That is still one vote."
             }
             Self::KeepsOldVote => {
                 "A vote belongs to one term. If you kept it in the new term, you could not help to elect its leader."
             }
-            Self::SleepsAtMismatch => {
+            Self::KeepsTimerAtMismatch => {
                 "The leader is alive, even if you refuse its entries. An election would only interrupt the repair of your log."
             }
             Self::AppendsAtEnd => {
@@ -118,7 +120,7 @@ impl DrillDistractorMistake {
             Self::KeepsTail => {
                 "All entries after a conflict go, too. They build on an entry that the leader does not have."
             }
-            Self::CountsTwice => {
+            Self::CountsVoteTwice => {
                 "The network can repeat a reply. If you counted it twice, you would lead without a majority."
             }
             Self::MatchesWholeLog => {
@@ -127,59 +129,88 @@ impl DrillDistractorMistake {
             Self::IgnoresRefusal => {
                 "A refusal says that the entry before does not match. That follower has stored nothing."
             }
-            Self::GivesUp => "Only a higher term, or the leader of your own term, makes you a follower.",
+            Self::StepsDownEarly => {
+                "Only a higher term, or the leader of your own term, makes you a follower."
+            }
             Self::CommitsWhatMatches => {
                 "Only the leader counts the copies. So you never commit more than leaderCommit."
             }
             Self::LeadsEarly => "You lead only with the votes of more than half of all servers.",
-            Self::Waits(reason) | Self::Refuses(reason) | Self::KeepsTimer(reason) => reason,
+            Self::ChangesNothing(reason) | Self::Refuses(reason) | Self::KeepsTimer(reason) => reason,
         }
     }
 
-    /// Returns the outcome with this mistake, or `None` if it does not concern the case.
-    pub(super) fn outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
-        if let Some(rule) = self.rule() {
-            return Some(case.outcome_with(rule.removed_from(RuleSet::sound())));
-        }
-        let before = &case.state;
-        let mut wrong = case.outcome();
-        if let Self::Waits(_) = self {
-            wrong.state = before.clone();
-            return Some(wrong);
+    /// Returns the outcome of `case` on a server that makes this mistake, or `None` if the mistake
+    /// doesn't apply to the case.
+    pub(super) fn compute_wrong_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
+        if let Some(rule) = self.broken_rule() {
+            return Some(case.compute_outcome_with_rules(rule.removed_from(RuleSet::sound())));
         }
 
-        let mut misread = case.clone();
-        let message = misread.message.as_mut()?;
+        match self {
+            Self::IgnoresRefusal | Self::CountsVoteTwice | Self::MatchesWholeLog => {
+                let misread_case = self.misread_message(case)?;
+                Some(misread_case.outcome())
+            }
+            Self::ChangesNothing(_) => Some(DrillOutcome {
+                state: case.state.clone(),
+                ..case.outcome()
+            }),
+            _ => self.falsify_correct_outcome(case),
+        }
+    }
+
+    /// Returns `case` with its message changed to what a server with this mistake takes it for.
+    /// Returns `None` if the mistake doesn't apply to the message.
+    fn misread_message(self, case: &DrillCase) -> Option<DrillCase> {
+        let mut misread_case = case.clone();
+        let message = misread_case.message.as_mut()?;
+
         match (self, &mut message.body) {
-            (Self::RefusesRepetition | Self::KeepsOldVote, _) => {
-                wrong.state.vote = before.vote;
-                wrong.reply = wrong.reply.map(|_| false);
+            (Self::IgnoresRefusal, DrillMessageBody::AppendReply { is_success, .. }) => *is_success = true,
+            // A repeated vote seems to come from a server that hasn't voted yet.
+            (Self::CountsVoteTwice, _) => {
+                message.from = case.peer_ids().find(|id| !case.state.votes.contains(id))?;
             }
-            (Self::Refuses(_), _) => wrong.reply = Some(false),
-            (Self::GivesUp, _) => wrong.state.role = DrillRole::Follower,
-            (Self::CommitsWhatMatches, DrillMessageBody::AppendEntries(request)) => {
-                wrong.state.commit = request.last();
-            }
-            (Self::LeadsEarly, _) => wrong.state.role = DrillRole::Leader,
-            (Self::IgnoresRefusal, DrillMessageBody::AppendReply { is_success, .. }) => {
-                *is_success = true;
-                wrong = misread.outcome();
-            }
-            (Self::SleepsAtMismatch | Self::KeepsTimer(_), _) => wrong.restarts_timer = Some(false),
-            (Self::AppendsAtEnd, DrillMessageBody::AppendEntries(request)) => {
-                wrong.state.log = [&before.log[..], &request.entries].concat();
-            }
-            (Self::KeepsTail, _) => wrong.state.log.extend(before.log.get(wrong.state.log.len()..)?),
-            (Self::CountsTwice, _) => {
-                message.from = case.others().find(|id| !before.votes.contains(id))?;
-                wrong = misread.outcome();
-            }
+            // The reply seems to confirm everything up to the end of the leader's log.
             (Self::MatchesWholeLog, DrillMessageBody::AppendReply { previous, count, .. }) => {
-                *count = before.last() - *previous;
-                wrong = misread.outcome();
+                *count = case.state.last_index() - *previous;
             }
             _ => return None,
         }
-        Some(wrong)
+        Some(misread_case)
+    }
+
+    /// Computes the correct outcome of `case`, and overwrites the part that this mistake gets
+    /// wrong. Returns `None` if the mistake doesn't apply to the message.
+    fn falsify_correct_outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
+        let message = case.message.as_ref()?;
+        let old_state = &case.state;
+        let mut outcome = case.outcome();
+
+        match (self, &message.body) {
+            (Self::RefusesRepeatedRequest | Self::KeepsOldVote, _) => {
+                outcome.state.vote = old_state.vote;
+                if outcome.reply.is_some() {
+                    outcome.reply = Some(false);
+                }
+            }
+            (Self::Refuses(_), _) => outcome.reply = Some(false),
+            (Self::StepsDownEarly, _) => outcome.state.role = DrillRole::Follower,
+            (Self::LeadsEarly, _) => outcome.state.role = DrillRole::Leader,
+            (Self::KeepsTimerAtMismatch | Self::KeepsTimer(_), _) => outcome.restarts_timer = Some(false),
+            (Self::CommitsWhatMatches, DrillMessageBody::AppendEntries(request)) => {
+                outcome.state.commit = request.last_index();
+            }
+            (Self::AppendsAtEnd, DrillMessageBody::AppendEntries(request)) => {
+                outcome.state.log = [&old_state.log[..], &request.entries].concat();
+            }
+            (Self::KeepsTail, _) => {
+                let deleted_tail = old_state.log.get(outcome.state.log.len()..)?;
+                outcome.state.log.extend(deleted_tail);
+            }
+            _ => return None,
+        }
+        Some(outcome)
     }
 }

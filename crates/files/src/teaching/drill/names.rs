@@ -1,4 +1,4 @@
-//! The servers of a typed case, which can have a lecturer's own names.
+//! Resolves the server names in a typed case, which may be custom names such as `P1` or `alice`.
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::{ServerNames, is_name};
@@ -6,24 +6,23 @@ use raft_simulator::playground::NODES_MAX;
 
 use crate::language::typed_logs::number_in;
 
-/// Returns the names of all servers, as far as they follow from those that a case mentions.
+/// Infers the names of the cluster's servers from the names that a case mentions.
 ///
-/// `P1`, `S0` and `(b)` belong to a series, which also names the servers that are not mentioned.
-pub(super) fn of(mentioned: &[&str]) -> ServerNames {
-    if mentioned.iter().all(|name| usual(name).is_some()) {
+/// `P1`, `S0` and `b` belong to a series, which also names the servers that are not mentioned.
+/// Other names get their IDs in order of appearance.
+pub(super) fn infer_server_names(mentioned_names: &[&str]) -> ServerNames {
+    if mentioned_names
+        .iter()
+        .all(|name| parse_default_name(name).is_some())
+    {
         return ServerNames::default();
     }
 
-    let mut names = numbered(mentioned)
-        .or_else(|| lettered(mentioned))
-        .unwrap_or_default();
-    if names.is_empty() {
-        for name in mentioned.iter().filter(|name| is_name(name)) {
-            if !names.iter().any(|known| known.eq_ignore_ascii_case(name)) {
-                names.push((*name).to_owned());
-            }
-        }
-    }
+    let names = infer_numbered_series(mentioned_names)
+        .or_else(|| infer_letter_series(mentioned_names))
+        .unwrap_or_else(|| collect_distinct_names(mentioned_names));
+
+    // Keep only the first `NODES_MAX` names.
     names
         .into_iter()
         .zip(0..NODES_MAX)
@@ -31,53 +30,66 @@ pub(super) fn of(mentioned: &[&str]) -> ServerNames {
         .collect()
 }
 
-/// Returns the server with a name.
-pub(super) fn find(names: &ServerNames, name: &str) -> Option<NodeId> {
-    if names.is_empty() {
-        usual(name)
+/// Returns the ID of the server called `name`. Without custom names, that is e.g. `S3` or `3`.
+pub(super) fn find_server_by_name(custom_names: &ServerNames, name: &str) -> Option<NodeId> {
+    if custom_names.is_empty() {
+        parse_default_name(name)
     } else {
-        names.find(name)
+        custom_names.find(name)
     }
 }
 
-/// Reads `S3` or `3`.
-fn usual(name: &str) -> Option<NodeId> {
-    let number: u64 = name.strip_prefix(['S', 's']).unwrap_or(name).parse().ok()?;
+/// Parses `S3`, `s3` or `3`.
+fn parse_default_name(name: &str) -> Option<NodeId> {
+    let digits = name.strip_prefix(['S', 's']).unwrap_or(name);
+    let number: u64 = digits.parse().ok()?;
     (1..=NODES_MAX).contains(&number).then(|| NodeId::new(number))
 }
 
-fn numbered(mentioned: &[&str]) -> Option<Vec<String>> {
-    let prefix_of = |name: &&str| {
-        name.trim_end_matches(|sign: char| sign.is_ascii_digit())
-            .to_owned()
-    };
-    let prefix = prefix_of(mentioned.first()?);
-    if !mentioned
-        .iter()
-        .all(|name| prefix_of(name).eq_ignore_ascii_case(&prefix))
-    {
+/// Returns a series such as `P1`, `P2`, … if each name is the same prefix followed by a number.
+/// The series starts at 0 if one of the names has that number.
+fn infer_numbered_series(mentioned_names: &[&str]) -> Option<Vec<String>> {
+    let prefix = strip_trailing_digits(mentioned_names.first()?);
+
+    let mut first_number = 1;
+    for name in mentioned_names {
+        if !strip_trailing_digits(name).eq_ignore_ascii_case(prefix) {
+            return None;
+        }
+        let number = number_in(name)?;
+        if number == 0 {
+            first_number = 0;
+        }
+    }
+
+    let numbers = first_number..first_number + NODES_MAX;
+    Some(numbers.map(|number| format!("{prefix}{number}")).collect())
+}
+
+fn strip_trailing_digits(name: &str) -> &str {
+    name.trim_end_matches(|character: char| character.is_ascii_digit())
+}
+
+/// Returns the alphabet if each name is a single letter. The first name decides its case.
+fn infer_letter_series(mentioned_names: &[&str]) -> Option<Vec<String>> {
+    let is_single_letter = |name: &&str| matches!(name.as_bytes(), [byte] if byte.is_ascii_alphabetic());
+    if !mentioned_names.iter().all(is_single_letter) {
         return None;
     }
 
-    let numbers: Vec<u64> = mentioned
-        .iter()
-        .map(|name| number_in(name))
-        .collect::<Option<_>>()?;
-    let first = u64::from(!numbers.contains(&0));
-    Some(
-        (first..first + NODES_MAX)
-            .map(|number| format!("{prefix}{number}"))
-            .collect(),
-    )
+    let is_uppercase = mentioned_names.first()?.starts_with(char::is_uppercase);
+    let alphabet = if is_uppercase { 'A'..='Z' } else { 'a'..='z' };
+    Some(alphabet.map(String::from).collect())
 }
 
-fn lettered(mentioned: &[&str]) -> Option<Vec<String>> {
-    let is_letter = |name: &&str| matches!(name.as_bytes(), [letter] if letter.is_ascii_alphabetic());
-    let is_capital = mentioned.first()?.starts_with(char::is_uppercase);
-
-    let letters = if is_capital { 'A'..='Z' } else { 'a'..='z' };
-    mentioned
-        .iter()
-        .all(is_letter)
-        .then(|| letters.map(String::from).collect())
+/// Returns the valid names in order of appearance, without duplicates. Ignores ASCII case.
+fn collect_distinct_names(mentioned_names: &[&str]) -> Vec<String> {
+    let mut names: Vec<String> = Vec::new();
+    for &name in mentioned_names {
+        let is_duplicate = names.iter().any(|earlier| earlier.eq_ignore_ascii_case(name));
+        if is_name(name) && !is_duplicate {
+            names.push(name.to_owned());
+        }
+    }
+    names
 }

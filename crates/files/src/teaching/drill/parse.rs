@@ -1,4 +1,5 @@
-//! A case as a teacher types it: `S3 follower currentTerm=3 log=1,1,3`, and a message in the same way.
+//! Parses a case as a teacher types it: a server such as `S3 follower currentTerm=3 log=1,1,3`, and
+//! a message such as `RequestVote from=S1 term=4 lastLogIndex=2 lastLogTerm=1`.
 
 use std::collections::BTreeMap;
 
@@ -10,17 +11,17 @@ use super::case::{
     DrillAppendEntries, DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillRole,
     DrillServerState,
 };
-use super::names;
+use super::names::{find_server_by_name, infer_server_names};
 use crate::language::typed_logs::terms_of_log;
 use crate::save::scalar::brief;
 
 /// Why a typed case has no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum DrillCaseError {
-    /// The beginning of the server is wrong.
+    /// The server's description doesn't start with a valid name and role.
     #[error("a server begins with its name and its role, as in `S3 follower currentTerm=3 log=1,1,3`")]
     Server,
-    /// The beginning of the message is wrong.
+    /// The message doesn't start with a known message type.
     #[error(
         "a message begins with RequestVote, AppendEntries, RequestVoteReply, AppendEntriesReply or timeout"
     )]
@@ -42,7 +43,7 @@ pub enum DrillCaseError {
     Impossible(&'static str),
 }
 
-/// The names that a scene has for the fields of a server, each with that of Figure 2.
+/// The names that scenes use for a server's fields, each with its lowercase name in Figure 2.
 const SERVER_SYNONYMS: &[(&str, &str)] = &[
     ("term", "currentterm"),
     ("vote", "votedfor"),
@@ -52,446 +53,628 @@ const SERVER_SYNONYMS: &[(&str, &str)] = &[
     ("matched", "matchindex"),
     ("nodes", "servers"),
 ];
-/// The same for a message.
+/// The names that scenes use for a message's fields, each with its lowercase name in Figure 2.
 const MESSAGE_SYNONYMS: &[(&str, &str)] = &[("commit", "leadercommit")];
 
-/// The words before the first field, and the text of each field that has not been read yet.
+// Descriptions of the expected values, for `DrillCaseError::Value`.
+const EXPECTED_SERVER: &str = "a server, such as S2";
+const EXPECTED_FOLLOWER_INDICES: &str = "one number for each other server, in their order";
+
+/// The smallest cluster that is assumed if a follower's description has no `servers` field.
+const DEFAULT_SERVER_COUNT: u64 = 3;
+
+/// The description of a server or a message, split into `name=value` fields.
+///
+/// Each `take_*` method parses a field and removes it, so any field left at the end is unknown.
 struct UnparsedDrillFields<'a> {
-    head: Vec<&'a str>,
-    /// The names are those of Figure 2, in lower case.
-    rest: BTreeMap<String, &'a str>,
+    /// The words before the first field, e.g. `S3` and `follower`.
+    leading_words: Vec<&'a str>,
+    /// The text of each remaining field, by its lowercase name in Figure 2.
+    values: BTreeMap<String, &'a str>,
 }
 
-fn is_gap(sign: char) -> bool {
-    sign.is_whitespace() || ",;[](){}".contains(sign)
+fn is_word_separator(character: char) -> bool {
+    character.is_whitespace() || ",;[](){}".contains(character)
 }
 
-fn words(text: &str) -> Vec<&str> {
-    text.split(is_gap).filter(|word| !word.is_empty()).collect()
+/// Splits e.g. `[1, 1, 3]` into `1`, `1` and `3`.
+fn split_words(text: &str) -> Vec<&str> {
+    text.split(is_word_separator)
+        .filter(|word| !word.is_empty())
+        .collect()
+}
+
+/// Returns the key under which a field is stored, e.g. `votedfor` for `voted_for` or `vote`.
+fn normalize_field_name(typed_name: &str, synonyms: &[(&str, &str)]) -> String {
+    let name = typed_name.to_lowercase().replace('_', "");
+    match synonyms.iter().find(|(synonym, _)| *synonym == name) {
+        Some(&(_, figure_2_name)) => figure_2_name.to_owned(),
+        None => name,
+    }
 }
 
 impl<'a> UnparsedDrillFields<'a> {
-    fn of(text: &'a str, synonyms: &[(&str, &str)]) -> Result<Self, DrillCaseError> {
-        // The last word before each `=` is the name of the text after it. An entry's command can have
-        // that sign, too, as in `(1, x=3)`.
-        let (mut end, mut rest) = (text.len(), BTreeMap::new());
-        for (at, _) in text.rmatch_indices('=') {
-            let before = text[..at].trim_end();
-            let name = &before[before.trim_end_matches(|sign| !is_gap(sign)).len()..];
-            if at >= end || is_command(before, name) {
+    /// Splits e.g. `S3 follower term=3 log=1, 1, 3` into its leading words and its fields. Fails if
+    /// a field occurs twice.
+    fn split(text: &'a str, synonyms: &[(&str, &str)]) -> Result<Self, DrillCaseError> {
+        // A value may contain spaces, so it ends only where the next field's name begins. Scan from
+        // the right, and cut off one field at a time.
+        let mut values = BTreeMap::new();
+        let mut unsplit_end = text.len();
+
+        for (equals_offset, _) in text.rmatch_indices('=') {
+            // The field's name is the last word before the `=`.
+            let before_equals = text[..equals_offset].trim_end();
+            let name_start = before_equals
+                .trim_end_matches(|character| !is_word_separator(character))
+                .len();
+            let name = &before_equals[name_start..];
+
+            // An `=` may also be part of the name just cut off, or of a command, as in `(1, x=3)`.
+            if equals_offset >= unsplit_end || is_variable_in_log_entry(before_equals, name) {
                 continue;
             }
 
-            let typed = name.to_lowercase().replace('_', "");
-            let synonym = synonyms.iter().find(|(other, _)| *other == typed);
-            let key = synonym.map_or(typed, |(_, own)| (*own).to_owned());
-            let earlier = rest.insert(key, &text[at + 1..end]);
-            if earlier.is_some() {
+            let key = normalize_field_name(name, synonyms);
+            if values.contains_key(&key) {
                 return Err(DrillCaseError::Field(brief(&name.to_lowercase())));
             }
-            end = before.len() - name.len();
+            values.insert(key, &text[equals_offset + 1..unsplit_end]);
+            unsplit_end = name_start;
         }
+
         Ok(Self {
-            head: words(&text[..end]),
-            rest,
+            leading_words: split_words(&text[..unsplit_end]),
+            values,
         })
     }
 
-    /// Returns the words that name servers.
-    fn servers(&self) -> impl Iterator<Item = &'a str> {
-        let fields = ["from", "candidateid", "leaderid", "votedfor", "votes"];
-        let values = fields.into_iter().filter_map(|name| self.rest.get(name));
-        values
-            .flat_map(|text| words(text))
-            .filter(|word| !is_nothing(word))
+    /// Returns the server names in the fields, e.g. `S2` for `votedFor=S2`.
+    fn mentioned_server_names(&self) -> impl Iterator<Item = &'a str> {
+        let server_fields = ["from", "candidateid", "leaderid", "votedfor", "votes"];
+        server_fields
+            .into_iter()
+            .filter_map(|field| self.values.get(field))
+            .flat_map(|text| split_words(text))
+            .filter(|word| !is_none_keyword(word))
     }
 
-    fn list<T>(
+    /// Removes and parses a list, e.g. `votes=S1,S2` or `votes=none`. Returns `None` if the field
+    /// is absent. `expected` describes a valid value in the error message.
+    fn take_list<T>(
         &mut self,
         name: &'static str,
-        what: &'static str,
-        read: impl Fn(&str) -> Option<T>,
+        expected: &'static str,
+        parse_word: impl Fn(&str) -> Option<T>,
     ) -> Result<Option<Vec<T>>, DrillCaseError> {
-        let Some(words) = self.rest.remove(&name.to_lowercase()).map(words) else {
+        let Some(text) = self.values.remove(&name.to_lowercase()) else {
             return Ok(None);
         };
-        if matches!(&words[..], [word] if is_nothing(word)) {
+        let words = split_words(text);
+        if words.len() == 1 && is_none_keyword(words[0]) {
             return Ok(Some(Vec::new()));
         }
-        let values: Option<Vec<T>> = words.iter().map(|word| read(word)).collect();
-        values.map(Some).ok_or(DrillCaseError::Value(name, what))
+
+        let mut list = Vec::new();
+        for word in words {
+            list.push(parse_word(word).ok_or(DrillCaseError::Value(name, expected))?);
+        }
+        Ok(Some(list))
     }
 
-    fn one<T: Copy>(
+    /// Removes and parses a field with a single value, e.g. `votedFor=S2`. Returns `None` if the
+    /// field is absent, empty or `none`. `expected` describes a valid value in the error message.
+    fn take_optional_value<T: Copy>(
         &mut self,
         name: &'static str,
-        what: &'static str,
-        read: impl Fn(&str) -> Option<T>,
+        expected: &'static str,
+        parse_word: impl Fn(&str) -> Option<T>,
     ) -> Result<Option<T>, DrillCaseError> {
-        match self.list(name, what, read)?.unwrap_or_default()[..] {
+        let list = self.take_list(name, expected, parse_word)?.unwrap_or_default();
+        match list[..] {
             [] => Ok(None),
             [value] => Ok(Some(value)),
-            _ => Err(DrillCaseError::Value(name, what)),
+            _ => Err(DrillCaseError::Value(name, expected)),
         }
     }
 
-    fn optional(&mut self, name: &'static str) -> Result<Option<u64>, DrillCaseError> {
-        self.one(name, "one number from 0 to 4294967295", number)
-    }
-
-    fn number(&mut self, name: &'static str) -> Result<u64, DrillCaseError> {
-        self.optional(name)?.ok_or(DrillCaseError::Missing(name))
-    }
-
-    /// Reads the index and the term of an entry. A scene has them in the one field `whole`.
-    fn position(
+    /// Removes and parses a field such as `votedFor=S2`, which may be absent.
+    fn take_optional_server(
         &mut self,
-        whole: &'static str,
-        [index, term]: [&'static str; 2],
+        name: &'static str,
+        server_names: &ServerNames,
+    ) -> Result<Option<NodeId>, DrillCaseError> {
+        self.take_optional_value(name, EXPECTED_SERVER, |word| {
+            find_server_by_name(server_names, word)
+        })
+    }
+
+    /// Removes and parses a field such as `commitIndex=2`, which may be absent.
+    fn take_optional_number(&mut self, name: &'static str) -> Result<Option<u64>, DrillCaseError> {
+        self.take_optional_value(name, "one number from 0 to 4294967295", parse_number)
+    }
+
+    /// Removes and parses a required field such as `term=3`.
+    fn take_number(&mut self, name: &'static str) -> Result<u64, DrillCaseError> {
+        self.take_optional_number(name)?
+            .ok_or(DrillCaseError::Missing(name))
+    }
+
+    /// Removes and parses the index and the term of an entry, and returns them in this order.
+    ///
+    /// Accepts two fields, as in `lastLogIndex=3 lastLogTerm=2`, or the single field that scenes
+    /// use, as in `last=(index: 3, term: 2)`.
+    fn take_log_position(
+        &mut self,
+        combined_field: &'static str,
+        index_field: &'static str,
+        term_field: &'static str,
     ) -> Result<(u64, u64), DrillCaseError> {
-        let Some(text) = self.rest.remove(whole) else {
-            return Ok((self.number(index)?, self.number(term)?));
+        let Some(text) = self.values.remove(combined_field) else {
+            let index = self.take_number(index_field)?;
+            let term = self.take_number(term_field)?;
+            return Ok((index, term));
         };
-        let position = match words(&text.replace(':', " "))[..] {
+
+        let position = match split_words(&text.replace(':', " "))[..] {
             ["index", index, "term", term] | ["term", term, "index", index] => {
-                number(index).zip(number(term))
+                parse_number(index).zip(parse_number(term))
             }
             _ => None,
         };
         position.ok_or(DrillCaseError::Value(
-            whole,
+            combined_field,
             "a position, such as (index: 3, term: 2)",
         ))
     }
 
-    fn flag(&mut self, name: &'static str) -> Result<bool, DrillCaseError> {
-        self.one(name, "true or false", |word| word.to_lowercase().parse().ok())?
-            .ok_or(DrillCaseError::Missing(name))
+    /// Removes and parses a required field such as `success=true`.
+    fn take_bool(&mut self, name: &'static str) -> Result<bool, DrillCaseError> {
+        let parse_bool = |word: &str| word.to_lowercase().parse().ok();
+        let value = self.take_optional_value(name, "true or false", parse_bool)?;
+        value.ok_or(DrillCaseError::Missing(name))
     }
 
-    fn terms(&mut self, name: &'static str) -> Result<Vec<u64>, DrillCaseError> {
-        let text = self.rest.remove(name).ok_or(DrillCaseError::Missing(name))?;
-        if words(text).into_iter().all(is_nothing) {
+    /// Removes and parses a required field such as `log=1,1,3` or `entries=none`. Returns the term
+    /// of each entry.
+    fn take_entry_terms(&mut self, name: &'static str) -> Result<Vec<u64>, DrillCaseError> {
+        let text = self.values.remove(name).ok_or(DrillCaseError::Missing(name))?;
+        if split_words(text).into_iter().all(is_none_keyword) {
             return Ok(Vec::new());
         }
+        let invalid_value = DrillCaseError::Value(name, "the terms of the entries, such as 1,1,3, or none");
 
-        // Only a log has a place of its own, and so a row of indices.
-        let terms = terms_of_log(&text.replace(';', " ")).filter(|_| name == "log" || !text.contains('/'));
-        terms.ok_or(DrillCaseError::Value(
-            name,
-            "the terms of the entries, such as 1,1,3, or none",
-        ))
+        // Only a log may start with its indices, as in `10 11 12 / 3 3 4`. The indices of a
+        // request's entries follow from `prevLogIndex`.
+        let has_index_row = text.contains('/');
+        if has_index_row && name != "log" {
+            return Err(invalid_value);
+        }
+        terms_of_log(&text.replace(';', " ")).ok_or(invalid_value)
     }
 
-    fn finish(self) -> Result<(), DrillCaseError> {
-        self.rest
-            .keys()
-            .next()
-            .map_or(Ok(()), |name| Err(DrillCaseError::Field(brief(name))))
+    /// Removes and parses a list such as `nextIndex=4,2`, which must have `follower_count` numbers.
+    /// If the field is absent, each follower gets `default_index`.
+    fn take_follower_indices(
+        &mut self,
+        name: &'static str,
+        follower_count: usize,
+        default_index: u64,
+    ) -> Result<Vec<u64>, DrillCaseError> {
+        match self.take_list(name, EXPECTED_FOLLOWER_INDICES, parse_number)? {
+            None => Ok(vec![default_index; follower_count]),
+            Some(indices) if indices.len() == follower_count => Ok(indices),
+            Some(_) => Err(DrillCaseError::Value(name, EXPECTED_FOLLOWER_INDICES)),
+        }
+    }
+
+    /// Fails if a field is left that no `take_*` method has removed.
+    fn reject_remaining_fields(self) -> Result<(), DrillCaseError> {
+        match self.values.keys().next() {
+            Some(name) => Err(DrillCaseError::Field(brief(name))),
+            None => Ok(()),
+        }
     }
 }
 
-fn number(word: &str) -> Option<u64> {
+/// Parses a number such as `3`, which must fit in a `u32`.
+fn parse_number(word: &str) -> Option<u64> {
     word.parse::<u32>().ok().map(u64::from)
 }
 
-fn is_nothing(word: &str) -> bool {
-    ["none", "null", "nil", "-"].contains(&&*word.to_lowercase())
+/// Parses a role such as `follower` or `Leader`.
+fn parse_role(word: &str) -> Option<DrillRole> {
+    [DrillRole::Follower, DrillRole::Candidate, DrillRole::Leader]
+        .into_iter()
+        .find(|role| role.name().eq_ignore_ascii_case(word))
 }
 
-/// True if a name before `=` is that of a variable in an entry. The fields have longer names, except `to`.
-fn is_command(before: &str, name: &str) -> bool {
-    let is_in_brackets = before.matches('(').count() > before.matches(')').count();
-    if name == "to" && !is_in_brackets {
+fn is_none_keyword(word: &str) -> bool {
+    ["none", "null", "nil", "-"].contains(&word.to_lowercase().as_str())
+}
+
+/// Returns true if `name` is a variable in an entry's command, like `x` in `(1, x=3)` or `1:x=3`,
+/// rather than a field. `before_equals` is all text up to the end of `name`.
+fn is_variable_in_log_entry(before_equals: &str, name: &str) -> bool {
+    // `to` is the only field whose name is as short as a variable's.
+    let is_in_parentheses = before_equals.matches('(').count() > before_equals.matches(')').count();
+    if name == "to" && !is_in_parentheses {
         return false;
     }
 
-    let key = name.rsplit(':').next().unwrap_or(name);
-    let term = before[..before.len() - key.len()].trim_end_matches([' ', ',', ':', '(']);
-    key.chars().count() <= 2 && term.ends_with(|last: char| last.is_ascii_digit())
+    // A variable has at most two characters, and follows the entry's term.
+    let variable = name.rsplit(':').next().unwrap_or(name);
+    let before_variable = &before_equals[..before_equals.len() - variable.len()];
+    let follows_number = before_variable
+        .trim_end_matches([' ', ',', ':', '('])
+        .ends_with(|character: char| character.is_ascii_digit());
+    variable.chars().count() <= 2 && follows_number
 }
 
-const A_SERVER: &str = "a server, such as S2";
-const EACH_FOLLOWER: &str = "one number for each other server, in their order";
-
 impl DrillCase {
-    /// Reads a server and a message. Also returns the names that they give to the servers.
+    /// Parses a server, e.g. `S3 follower currentTerm=3 log=1,1,3`, and a message, e.g.
+    /// `RequestVote from=S1 term=4 lastLogIndex=2 lastLogTerm=1` or `timeout`.
+    ///
+    /// Also returns the custom server names that the two texts use, if any.
     ///
     /// # Errors
     ///
     /// If a field is wrong, or if Raft can't get into this situation.
-    pub fn parse(own: &str, message: &str) -> Result<(Self, ServerNames), DrillCaseError> {
-        let mut fields = UnparsedDrillFields::of(own, SERVER_SYNONYMS)?;
-        let mut message = UnparsedDrillFields::of(message, MESSAGE_SYNONYMS)?;
-        fields
-            .head
-            .extend(fields.rest.remove("role").map(words).unwrap_or_default());
-        let [name, role] = fields.head[..] else {
+    pub fn parse(server_text: &str, message_text: &str) -> Result<(Self, ServerNames), DrillCaseError> {
+        let mut server_fields = UnparsedDrillFields::split(server_text, SERVER_SYNONYMS)?;
+        let mut message_fields = UnparsedDrillFields::split(message_text, MESSAGE_SYNONYMS)?;
+
+        // `S3 role=follower` means the same as `S3 follower`.
+        if let Some(role_text) = server_fields.values.remove("role") {
+            server_fields.leading_words.extend(split_words(role_text));
+        }
+        let [server_name, role_name] = server_fields.leading_words[..] else {
             return Err(DrillCaseError::Server);
         };
-        let mentioned: Vec<&str> = [name]
-            .into_iter()
-            .chain(fields.servers())
-            .chain(message.servers())
-            .collect();
-        let names = names::of(&mentioned);
-        let server = |name: &str| names::find(&names, name);
 
-        let id = server(name).ok_or(DrillCaseError::Server)?;
-        let role = [DrillRole::Follower, DrillRole::Candidate, DrillRole::Leader]
-            .into_iter()
-            .find(|known| known.word().eq_ignore_ascii_case(role));
-        let role = role.ok_or(DrillCaseError::Server)?;
+        // The ID of a server depends on all names that occur in the case.
+        let mut mentioned_names = vec![server_name];
+        mentioned_names.extend(server_fields.mentioned_server_names());
+        mentioned_names.extend(message_fields.mentioned_server_names());
+        let names = infer_server_names(&mentioned_names);
 
-        let state = DrillServerState {
-            role,
-            term: fields.number("currentTerm")?,
-            vote: fields
-                .one("votedFor", A_SERVER, server)?
-                .or((role != DrillRole::Follower).then_some(id)),
-            log: fields.terms("log")?,
-            commit: fields.optional("commitIndex")?.unwrap_or(0),
-            ..DrillServerState::default()
-        };
-        let receiver = message.one("to", A_SERVER, server)?;
+        let id = find_server_by_name(&names, server_name).ok_or(DrillCaseError::Server)?;
+        let role = parse_role(role_name).ok_or(DrillCaseError::Server)?;
+        let state = parse_common_state(&mut server_fields, id, role, &names)?;
+
+        let receiver = message_fields.take_optional_server("to", &names)?;
         if receiver.is_some_and(|receiver| receiver != id) {
             return Err(DrillCaseError::Value("to", "the server of this case"));
         }
-        let message = message_of(message, &names)?;
+        let message = parse_message(message_fields, &names)?;
 
-        // Only a count of votes or copies depends on the number of servers.
-        let mentioned = message
-            .iter()
-            .map(|message| message.from)
-            .chain(state.vote)
-            .chain([id]);
-        let least = mentioned.map(NodeId::number).fold(3, u64::max);
-        let servers = match role {
-            DrillRole::Follower => fields.optional("servers")?.unwrap_or(least),
-            DrillRole::Candidate | DrillRole::Leader => fields.number("servers")?,
-        };
-        if !(2..=NODES_MAX).contains(&servers) {
-            return Err(DrillCaseError::Servers);
-        }
-
+        let sender = message.as_ref().map(|message| message.from);
+        let servers = parse_server_count(&mut server_fields, role, [Some(id), state.vote, sender])?;
         let mut case = Self {
             id,
             servers,
             state,
             message,
         };
-        case.read_role(&mut fields, &names)?;
-        fields.finish()?;
-        case.obstacle().map_or(Ok((case, names)), |reason| {
-            Err(DrillCaseError::Impossible(reason))
-        })
+        case.fill_role_state(&mut server_fields, &names)?;
+        server_fields.reject_remaining_fields()?;
+
+        if let Some(reason) = case.find_violated_invariant() {
+            return Err(DrillCaseError::Impossible(reason));
+        }
+        Ok((case, names))
     }
 
-    fn read_role(
+    /// Parses the fields that only one role has into the server's state: a candidate's
+    /// `votes=S1,S2`, or a leader's `nextIndex=4,2 matchIndex=3,0`. All of them are optional.
+    fn fill_role_state(
         &mut self,
         fields: &mut UnparsedDrillFields<'_>,
         names: &ServerNames,
     ) -> Result<(), DrillCaseError> {
-        if self.state.role == DrillRole::Candidate {
-            let votes = fields
-                .list("votes", A_SERVER, |name| names::find(names, name))?
-                .unwrap_or_default();
-            self.state.votes = votes.into_iter().chain([self.id]).collect();
-        }
-        if self.state.role == DrillRole::Leader {
-            let count = self.others().count();
-            let mut each = |name, initial| {
-                let values = fields
-                    .list(name, EACH_FOLLOWER, number)?
-                    .unwrap_or_else(|| vec![initial; count]);
-                (values.len() == count)
-                    .then_some(values)
-                    .ok_or(DrillCaseError::Value(name, EACH_FOLLOWER))
-            };
-            let pairs = each("nextIndex", self.state.last() + 1)?
-                .into_iter()
-                .zip(each("matchIndex", 0)?);
-            self.state.followers = self
-                .others()
-                .zip(pairs.map(|(next, matched)| DrillFollowerProgress { next, matched }))
-                .collect();
+        match self.state.role {
+            DrillRole::Follower => {}
+            DrillRole::Candidate => {
+                let voters =
+                    fields.take_list("votes", EXPECTED_SERVER, |word| find_server_by_name(names, word))?;
+                self.state.votes = voters.unwrap_or_default().into_iter().collect();
+                self.state.votes.insert(self.id);
+            }
+            DrillRole::Leader => {
+                // The defaults are the values right after an election.
+                let follower_count = self.peer_ids().count();
+                let next_indices =
+                    fields.take_follower_indices("nextIndex", follower_count, self.state.last_index() + 1)?;
+                let match_indices = fields.take_follower_indices("matchIndex", follower_count, 0)?;
+
+                let progress = next_indices
+                    .into_iter()
+                    .zip(match_indices)
+                    .map(|(next, matched)| DrillFollowerProgress { next, matched });
+                self.state.followers = self.peer_ids().zip(progress).collect();
+            }
         }
         Ok(())
     }
 
-    /// Returns why Raft can't get into this situation.
-    pub(super) fn obstacle(&self) -> Option<&'static str> {
-        let state = &self.state;
-        let mut named = self
-            .message
-            .iter()
-            .map(|message| &message.from)
-            .chain(&state.vote)
-            .chain(&state.votes)
-            .chain([&self.id]);
-        let is_ordered = |it: &DrillFollowerProgress| it.matched < it.next && it.next <= state.last() + 1;
-        let copied = state.copied_to(self.majority());
-        let reason = first([
-            (
-                named.any(|id| id.number() > self.servers),
-                "a server's number is higher than `servers`",
-            ),
-            (!state.log.is_sorted(), "terms never decrease in a log"),
-            (
-                state.last_term() > state.term,
-                "no entry has a later term than currentTerm",
-            ),
-            (
-                state.commit > state.last(),
-                "commitIndex is never past the end of the log",
-            ),
-            (
-                state.term == 0 && state.vote.is_some(),
-                "there is no election in term 0",
-            ),
-            (
-                state.role != DrillRole::Follower && state.vote != Some(self.id),
-                "a candidate or leader has voted for itself",
-            ),
-            (
-                state.role == DrillRole::Candidate && state.last_term() == state.term,
-                "a candidate has no entry of its new term",
-            ),
-            (
-                state.votes.len() as u64 >= self.majority(),
-                "with these votes, the candidate would lead already",
-            ),
-            (
-                !state.followers.values().all(is_ordered),
-                "nextIndex is above matchIndex, and at most one past the end of the log",
-            ),
-            (
-                copied > state.commit && state.term_at(copied) == Some(state.term),
-                "with this matchIndex, commitIndex would be higher already",
-            ),
-        ]);
-        reason.or_else(|| match &self.message {
-            Some(message) => self.obstacle_in(message),
-            None => first([(
-                state.role == DrillRole::Leader,
-                "a leader has no election timeout",
-            )]),
-        })
+    /// Returns why this case can't occur in Raft, e.g. `terms never decrease in a log`, or `None`
+    /// if it passes all checks.
+    pub(super) fn find_violated_invariant(&self) -> Option<&'static str> {
+        if self.mentions_server_outside_cluster() {
+            return Some("a server's number is higher than `servers`");
+        }
+        if let Some(reason) = self.find_violated_state_invariant() {
+            return Some(reason);
+        }
+
+        match &self.message {
+            Some(message) => self.find_violated_message_invariant(message),
+            None if self.state.role == DrillRole::Leader => Some("a leader has no election timeout"),
+            None => None,
+        }
     }
 
-    fn obstacle_in(&self, &DrillMessage { from, term, ref body }: &DrillMessage) -> Option<&'static str> {
+    fn mentions_server_outside_cluster(&self) -> bool {
+        let is_outside = |id: NodeId| id.number() > self.servers;
+        is_outside(self.id)
+            || self.state.vote.is_some_and(is_outside)
+            || self.state.votes.iter().copied().any(is_outside)
+            || self
+                .message
+                .as_ref()
+                .is_some_and(|message| is_outside(message.from))
+    }
+
+    /// Returns why no Raft server can be in this case's state, whatever the message is.
+    fn find_violated_state_invariant(&self) -> Option<&'static str> {
         let state = &self.state;
-        let leads = state.role == DrillRole::Leader && term == state.term;
-        match *body {
-            _ if from == self.id => Some("a server sends nothing to itself"),
-            _ if term == 0 => Some("no message has term 0"),
-            DrillMessageBody::RequestVote { last_term, .. } if last_term >= term => {
+
+        // Check the log.
+        if !state.log.is_sorted() {
+            return Some("terms never decrease in a log");
+        }
+        if state.last_term() > state.term {
+            return Some("no entry has a later term than currentTerm");
+        }
+        if state.commit > state.last_index() {
+            return Some("commitIndex is never past the end of the log");
+        }
+
+        // Check the election.
+        if state.term == 0 && state.vote.is_some() {
+            return Some("there is no election in term 0");
+        }
+        if state.role != DrillRole::Follower && state.vote != Some(self.id) {
+            return Some("a candidate or leader has voted for itself");
+        }
+        if state.role == DrillRole::Candidate && state.last_term() == state.term {
+            return Some("a candidate has no entry of its new term");
+        }
+        if state.votes.len() as u64 >= self.majority_size() {
+            return Some("with these votes, the candidate would lead already");
+        }
+
+        // Check a leader's replication progress.
+        let is_valid_progress = |progress: &DrillFollowerProgress| {
+            progress.matched < progress.next && progress.next <= state.last_index() + 1
+        };
+        if !state.followers.values().all(is_valid_progress) {
+            return Some("nextIndex is above matchIndex, and at most one past the end of the log");
+        }
+        let majority_index = state.highest_index_stored_on(self.majority_size());
+        if majority_index > state.commit && state.term_at(majority_index) == Some(state.term) {
+            return Some("with this matchIndex, commitIndex would be higher already");
+        }
+        None
+    }
+
+    /// Returns why this case's server can never receive `message`, e.g. `no message has term 0`.
+    fn find_violated_message_invariant(&self, message: &DrillMessage) -> Option<&'static str> {
+        if message.from == self.id {
+            return Some("a server sends nothing to itself");
+        }
+        if message.term == 0 {
+            return Some("no message has term 0");
+        }
+
+        match message.body {
+            DrillMessageBody::RequestVote { last_term, .. } if last_term >= message.term => {
                 Some("a candidate has no entry of its new term")
             }
             DrillMessageBody::AppendEntries(ref request) => {
-                let terms = || [&request.previous_term].into_iter().chain(&request.entries);
-                let differs = |(index, term): (u64, &u64)| state.term_at(index) != Some(*term);
-                let mut committed = (request.previous..=state.commit).zip(terms());
-                first([
-                    (
-                        !terms().chain([&term]).is_sorted(),
-                        "prevLogTerm, the entries and term never decrease, in this order",
-                    ),
-                    (
-                        (request.previous == 0) != (request.previous_term == 0),
-                        "prevLogTerm is 0 exactly if prevLogIndex is",
-                    ),
-                    (leads, "a term has only one leader"),
-                    (
-                        state.last_term() == term
-                            && (request.previous..=state.last()).zip(terms()).any(differs),
-                        "a leader never contradicts the log that it has given to a follower",
-                    ),
-                    (
-                        term >= state.term && committed.any(differs),
-                        "a current leader has all committed entries",
-                    ),
-                ])
+                self.find_violated_append_invariant(request, message.term)
             }
             DrillMessageBody::AppendReply {
                 is_success,
                 previous,
                 count,
-            } if leads => {
-                let DrillFollowerProgress { next, matched } = state.followers[&from];
-                first([
-                    (
-                        previous + count > state.last(),
-                        "the leader has sent only entries that it has",
-                    ),
-                    (
-                        !is_success && previous > matched && previous + 1 < next,
-                        "after this request, nextIndex is at most its prevLogIndex + 1",
-                    ),
-                ])
+            } if self.is_leader_of_term(message.term) => {
+                if previous + count > self.state.last_index() {
+                    return Some("the leader has sent only entries that it has");
+                }
+
+                let progress = self.state.followers[&message.from];
+                let is_current_refusal = !is_success && previous > progress.matched;
+                if is_current_refusal && progress.next > previous + 1 {
+                    return Some("after this request, nextIndex is at most its prevLogIndex + 1");
+                }
+                None
             }
             _ => None,
         }
     }
+
+    /// Returns why no leader of `leader_term` can have sent `request` to this case's server.
+    fn find_violated_append_invariant(
+        &self,
+        request: &DrillAppendEntries,
+        leader_term: u64,
+    ) -> Option<&'static str> {
+        let state = &self.state;
+
+        // The request reveals these terms of the leader's log, starting at `prevLogIndex`.
+        let mut leader_log_terms = vec![request.previous_term];
+        leader_log_terms.extend(&request.entries);
+
+        if !leader_log_terms.iter().chain([&leader_term]).is_sorted() {
+            return Some("prevLogTerm, the entries and term never decrease, in this order");
+        }
+        if (request.previous == 0) != (request.previous_term == 0) {
+            return Some("prevLogTerm is 0 exactly if prevLogIndex is");
+        }
+        if self.is_leader_of_term(leader_term) {
+            return Some("a term has only one leader");
+        }
+
+        let logs_differ_up_to = |last_index: u64| {
+            (request.previous..=last_index)
+                .zip(&leader_log_terms)
+                .any(|(index, term)| state.term_at(index) != Some(*term))
+        };
+        // Log Matching: if the last entry came from this leader, the whole log is the leader's.
+        if state.last_term() == leader_term && logs_differ_up_to(state.last_index()) {
+            return Some("a leader never contradicts the log that it has given to a follower");
+        }
+        // Leader Completeness: only a stale leader may lack a committed entry.
+        if leader_term >= state.term && logs_differ_up_to(state.commit) {
+            return Some("a current leader has all committed entries");
+        }
+        None
+    }
+
+    fn is_leader_of_term(&self, term: u64) -> bool {
+        self.state.role == DrillRole::Leader && self.state.term == term
+    }
 }
 
-fn first<const N: usize>(reasons: [(bool, &'static str); N]) -> Option<&'static str> {
-    reasons
-        .into_iter()
-        .find_map(|(holds, reason)| holds.then_some(reason))
+/// Parses the fields that all roles have, e.g. `currentTerm=3 votedFor=S1 log=1,1,3 commitIndex=2`.
+fn parse_common_state(
+    fields: &mut UnparsedDrillFields<'_>,
+    id: NodeId,
+    role: DrillRole,
+    names: &ServerNames,
+) -> Result<DrillServerState, DrillCaseError> {
+    let term = fields.take_number("currentTerm")?;
+
+    // A candidate or leader has always voted for itself, so the user need not say so.
+    let mut vote = fields.take_optional_server("votedFor", names)?;
+    if vote.is_none() && role != DrillRole::Follower {
+        vote = Some(id);
+    }
+
+    Ok(DrillServerState {
+        role,
+        term,
+        vote,
+        log: fields.take_entry_terms("log")?,
+        commit: fields.take_optional_number("commitIndex")?.unwrap_or(0),
+        ..DrillServerState::default()
+    })
 }
 
-fn message_of(
+/// Parses the cluster size, e.g. `servers=5`.
+///
+/// Only candidates and leaders count a majority. So the field is optional for a follower, whose
+/// cluster is then large enough for all of `mentioned_ids`.
+fn parse_server_count(
+    fields: &mut UnparsedDrillFields<'_>,
+    role: DrillRole,
+    mentioned_ids: [Option<NodeId>; 3],
+) -> Result<u64, DrillCaseError> {
+    let server_count = match role {
+        DrillRole::Follower => {
+            let mentioned_numbers = mentioned_ids.into_iter().flatten().map(NodeId::number);
+            let default_count = mentioned_numbers.fold(DEFAULT_SERVER_COUNT, u64::max);
+            fields.take_optional_number("servers")?.unwrap_or(default_count)
+        }
+        DrillRole::Candidate | DrillRole::Leader => fields.take_number("servers")?,
+    };
+
+    if !(2..=NODES_MAX).contains(&server_count) {
+        return Err(DrillCaseError::Servers);
+    }
+    Ok(server_count)
+}
+
+/// Parses a message such as `RequestVoteReply from=S2 term=3 voteGranted=true`. Returns `None` for
+/// `timeout`.
+fn parse_message(
     mut fields: UnparsedDrillFields<'_>,
     names: &ServerNames,
 ) -> Result<Option<DrillMessage>, DrillCaseError> {
-    let body = match &*fields.head.concat().to_lowercase().replace("response", "reply") {
-        "timeout" | "electiontimeout" => return fields.finish().map(|()| None),
+    // `RequestVote reply` and `RequestVoteResponse` both become `requestvotereply`.
+    let message_type = fields
+        .leading_words
+        .concat()
+        .to_lowercase()
+        .replace("response", "reply");
+    if matches!(message_type.as_str(), "timeout" | "electiontimeout") {
+        fields.reject_remaining_fields()?;
+        return Ok(None);
+    }
+    let body = parse_message_body(&message_type, &mut fields)?;
+
+    // Figure 2 calls the sender of a request `candidateId` or `leaderId`.
+    let sender_field = ["candidateId", "leaderId"]
+        .into_iter()
+        .find(|name| fields.values.contains_key(&name.to_lowercase()))
+        .unwrap_or("from");
+    let from = fields
+        .take_optional_server(sender_field, names)?
+        .ok_or(DrillCaseError::Missing("from"))?;
+    let term = fields.take_number("term")?;
+
+    fields.reject_remaining_fields()?;
+    Ok(Some(DrillMessage { from, term, body }))
+}
+
+/// Parses the fields that are specific to a lowercase `message_type`, e.g.
+/// `lastLogIndex=2 lastLogTerm=1` for `requestvote`.
+fn parse_message_body(
+    message_type: &str,
+    fields: &mut UnparsedDrillFields<'_>,
+) -> Result<DrillMessageBody, DrillCaseError> {
+    let body = match message_type {
         "requestvote" | "voterequest" => {
-            let (last_index, last_term) = fields.position("last", ["lastLogIndex", "lastLogTerm"])?;
+            let (last_index, last_term) = fields.take_log_position("last", "lastLogIndex", "lastLogTerm")?;
             DrillMessageBody::RequestVote {
                 last_index,
                 last_term,
             }
         }
         "appendentries" | "append" => {
-            let (previous, previous_term) = fields.position("previous", ["prevLogIndex", "prevLogTerm"])?;
+            let (previous, previous_term) =
+                fields.take_log_position("previous", "prevLogIndex", "prevLogTerm")?;
             DrillMessageBody::AppendEntries(DrillAppendEntries {
                 previous,
                 previous_term,
-                entries: fields.terms("entries")?,
-                commit: fields.optional("leaderCommit")?.unwrap_or(0),
+                entries: fields.take_entry_terms("entries")?,
+                commit: fields.take_optional_number("leaderCommit")?.unwrap_or(0),
             })
         }
+        "requestvotereply" => DrillMessageBody::VoteReply {
+            is_granted: fields.take_bool("voteGranted")?,
+        },
+        "appendentriesreply" => DrillMessageBody::AppendReply {
+            is_success: fields.take_bool("success")?,
+            previous: fields.take_number("prevLogIndex")?,
+            count: fields.take_number("sent")?,
+        },
+
+        // Scenes name a reply after its result.
         "votegranted" => DrillMessageBody::VoteReply { is_granted: true },
         "voterefused" => DrillMessageBody::VoteReply { is_granted: false },
         "matched" => DrillMessageBody::AppendReply {
             is_success: true,
-            previous: fields.number("through")?,
+            previous: fields.take_number("through")?,
             count: 0,
         },
         "diverged" => DrillMessageBody::AppendReply {
             is_success: false,
-            previous: fields.number("rejected")?,
+            previous: fields.take_number("rejected")?,
             count: 0,
-        },
-        "requestvotereply" => DrillMessageBody::VoteReply {
-            is_granted: fields.flag("voteGranted")?,
-        },
-        "appendentriesreply" => DrillMessageBody::AppendReply {
-            is_success: fields.flag("success")?,
-            previous: fields.number("prevLogIndex")?,
-            count: fields.number("sent")?,
         },
         _ => return Err(DrillCaseError::Message),
     };
-
-    let name = ["candidateId", "leaderId"]
-        .into_iter()
-        .find(|name| fields.rest.contains_key(&name.to_lowercase()));
-    let from = fields
-        .one(name.unwrap_or("from"), A_SERVER, |name| names::find(names, name))?
-        .ok_or(DrillCaseError::Missing("from"))?;
-    let term = fields.number("term")?;
-    fields.finish().map(|()| Some(DrillMessage { from, term, body }))
+    Ok(body)
 }

@@ -1,4 +1,4 @@
-//! Gives a case to the real core, and reads the result in the paper's words.
+//! Runs a case on the real Raft implementation, and reduces the result to the fields of Figure 2.
 
 use std::time::Duration;
 
@@ -18,87 +18,78 @@ use super::case::{
 };
 
 impl DrillCase {
-    /// Returns what a correct server does.
+    /// Returns the reply and the new state of a correct server that handles this case.
     pub fn outcome(&self) -> DrillOutcome {
-        self.outcome_with(RuleSet::sound())
+        self.compute_outcome_with_rules(RuleSet::sound())
     }
 
-    /// Returns the state after the message, and all that the server sends.
-    pub(super) fn handled_with(&self, rules: RuleSet) -> (DrillServerState, Output) {
-        let input = self.message.as_ref().map_or(Input::ElectionTimeout, |message| {
-            Input::Receive(Inbound::received(self.envelope(message)))
-        });
-        let mut raft = self.raft(with_plain_figure_2(rules, true));
+    /// Runs this case on a core that keeps only `rules`. Returns the server's new state, and the
+    /// messages and timer changes that it outputs.
+    pub(super) fn run_on_core(&self, rules: RuleSet) -> (DrillServerState, Output) {
+        let input = match &self.message {
+            Some(message) => Input::Receive(Inbound::received(self.build_envelope(message))),
+            None => Input::ElectionTimeout,
+        };
+        let mut raft = self.build_raft(with_plain_figure_2(rules, true));
         raft.absorb(LocalTime::default(), input, &mut NoopObserver);
 
-        // A flush sends further entries, and so moves `nextIndex` on.
-        let state = self.state_of(raft.state());
+        // Read the state before the flush, which sends further entries and so advances `nextIndex`.
+        let new_state = self.to_drill_server_state(raft.state());
+
         let mut output = Output::default();
         raft.flush(&mut output);
-        (state, output)
+        (new_state, output)
     }
 
-    pub(super) fn outcome_with(&self, rules: RuleSet) -> DrillOutcome {
-        let (state, output) = self.handled_with(rules);
-        let reply = output
-            .messages
-            .iter()
-            .find_map(|held| match peek_held_value(held).message {
-                types::Message::RequestVoteResponse(reply) => Some(reply == RequestVoteResponse::Granted),
-                types::Message::AppendEntriesResponse(reply) => {
-                    Some(matches!(reply, AppendEntriesResponse::Matched { .. }))
-                }
-                _ => None,
-            });
+    /// Returns the outcome of this case on a server that keeps only `rules`.
+    pub(super) fn compute_outcome_with_rules(&self, rules: RuleSet) -> DrillOutcome {
+        let (new_state, output) = self.run_on_core(rules);
 
         // The paper does not say what happens to the timer when a server steps down or leads.
-        let is_stated = self.state.role == DrillRole::Follower || state.role == DrillRole::Candidate;
-        let restarts_timer = is_stated.then_some(output.election == Some(TimerChange::Restart));
+        let is_timer_specified =
+            self.state.role == DrillRole::Follower || new_state.role == DrillRole::Candidate;
+        let restarts_timer = output.election == Some(TimerChange::Restart);
+
         DrillOutcome {
-            reply,
-            restarts_timer,
-            state,
+            reply: find_reply_flag(&output),
+            restarts_timer: is_timer_specified.then_some(restarts_timer),
+            state: new_state,
         }
     }
 
-    fn raft(&self, rules: RuleSet) -> Raft {
-        let own = &self.state;
-        let log = raft_consensus::Log::of(
-            Configuration::of_voters(self.others().chain([self.id])),
-            entries(0, &own.log),
-        );
-        let mut state = raft_consensus::State::recovered(
-            Metadata {
-                term: Term::new(own.term),
-                vote: own.vote,
-            },
-            log,
-            None,
-        );
-        state.volatile.commit = LogIndex::new(own.commit);
-
-        let progress = |follower: &DrillFollowerProgress| Progress {
-            matched: LogIndex::new(follower.matched),
-            flow: ReplicationState::Probe(Probe::Awaiting),
-            ..Progress::new(LogIndex::new(follower.next), LocalTime::default())
+    /// Builds the core's state for this case's server, as it is before the message or timeout.
+    fn build_core_state(&self) -> raft_consensus::State {
+        let server = &self.state;
+        let metadata = Metadata {
+            term: Term::new(server.term),
+            vote: server.vote,
         };
-        state.role = match own.role {
+        let configuration = Configuration::of_voters(self.peer_ids().chain([self.id]));
+        let log = raft_consensus::Log::of(configuration, build_noop_entries(0, &server.log));
+
+        let mut core_state = raft_consensus::State::recovered(metadata, log, None);
+        core_state.volatile.commit = LogIndex::new(server.commit);
+        core_state.role = match server.role {
             DrillRole::Follower => raft_consensus::Role::Follower(raft_consensus::Follower::default()),
             DrillRole::Candidate => raft_consensus::Role::Candidate(raft_consensus::Candidate {
-                granted: own.votes.clone(),
+                granted: server.votes.clone(),
                 ..raft_consensus::Candidate::default()
             }),
             DrillRole::Leader => raft_consensus::Role::Leader(raft_consensus::Leader {
-                peers: own
+                peers: server
                     .followers
                     .iter()
-                    .map(|(id, follower)| (*id, progress(follower)))
+                    .map(|(id, progress)| (*id, to_core_progress(*progress)))
                     .collect(),
-                uncommitted: state.weight_past(state.volatile.commit),
+                uncommitted: core_state.weight_past(core_state.volatile.commit),
                 ..raft_consensus::Leader::default()
             }),
         };
+        core_state
+    }
 
+    /// Builds a Raft core in the state of this case's server.
+    fn build_raft(&self, rules: RuleSet) -> Raft {
         let settings = raft_consensus::Settings {
             id: self.id,
             incarnation: Incarnation::new(1),
@@ -116,22 +107,23 @@ impl DrillCase {
             },
             rules,
         };
-        Raft::resume(settings, state).expect("a case is checked when it is read")
+        Raft::resume(settings, self.build_core_state()).expect("a case is checked when it is read")
     }
 
-    fn envelope(&self, message: &DrillMessage) -> Envelope {
+    /// Converts `message` to the core's types, addressed to this case's server.
+    fn build_envelope(&self, message: &DrillMessage) -> Envelope {
         let round = Round::default();
         let body = match message.body {
             DrillMessageBody::RequestVote {
                 last_index,
                 last_term,
             } => types::Message::RequestVote(RequestVote {
-                last: position(last_index, last_term),
+                last: to_log_position(last_index, last_term),
                 origin: ElectionOrigin::Timeout,
             }),
             DrillMessageBody::AppendEntries(ref request) => types::Message::AppendEntries(AppendEntries {
-                previous: position(request.previous, request.previous_term),
-                entries: entries(request.previous, &request.entries),
+                previous: to_log_position(request.previous, request.previous_term),
+                entries: build_noop_entries(request.previous, &request.entries),
                 commit: LogIndex::new(request.commit),
                 round,
             }),
@@ -170,21 +162,19 @@ impl DrillCase {
         }
     }
 
-    fn state_of(&self, core: &raft_consensus::State) -> DrillServerState {
-        let Metadata { term, vote } = core.persistent.metadata;
+    /// Reduces the core's state to the fields of Figure 2.
+    fn to_drill_server_state(&self, core_state: &raft_consensus::State) -> DrillServerState {
+        let Metadata { term, vote } = core_state.persistent.metadata;
+        let log = &core_state.persistent.log;
         let mut state = DrillServerState {
             term: term.number(),
             vote,
-            log: core
-                .persistent
-                .log
-                .iter()
-                .map(|(_, entry)| entry.term.number())
-                .collect(),
-            commit: core.volatile.commit.number(),
+            log: log.iter().map(|(_, entry)| entry.term.number()).collect(),
+            commit: core_state.volatile.commit.number(),
             ..DrillServerState::default()
         };
-        match &core.role {
+
+        match &core_state.role {
             raft_consensus::Role::Follower(_) | raft_consensus::Role::PreCandidate(_) => {}
             raft_consensus::Role::Candidate(candidate) => {
                 // The paper's candidate does not wait for its disk before it counts itself.
@@ -194,13 +184,11 @@ impl DrillCase {
             raft_consensus::Role::Leader(leader) => {
                 state.role = DrillRole::Leader;
                 for (id, peer) in leader.peers.iter() {
-                    state.followers.insert(
-                        *id,
-                        DrillFollowerProgress {
-                            next: peer.next.number(),
-                            matched: peer.matched.number(),
-                        },
-                    );
+                    let progress = DrillFollowerProgress {
+                        next: peer.next.number(),
+                        matched: peer.matched.number(),
+                    };
+                    state.followers.insert(*id, progress);
                 }
             }
         }
@@ -208,11 +196,35 @@ impl DrillCase {
     }
 }
 
-fn position(index: u64, term: u64) -> LogPosition {
+/// Returns `voteGranted` or `success` of the first reply in `output`, if there is a reply.
+fn find_reply_flag(output: &Output) -> Option<bool> {
+    output
+        .messages
+        .iter()
+        .find_map(|pending| match peek_held_value(pending).message {
+            types::Message::RequestVoteResponse(reply) => Some(reply == RequestVoteResponse::Granted),
+            types::Message::AppendEntriesResponse(reply) => {
+                Some(matches!(reply, AppendEntriesResponse::Matched { .. }))
+            }
+            _ => None,
+        })
+}
+
+/// Returns the core's progress for a follower whose reply the leader is waiting for.
+fn to_core_progress(progress: DrillFollowerProgress) -> Progress {
+    Progress {
+        matched: LogIndex::new(progress.matched),
+        flow: ReplicationState::Probe(Probe::Awaiting),
+        ..Progress::new(LogIndex::new(progress.next), LocalTime::default())
+    }
+}
+
+fn to_log_position(index: u64, term: u64) -> LogPosition {
     LogPosition::new(LogIndex::new(index), Term::new(term))
 }
 
-fn entries(previous: u64, terms: &[u64]) -> Entries {
+/// Builds one no-op for each of `terms`. The first one follows `previous_index`.
+fn build_noop_entries(previous_index: u64, terms: &[u64]) -> Entries {
     let entries: Vec<Entry> = terms.iter().map(|term| Entry::noop(Term::new(*term))).collect();
-    Entries::new(LogIndex::new(previous + 1), entries)
+    Entries::new(LogIndex::new(previous_index + 1), entries)
 }

@@ -6,7 +6,7 @@ use raft_consensus::{RuleSet, types};
 use raft_simulator::playground::node_names;
 use serde::Serialize;
 
-use super::card::{DrillCard, body_card};
+use super::card::{DrillCard, build_message_card};
 use super::case::{DrillAppendEntries, DrillCase, DrillMessageBody};
 
 /// A request, and all servers that get it.
@@ -19,24 +19,27 @@ pub struct DrillOutgoingRequest {
 }
 
 impl DrillOutgoingRequest {
-    /// Returns it with the names of Figure 2.
+    /// Returns the request as a card, with a title such as `RequestVote to S2 S3`.
     pub fn card(&self) -> DrillCard {
-        body_card(&self.body, self.term, &format!("to {}", node_names(&self.to)))
+        let direction = format!("to {}", node_names(&self.to));
+        build_message_card(&self.body, self.term, &direction)
     }
 }
 
 impl DrillCase {
-    /// Returns the requests that a correct server sends at once.
+    /// Returns the requests that a correct server sends right after it has handled this case. Equal
+    /// requests to several servers are merged.
     pub fn requests(&self) -> Vec<DrillOutgoingRequest> {
-        let (_, output) = self.handled_with(RuleSet::sound());
+        let (_, output) = self.run_on_core(RuleSet::sound());
 
         let mut requests: Vec<DrillOutgoingRequest> = Vec::new();
         for envelope in output.messages.iter().map(peek_held_value) {
-            let Some(body) = DrillMessageBody::of_request(&envelope.message) else {
+            let Some(body) = DrillMessageBody::from_core_request(&envelope.message) else {
                 continue;
             };
-            match requests.iter_mut().find(|known| known.body == body) {
-                Some(known) => known.to.push(envelope.to),
+
+            match requests.iter_mut().find(|request| request.body == body) {
+                Some(equal_request) => equal_request.to.push(envelope.to),
                 None => requests.push(DrillOutgoingRequest {
                     to: vec![envelope.to],
                     term: envelope.term.number(),
@@ -49,8 +52,8 @@ impl DrillCase {
 }
 
 impl DrillMessageBody {
-    /// Returns `None` for anything but the two requests of Figure 2.
-    pub(super) fn of_request(message: &types::Message) -> Option<Self> {
+    /// Converts a RequestVote or AppendEntries request. Returns `None` for any other message.
+    pub(super) fn from_core_request(message: &types::Message) -> Option<Self> {
         match message {
             types::Message::RequestVote(request) => Some(Self::RequestVote {
                 last_index: request.last.index.number(),

@@ -1,19 +1,37 @@
-//! Generator 2: questions of eight forms, at three levels. Generator 3 adds a ninth, and repeats none.
-//! Generator 4 mixes ordinary cases into that ninth form.
+//! Generators 2 to 4, which create questions of several forms at three levels.
+//!
+//! Generator 2 has eight forms. Generator 3 adds the form `Server`, and never repeats a question.
+//! Generator 4 mixes ordinary cases into the traps of that form.
 
 use raft_consensus::Rule;
+use raft_consensus::types::NodeId;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::node_names;
 
-use super::printed::sentence_of;
-use super::{Exercise, Item, Plan, TRIES, TRIES_MAX, candidate, rule_of_thumb};
+use super::printed::released_rule_sentence;
+use super::{
+    Item, LogQuestionKind, MISLEADING_ATTEMPTS, Plan, QuizClusterSize, TRIES_MAX, answer_with_short_search,
+    build_exercise_if_suitable, generate_state_and_question,
+};
 use crate::teaching::drill::kind::ExerciseKind;
 use crate::teaching::possible;
-use crate::teaching::possible::{Answer, EntryCommitFate, Question, State, Verdict};
+use crate::teaching::possible::{EntryCommitFate, Question, State, Verdict};
 use crate::teaching::without::{Difficulty, Harm, Story};
 
 /// An assumption that the first printed questions lack.
 const LEASE: &str = " The leader answers reads with a lease.";
+
+const LEVELS_FROM_EASY_TO_HARD: [Difficulty; 3] = [Difficulty::Easy, Difficulty::Medium, Difficulty::Hard];
+
+/// The maximum number of choices in a question of the form `Votes`.
+const VOTER_CHOICE_LIMIT: usize = 3;
+
+/// The choices in a question of the form `Fate`, each with the fate that makes it the right one.
+const FATE_CHOICES: [(EntryCommitFate, &str); 3] = [
+    (EntryCommitFate::Committed, "It is committed for sure"),
+    (EntryCommitFate::Open, "It can be committed, or lost"),
+    (EntryCommitFate::Doomed, "It can never be committed"),
+];
 
 /// A kind of question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +70,7 @@ impl Form {
         Self::Server,
     ];
 
+    /// Returns the word that selects this form in a quiz seed, e.g. `votes`.
     pub(super) fn name(self) -> &'static str {
         match self {
             Self::Votes => "votes",
@@ -67,164 +86,238 @@ impl Form {
     }
 }
 
-/// One try to make a question.
+/// Generates one question of a quiz, by trying random questions until one is suitable.
 struct QuizQuestionGenerator<'a> {
     random: &'a mut Random,
     plan: Plan,
-    /// For a question of the form `Server`.
-    kind: ExerciseKind,
+    /// The kind of exercise, if the question has the form `Server`.
+    drill_kind: ExerciseKind,
     level: Difficulty,
-    /// Selects the right answer. It is the same in all tries, so that no answer dominates.
-    wanted: usize,
-    /// True if a rule of thumb must give a wrong answer.
+    /// A number from 0 to 5 that selects the right answer, modulo the two or three possible ones.
+    /// It is the same in all attempts, so that no answer dominates.
+    answer_selector: usize,
+    /// True if a rule of thumb must give a wrong answer in the current attempt.
     must_mislead: bool,
 }
 
-pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
-    let mut items: Vec<Item> = Vec::new();
-    let mut kinds: Vec<ExerciseKind> = plan.kinds().collect();
-    if forms != [Form::Server] || count < kinds.len() {
-        kinds = Random::new(plan.seed, u64::MAX / 2).shuffled(kinds);
+/// Generates up to `count` questions, in rounds that each use all `forms` once, in random order.
+/// A question is left out if no attempt gives a suitable one.
+pub(super) fn generate_items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
+    // A drill that covers all selected kinds asks them in their usual order.
+    let mut drill_kinds: Vec<ExerciseKind> = plan.selected_kinds().collect();
+    let is_complete_drill = forms == [Form::Server] && count >= drill_kinds.len();
+    if !is_complete_drill {
+        drill_kinds = Random::new(plan.seed, u64::MAX / 2).shuffled(drill_kinds);
     }
 
-    for place in 0..count {
-        let round = (place / forms.len()) as u64;
-        let form = Random::new(plan.seed, u64::MAX - round).shuffled(forms.to_vec())[place % forms.len()];
-        let level = plan
-            .level
-            .unwrap_or([Difficulty::Easy, Difficulty::Medium, Difficulty::Hard][place * 3 / count]);
-        let random = &mut Random::new(plan.seed, place as u64);
-        let wanted = random.one_of(&[0, 1, 2, 3, 4, 5]);
-        let most = if matches!(form, Form::Without | Form::Server) {
-            2 * TRIES
-        } else {
-            TRIES_MAX
+    let mut items = Vec::new();
+    for position in 0..count {
+        // Each shuffle and each question has a separate random stream. The questions' streams are
+        // numbered upwards from 0, and the rounds' downwards from `u64::MAX`.
+        let round = position / forms.len();
+        let forms_of_round = Random::new(plan.seed, u64::MAX - round as u64).shuffled(forms.to_vec());
+        let form = forms_of_round[position % forms.len()];
+
+        // Without a fixed level, each third of the quiz is one level harder.
+        let rising_level = LEVELS_FROM_EASY_TO_HARD[position * 3 / count];
+
+        let mut random = Random::new(plan.seed, position as u64);
+        let answer_selector = random.one_of(&[0, 1, 2, 3, 4, 5]);
+        let generator = QuizQuestionGenerator {
+            random: &mut random,
+            plan,
+            drill_kind: drill_kinds[round % drill_kinds.len()],
+            level: plan.level.unwrap_or(rising_level),
+            answer_selector,
+            must_mislead: false,
         };
-        let item = (0..most).find_map(|tries| {
-            let must_mislead = level != Difficulty::Easy && tries < TRIES;
-            // There are only a few rules at each level.
-            let lacks_rules = form == Form::Without && tries >= TRIES;
-            let level = if lacks_rules && plan.generator >= 3 {
-                random.one_of(&[Difficulty::Easy, Difficulty::Medium, Difficulty::Hard])
-            } else {
-                level
-            };
-            let item = QuizQuestionGenerator {
-                plan,
-                kind: kinds[place / forms.len() % kinds.len()],
-                random,
-                level,
-                wanted,
-                must_mislead,
-            }
-            .make(form)?;
-            let is_new = items.iter().all(|earlier| !earlier.is_about_the_same(&item));
-            (is_new || lacks_rules && plan.generator < 3).then_some(item)
-        });
-        items.extend(item);
+        if let Some(item) = generator.generate_new_item(form, &items) {
+            items.push(item);
+        }
     }
     items
 }
 
-/// An exercise that needs a long search is too hard.
-fn ask(state: &State, question: Question) -> Option<Answer> {
-    possible::ask_of_logs(state, question, &mut || false).ok()
+/// Lists the servers other than `candidate` whose last entry satisfies `would_vote`. Returns e.g.
+/// `S2 S3` or `No other server`.
+fn format_voters(state: &State, candidate: NodeId, would_vote: impl Fn(possible::Entry) -> bool) -> String {
+    let voters: Vec<NodeId> = state
+        .servers
+        .iter()
+        .filter(|server| server.id != candidate && would_vote(server.log.last()))
+        .map(|server| server.id)
+        .collect();
+
+    if voters.is_empty() {
+        "No other server".to_owned()
+    } else {
+        node_names(&voters)
+    }
 }
 
 impl QuizQuestionGenerator<'_> {
-    fn make(&mut self, form: Form) -> Option<Item> {
-        let size = match self.level {
-            Difficulty::Easy => (3, 3),
-            Difficulty::Medium => (self.random.one_of(&[3, 5]), 4),
-            Difficulty::Hard => (5, 5),
+    /// Tries random questions of `form` until one is suitable, and doesn't repeat one of
+    /// `earlier_items`. Returns `None` if all attempts fail.
+    fn generate_new_item(mut self, form: Form, earlier_items: &[Item]) -> Option<Item> {
+        let planned_level = self.level;
+        let attempt_limit = if matches!(form, Form::Without | Form::Server) {
+            2 * MISLEADING_ATTEMPTS
+        } else {
+            TRIES_MAX
         };
-        // Above the easy level, only a count of votes shows that a state is impossible.
-        let counts_votes = form == Form::Occurs && self.level != Difficulty::Easy && self.wanted % 2 == 1;
+
+        for attempt in 0..attempt_limit {
+            self.must_mislead = planned_level != Difficulty::Easy && attempt < MISLEADING_ATTEMPTS;
+
+            // Each level has only a few rules. When they are used up, generator 2 repeats one, and
+            // later generators take one from another level.
+            let is_out_of_rules = form == Form::Without && attempt >= MISLEADING_ATTEMPTS;
+            let may_repeat = is_out_of_rules && self.plan.generator < 3;
+            if is_out_of_rules && self.plan.generator >= 3 {
+                self.level = self.random.one_of(&LEVELS_FROM_EASY_TO_HARD);
+            }
+
+            let Some(item) = self.try_generate_item(form) else {
+                continue;
+            };
+            let is_repeated = earlier_items
+                .iter()
+                .any(|earlier| earlier.has_same_subject(&item));
+            if !is_repeated || may_repeat {
+                return Some(item);
+            }
+        }
+        None
+    }
+
+    /// Generates one random question of `form`. Returns `None` if it is unsuitable, e.g. because it
+    /// doesn't have the selected answer.
+    fn try_generate_item(&mut self, form: Form) -> Option<Item> {
+        // Forms without logs ignore the size, but skipping its draw would change their questions.
+        let size = self.choose_cluster_size();
         let kind = match form {
-            Form::Server if self.plan.generator == 3 => {
-                return Some(Item::of_drill(self.kind.trap(self.random)));
-            }
-            Form::Server => return Some(Item::of_drill(self.kind.exercise(self.random))),
-            Form::Without => return Some(self.without()),
-            Form::Votes | Form::Leads | Form::Down => 0,
-            Form::Lost | Form::Fate => 1,
-            Form::Committed => 2,
-            Form::Occurs => 3,
+            Form::Server => return Some(self.generate_drill_item()),
+            Form::Without => return Some(self.generate_broken_rule_item()),
+            Form::Votes | Form::Leads | Form::Down => LogQuestionKind::LeadsNext,
+            Form::Lost | Form::Fate => LogQuestionKind::Lost,
+            Form::Committed => LogQuestionKind::Committed,
+            Form::Occurs => LogQuestionKind::Occurs,
         };
-        let (mut state, question) = candidate(self.random, size, kind, !counts_votes)?;
+
+        // Above the easy level, only a count of votes may show that a state is impossible. So its
+        // leaders need no votes, but its logs must be well-formed.
+        let wants_impossible_election =
+            form == Form::Occurs && self.level != Difficulty::Easy && !self.wants_yes();
+        let (state, question) =
+            generate_state_and_question(self.random, size, kind, !wants_impossible_election)?;
+        if wants_impossible_election && possible::malformed(&state).is_some() {
+            return None;
+        }
+
         match (form, question) {
-            (Form::Votes, Question::LeadsNext(_)) => self.votes(state, question),
-            (Form::Fate, Question::Lost(entry)) => self.fate(state, entry),
-            (Form::Down, Question::LeadsNext(id)) => {
-                let others = (0..size.0)
-                    .filter(|place| state.servers[*place].id != id)
-                    .collect();
-                for place in self.random.shuffled(others).into_iter().take(size.0 / 2) {
-                    state.servers[place].is_down = true;
-                }
-                // The crashes must matter.
-                (ask(&state, question)?.answer == Verdict::Yes).then_some(())?;
-                self.yes_or_never(state, question.while_down().ok()?)
+            (Form::Votes, Question::LeadsNext(candidate)) => self.try_build_votes_item(state, candidate),
+            (Form::Down, Question::LeadsNext(candidate)) => {
+                self.try_build_crashed_servers_item(state, candidate)
             }
-            _ if counts_votes && possible::malformed(&state).is_some() => None,
-            _ => self.yes_or_never(state, question),
+            (Form::Fate, Question::Lost(entry)) => self.try_build_fate_item(state, entry),
+            _ => self.try_build_yes_or_never_item(state, question),
         }
     }
 
-    fn yes_or_never(&self, state: State, question: Question) -> Option<Item> {
-        let wants_yes = self.wanted.is_multiple_of(2);
-        (!self.must_mislead || rule_of_thumb(&state, question) != wants_yes).then_some(())?;
-        let answer = ask(&state, question)?;
-        let fits = answer.answer == if wants_yes { Verdict::Yes } else { Verdict::Never };
-        fits.then(|| {
-            Exercise {
-                state,
-                question,
-                answer,
-            }
-            .into()
-        })
+    fn choose_cluster_size(&mut self) -> QuizClusterSize {
+        match self.level {
+            Difficulty::Easy => QuizClusterSize { servers: 3, terms: 3 },
+            Difficulty::Medium => QuizClusterSize {
+                servers: self.random.one_of(&[3, 5]),
+                terms: 4,
+            },
+            Difficulty::Hard => QuizClusterSize { servers: 5, terms: 5 },
+        }
     }
 
-    fn votes(&mut self, state: State, question: Question) -> Option<Item> {
-        let own = state
-            .servers
-            .iter()
-            .find(|server| question == Question::LeadsNext(server.id))?;
-        let (id, last) = (own.id, own.log.last());
-        let those = |would_vote: &dyn Fn(possible::Entry) -> bool| {
-            let voters = state
-                .servers
-                .iter()
-                .filter(|server| server.id != id && would_vote(server.log.last()));
-            match voters.map(|server| server.id).collect::<Vec<_>>()[..] {
-                [] => "No other server".to_owned(),
-                ref ids => node_names(ids),
-            }
+    /// Returns true if the selected answer to a yes-or-never question is yes.
+    fn wants_yes(&self) -> bool {
+        self.answer_selector.is_multiple_of(2)
+    }
+
+    /// Generates a question about how one server handles one message.
+    fn generate_drill_item(&mut self) -> Item {
+        let exercise = if self.plan.generator == 3 {
+            self.drill_kind.generate_trap_exercise(self.random)
+        } else {
+            self.drill_kind.generate_mixed_exercise(self.random)
         };
-        let (right, by_length) = (
-            those(&|other| other <= last),
-            those(&|other| other.index <= last.index),
-        );
-        (!self.must_mislead || right != by_length).then_some(())?;
-        let mut choices = vec![right.clone()];
-        let mistakes = [
-            by_length,
-            those(&|other| other.term <= last.term),
-            those(&|other| other < last),
-            those(&|_| true),
-            those(&|_| false),
+        Item::from_drill_exercise(exercise)
+    }
+
+    /// Returns `question` with the choices yes and never. Returns `None` unless it has the selected
+    /// answer, and misleads if it must.
+    fn try_build_yes_or_never_item(&self, state: State, question: Question) -> Option<Item> {
+        let exercise = build_exercise_if_suitable(state, question, self.wants_yes(), self.must_mislead)?;
+        Some(Item::from(exercise))
+    }
+
+    /// Crashes a random minority of the other servers, and asks whether `candidate` can lead while
+    /// they stay down. Returns `None` if that question is unsuitable.
+    fn try_build_crashed_servers_item(&mut self, mut state: State, candidate: NodeId) -> Option<Item> {
+        let server_count = state.servers.len();
+        let other_indices = (0..server_count)
+            .filter(|&index| state.servers[index].id != candidate)
+            .collect();
+        let shuffled_indices = self.random.shuffled(other_indices);
+        for index in shuffled_indices.into_iter().take(server_count / 2) {
+            state.servers[index].is_down = true;
+        }
+
+        // The crashes must matter: the candidate must be able to lead if the servers may restart.
+        let question = Question::LeadsNext(candidate);
+        let answer_with_restarts = answer_with_short_search(&state, question)?;
+        if answer_with_restarts.answer != Verdict::Yes {
+            return None;
+        }
+        self.try_build_yes_or_never_item(state, question.while_down().ok()?)
+    }
+
+    /// Builds the question `S1 starts an election. Who else would vote for it?`. Returns `None` if
+    /// it must mislead, but comparing the lengths of the logs gives the right answer.
+    fn try_build_votes_item(&mut self, state: State, candidate: NodeId) -> Option<Item> {
+        let candidate_server = state.servers.iter().find(|server| server.id == candidate)?;
+        let candidate_last = candidate_server.log.last();
+
+        // Entries compare by term, then by index, as in the up-to-date check (§5.4.1).
+        let right_answer = format_voters(&state, candidate, |voter_last| voter_last <= candidate_last);
+        let answer_by_length = format_voters(&state, candidate, |voter_last| {
+            voter_last.index <= candidate_last.index
+        });
+        if self.must_mislead && answer_by_length == right_answer {
+            return None;
+        }
+
+        // Wrong rules give the other choices: compare only the lengths, compare only the terms,
+        // refuse an equal log, always vote, or never vote.
+        let mistaken_answers = [
+            answer_by_length,
+            format_voters(&state, candidate, |voter_last| {
+                voter_last.term <= candidate_last.term
+            }),
+            format_voters(&state, candidate, |voter_last| voter_last < candidate_last),
+            format_voters(&state, candidate, |_| true),
+            format_voters(&state, candidate, |_| false),
         ];
-        for mistake in mistakes {
-            choices.extend((choices.len() < 3 && !choices.contains(&mistake)).then_some(mistake));
+        let mut choices = vec![right_answer.clone()];
+        for answer in mistaken_answers {
+            if choices.len() < VOTER_CHOICE_LIMIT && !choices.contains(&answer) {
+                choices.push(answer);
+            }
         }
         let choices = self.random.shuffled(choices);
+
         Some(Item {
-            text: format!("{id} starts an election. Who else would vote for it?"),
-            right: choices.iter().position(|choice| *choice == right)?,
+            text: format!("{candidate} starts an election. Who else would vote for it?"),
+            right: choices.iter().position(|choice| *choice == right_answer)?,
             choices,
             reason: format!(
-                "The last entry of {id} is {last}. A server refuses if its own last entry has a later term, or the same term and a higher index (§5.4.1)."
+                "The last entry of {candidate} is {candidate_last}. A server refuses if its own last entry has a later term, or the same term and a higher index (§5.4.1)."
             ),
             logs: Some((state, Question::All)),
             rule: None,
@@ -233,56 +326,73 @@ impl QuizQuestionGenerator<'_> {
         })
     }
 
-    fn fate(&self, state: State, entry: possible::Entry) -> Option<Item> {
-        let (right, is_on_majority) = (self.wanted % 3, state.copies(entry) >= state.majority());
-        (!self.must_mislead || right == 0 || is_on_majority == (right == 1)).then_some(())?;
-        let (lost, committed) = (
-            ask(&state, Question::Lost(entry))?,
-            ask(&state, Question::Committed(entry))?,
-        );
-        (EntryCommitFate::of(lost.answer, committed.answer)
-            == [
-                EntryCommitFate::Committed,
-                EntryCommitFate::Open,
-                EntryCommitFate::Doomed,
-            ][right])
-            .then_some(())?;
+    /// Builds a question such as `What is true of entry 3 of term 2?`. Returns `None` unless the
+    /// entry has the selected fate, and misleads if it must.
+    fn try_build_fate_item(&self, state: State, entry: possible::Entry) -> Option<Item> {
+        let right_index = self.answer_selector % FATE_CHOICES.len();
+        let (wanted_fate, _) = FATE_CHOICES[right_index];
+
+        // By its number of copies, an entry on a majority looks committed, and any other looks
+        // open. So a committed entry never misleads, and is exempt.
+        let is_on_majority = state.copies(entry) >= state.majority();
+        let misleading_fate = if is_on_majority {
+            EntryCommitFate::Open
+        } else {
+            EntryCommitFate::Doomed
+        };
+        let is_exempt = wanted_fate == EntryCommitFate::Committed;
+        if self.must_mislead && !is_exempt && wanted_fate != misleading_fate {
+            return None;
+        }
+
+        let can_be_lost = answer_with_short_search(&state, Question::Lost(entry))?;
+        let can_be_committed = answer_with_short_search(&state, Question::Committed(entry))?;
+        if EntryCommitFate::of(can_be_lost.answer, can_be_committed.answer) != wanted_fate {
+            return None;
+        }
+
+        let reason = match wanted_fate {
+            EntryCommitFate::Committed => can_be_lost.reason,
+            EntryCommitFate::Open => {
+                format!("It can be committed, and it can be lost: {}", can_be_lost.reason)
+            }
+            _ => can_be_committed.reason,
+        };
         Some(Item {
             text: format!("What is true of {entry}?"),
             logs: Some((state, Question::All)),
             rule: None,
-            choices: [
-                "It is committed for sure",
-                "It can be committed, or lost",
-                "It can never be committed",
-            ]
-            .map(str::to_owned)
-            .to_vec(),
-            right,
-            reason: match right {
-                0 => lost.reason,
-                1 => format!("It can be committed, and it can be lost: {}", lost.reason),
-                _ => committed.reason,
-            },
+            choices: FATE_CHOICES.map(|(_, text)| text.to_owned()).to_vec(),
+            right: right_index,
+            reason,
             answer: None,
             drill: None,
         })
     }
 
-    fn without(&mut self) -> Item {
+    /// Picks a random rule of this level, and asks for the worst that can happen without it.
+    fn generate_broken_rule_item(&mut self) -> Item {
         let stories: Vec<&Story> = Story::for_quiz()
             .iter()
             .filter(|story| story.level == Some(self.level))
             .collect();
-        let story = &stories[self.random.one_of(&(0..stories.len()).collect::<Vec<_>>())];
+        let story = self.random.one_of(&stories);
+
         let choices = [
             "Two leaders in one term",
             "One leader per term, but a write is lost or logs differ",
             "Safe logs, but a client gets a wrong answer",
             "Nothing wrong, but no progress",
         ];
+        let right_index = match story.harm {
+            Harm::TwoLeaders => 0,
+            Harm::LostWrite | Harm::DifferentCommands => 1,
+            Harm::StaleRead | Harm::AppliedTwice | Harm::FalseRefusal => 2,
+            Harm::NoProgress => 3,
+        };
 
-        // Printed questions of generator 2 lack this assumption, so their key names it.
+        // Some answers rely on an assumption. The question states it, and if questions were printed
+        // without it, the answer key has a caveat.
         let (assumption, caveat) = match story.rule {
             Rule::StepDownOnHigherTerm if self.plan.generator >= 3 => {
                 (" Instead, it ignores such a message.", "")
@@ -301,17 +411,12 @@ impl QuizQuestionGenerator<'_> {
         Item {
             text: format!(
                 "This rule is off: {}.{assumption} What is the worst that can happen?",
-                sentence_of(story.rule)
+                released_rule_sentence(story.rule)
             ),
             logs: None,
             rule: Some(story.rule),
             choices: choices.map(str::to_owned).to_vec(),
-            right: match story.harm {
-                Harm::TwoLeaders => 0,
-                Harm::LostWrite | Harm::DifferentCommands => 1,
-                Harm::StaleRead | Harm::AppliedTwice | Harm::FalseRefusal => 2,
-                Harm::NoProgress => 3,
-            },
+            right: right_index,
             reason: format!(
                 "The harm: {} ({}). “raft-play without {}” shows how.{caveat}",
                 story.harm.words(),
@@ -332,7 +437,7 @@ mod tests {
     #[test]
     #[ignore = "slow; ./check runs it"]
     fn a_seed_gives_the_same_questions_on_every_system() {
-        let line = |item: &Item| {
+        let format_item = |item: &Item| {
             let logs = item
                 .logs
                 .as_ref()
@@ -345,7 +450,13 @@ mod tests {
                 item.right + 1
             )
         };
-        let text = |seed| Plan::new(seed).items(10).iter().map(line).collect::<String>();
+        let text = |seed| {
+            Plan::new(seed)
+                .items(10)
+                .iter()
+                .map(format_item)
+                .collect::<String>()
+        };
         // If this changes, printed keys no longer fit their questions.
         insta::assert_snapshot!(format!(
             "{}{}",
@@ -391,8 +502,9 @@ mod tests {
                     items.iter().any(|item| item.right != items[0].right),
                     "{form:?}, {level}"
                 );
-                let counted = items.iter().filter(|item| item.reason.contains("can't have had"));
-                assert!(form != Form::Occurs || level == "easy" || counted.count() >= 3);
+                let answers_by_vote_count =
+                    items.iter().filter(|item| item.reason.contains("can't have had"));
+                assert!(form != Form::Occurs || level == "easy" || answers_by_vote_count.count() >= 3);
             }
         }
     }

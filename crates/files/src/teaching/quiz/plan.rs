@@ -1,7 +1,7 @@
-//! The seed of a quiz as keys and links print it: `g2-7-hard-votes-fate`.
+//! The seed of a quiz, as answer keys and links print it: `g2-7-hard-votes-fate`.
 //!
-//! It names its generator, so that a printed key stays paired with its questions. Another choice of
-//! questions needs another generator, and the earlier ones must stay.
+//! A seed names its generator, so that a printed key keeps matching its questions. To change the
+//! questions, add a new generator, and keep the earlier ones as they are.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,26 +13,29 @@ use crate::teaching::course::Course;
 use crate::teaching::drill::kind::ExerciseKind;
 use crate::teaching::without::Difficulty;
 
-const LEVELS: [(Difficulty, &str); 3] = [
+const LEVEL_NAMES: [(Difficulty, &str); 3] = [
     (Difficulty::Easy, "easy"),
     (Difficulty::Medium, "medium"),
     (Difficulty::Hard, "hard"),
 ];
 
-/// All that decides the questions of a quiz, besides their number.
+/// Generator 2 has the first eight of [`Form::ALL`]: all except `Server`.
+const GENERATOR_2_FORM_COUNT: usize = 8;
+
+/// The settings that determine the questions of a quiz, apart from their count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
     pub(super) seed: u64,
     pub(super) generator: u8,
-    /// `None` goes from easy to hard.
+    /// If `None`, the questions go from easy to hard.
     pub(super) level: Option<Difficulty>,
-    /// For each of [`Form::ALL`], true if it is chosen. If none is, all are used.
+    /// For each of [`Form::ALL`], true if the seed names it. If it names none, all are used.
     forms: [bool; Form::ALL.len()],
-    /// The same for the kinds of the form `Server`.
+    /// The same for each [`ExerciseKind`] of the form `Server`.
     kinds: [bool; ExerciseKind::COUNT],
 }
 
-/// Returns a quiz of the latest generator.
+/// Returns a quiz of the latest generator with all its forms, from easy to hard.
 pub fn latest_plan(seed: u64) -> Plan {
     Plan {
         generator: 4,
@@ -40,11 +43,14 @@ pub fn latest_plan(seed: u64) -> Plan {
     }
 }
 
-/// Returns a drill with the seed of a quiz. It has these kinds, or all if there are none.
+/// Turns `plan` into a drill, which only has questions of the form `Server`. The drill is limited
+/// to `kinds`, unless that is empty.
 pub fn drill_plan(mut plan: Plan, kinds: &[ExerciseKind]) -> Plan {
+    // Generator 3 is the first that has this form.
     plan.generator = plan.generator.max(3);
-    plan.kinds = Default::default();
     plan.forms = Form::ALL.map(|form| form == Form::Server);
+
+    plan.kinds = [false; ExerciseKind::COUNT];
     for kind in kinds {
         plan.kinds[kind.0] = true;
     }
@@ -53,8 +59,9 @@ pub fn drill_plan(mut plan: Plan, kinds: &[ExerciseKind]) -> Plan {
 
 /// Returns the number of questions that a quiz has by default. A drill has one of each kind.
 pub fn usual_count(plan: Plan) -> usize {
-    if plan.chosen().eq([Form::Server]) {
-        plan.kinds().count()
+    let is_drill = plan.named_forms().eq([Form::Server]);
+    if is_drill {
+        plan.selected_kinds().count()
     } else {
         super::EXERCISES
     }
@@ -85,7 +92,7 @@ impl Plan {
         self.seed
     }
 
-    /// Returns another quiz of the same kind.
+    /// Returns the quiz with the same settings and the next seed number.
     #[must_use]
     pub fn next(self) -> Self {
         Self {
@@ -94,65 +101,87 @@ impl Plan {
         }
     }
 
-    /// Chooses a level or a form by its name.
+    /// Selects a level such as `hard`, a form such as `votes`, or a kind of drill exercise such as
+    /// `timer`. Switches to a later generator if the current one lacks that option.
     ///
     /// # Errors
     ///
-    /// Lists the names.
+    /// If `word` is none of these. The message lists the levels and the forms.
     pub fn with(mut self, word: &str) -> Result<Self, String> {
-        let is_it = |name: &str| name.eq_ignore_ascii_case(word.trim());
+        let matches_word = |name: &str| name.eq_ignore_ascii_case(word.trim());
+
+        // Generator 1 has no options.
         self.generator = self.generator.max(2);
-        if let Some((level, _)) = LEVELS.iter().find(|(_, name)| is_it(name)) {
+
+        if let Some((level, _)) = LEVEL_NAMES.iter().find(|(_, name)| matches_word(name)) {
             self.level = Some(*level);
-        } else if let Some(place) = Form::ALL.iter().position(|form| is_it(form.name())) {
-            self.forms[place] = true;
-            if Form::ALL[place] == Form::Server {
+            return Ok(self);
+        }
+
+        if let Some(form_index) = Form::ALL.iter().position(|form| matches_word(form.name())) {
+            self.forms[form_index] = true;
+            if Form::ALL[form_index] == Form::Server {
                 self.generator = self.generator.max(3);
             }
-        } else if let Some(kind) = ExerciseKind::all().find(|kind| is_it(kind.name())) {
+            return Ok(self);
+        }
+
+        // A kind of drill exercise implies the form `Server`.
+        if let Some(kind) = ExerciseKind::all().find(|kind| matches_word(kind.name())) {
             self.kinds[kind.0] = true;
             return self.with(Form::Server.name());
-        } else {
-            let forms = Form::ALL.map(Form::name).join(", ");
-            return Err(format!(
-                "A quiz has no `{}`. The difficulties are easy, medium, hard. The forms are {forms}",
-                brief(word)
-            ));
         }
-        Ok(self)
+
+        let form_names = Form::ALL.map(Form::name).join(", ");
+        Err(format!(
+            "A quiz has no `{}`. The difficulties are easy, medium, hard. The forms are {form_names}",
+            brief(word)
+        ))
     }
 
-    pub(super) fn kinds(self) -> impl Iterator<Item = ExerciseKind> {
-        ExerciseKind::all().filter(move |kind| self.kinds[kind.0] || !self.kinds.contains(&true))
+    /// Returns the kinds of drill exercises that the seed names, or all kinds if it names none.
+    pub(super) fn selected_kinds(self) -> impl Iterator<Item = ExerciseKind> {
+        let uses_all_kinds = !self.kinds.contains(&true);
+        ExerciseKind::all().filter(move |kind| uses_all_kinds || self.kinds[kind.0])
     }
 
-    fn chosen(self) -> impl Iterator<Item = Form> {
+    /// Returns the forms that the seed names, which may be none.
+    fn named_forms(self) -> impl Iterator<Item = Form> {
         Form::ALL
             .into_iter()
             .zip(self.forms)
-            .filter_map(|(form, is_chosen)| is_chosen.then_some(form))
+            .filter(|&(_, is_named)| is_named)
+            .map(|(form, _)| form)
     }
 
-    /// Returns the questions.
+    /// Generates the quiz's questions. Returns fewer than `count` if it can't find enough.
     pub fn items(self, count: usize) -> Vec<Item> {
-        let chosen: Vec<Form> = self.chosen().collect();
-        match (self.generator, chosen.is_empty()) {
-            (1, _) => exercises(self.seed, count).into_iter().map(Item::from).collect(),
-            (2, true) => forms::items(self, &Form::ALL[..8], count),
-            (_, true) => forms::items(self, &Form::ALL, count),
-            (_, false) => forms::items(self, &chosen, count),
+        if self.generator == 1 {
+            return exercises(self.seed, count).into_iter().map(Item::from).collect();
         }
+
+        let named_forms: Vec<Form> = self.named_forms().collect();
+        let forms_to_use: &[Form] = if !named_forms.is_empty() {
+            &named_forms
+        } else if self.generator == 2 {
+            &Form::ALL[..GENERATOR_2_FORM_COUNT]
+        } else {
+            &Form::ALL
+        };
+        forms::generate_items(self, forms_to_use, count)
     }
 
     /// Returns the questions as a course, with a chapter for each.
     pub fn course(self, count: usize) -> Course {
         let items = self.items(count);
+        let chapters = items
+            .iter()
+            .zip(1..)
+            .filter_map(|(item, number)| item.to_chapter(number))
+            .collect();
+
         Course {
-            chapters: items
-                .iter()
-                .zip(1..)
-                .filter_map(|(item, number)| item.chapter(number))
-                .collect(),
+            chapters,
             quiz: Some(self.seed),
             lessons: Vec::new(),
             ..Course::included()
@@ -163,50 +192,57 @@ impl Plan {
 impl FromStr for Plan {
     type Err = String;
 
-    /// A plain number means the first generator.
+    /// Parses a seed such as `g4-7` or `g2-7-hard-votes`. A plain number means the first generator.
     fn from_str(text: &str) -> Result<Self, String> {
-        let (generator, rest) = text
+        let (generator_text, rest) = text
             .strip_prefix(['g', 'G'])
             .and_then(|rest| rest.split_once('-'))
             .unwrap_or(("1", text));
         let mut words = rest.split('-');
-        match (generator.parse::<u32>(), words.next().unwrap_or_default().parse()) {
-            (Ok(1), Ok(seed)) if words.next().is_none() => Ok(Self::first(seed)),
-            (Ok(2), Ok(seed)) => words.try_fold(Self::new(seed), Self::with),
-            (Ok(3), Ok(seed)) => words.try_fold(
-                Self {
-                    generator: 3,
-                    ..Self::new(seed)
-                },
-                Self::with,
-            ),
-            (Ok(4), Ok(seed)) => words.try_fold(latest_plan(seed), Self::with),
-            (Ok(later @ 5..), _) => Err(format!(
-                "This seed needs generator {later}, but this program has up to 4. Use a newer raft-play"
-            )),
-            _ => Err(
-                "The seed of a quiz is a number, or a code from an answer sheet, such as g4-7 or g4-7-hard-votes"
-                    .to_owned(),
-            ),
+        let seed_text = words.next().unwrap_or_default();
+        let options: Vec<&str> = words.collect();
+
+        let mut plan = match (generator_text.parse::<u32>(), seed_text.parse::<u64>()) {
+            (Ok(1), Ok(seed)) if options.is_empty() => Self::first(seed),
+            (Ok(2), Ok(seed)) => Self::new(seed),
+            (Ok(3), Ok(seed)) => Self {
+                generator: 3,
+                ..Self::new(seed)
+            },
+            (Ok(4), Ok(seed)) => latest_plan(seed),
+            (Ok(generator @ 5..), _) => {
+                return Err(format!(
+                    "This seed needs generator {generator}, but this program has up to 4. Use a newer raft-play"
+                ));
+            }
+            _ => {
+                let message = "The seed of a quiz is a number, or a code from an answer sheet, such as g4-7 or g4-7-hard-votes";
+                return Err(message.to_owned());
+            }
+        };
+
+        for option in options {
+            plan = plan.with(option)?;
         }
+        Ok(plan)
     }
 }
 
 impl fmt::Display for Plan {
+    /// Writes the seed with its options, e.g. `g2-7-hard-votes-fate`.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "g{}-{}", self.generator, self.seed)?;
-        let level = LEVELS
-            .iter()
-            .filter(|(level, _)| self.level == Some(*level))
-            .map(|(_, name)| *name);
-        level
-            .chain(self.chosen().map(Form::name))
-            .chain(
-                ExerciseKind::all()
-                    .filter(|kind| self.kinds[kind.0])
-                    .map(ExerciseKind::name),
-            )
-            .try_for_each(|word| write!(formatter, "-{word}"))
+
+        if let Some((_, level_name)) = LEVEL_NAMES.iter().find(|(level, _)| self.level == Some(*level)) {
+            write!(formatter, "-{level_name}")?;
+        }
+        for form in self.named_forms() {
+            write!(formatter, "-{}", form.name())?;
+        }
+        for kind in ExerciseKind::all().filter(|kind| self.kinds[kind.0]) {
+            write!(formatter, "-{}", kind.name())?;
+        }
+        Ok(())
     }
 }
 

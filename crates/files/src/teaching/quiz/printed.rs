@@ -2,8 +2,9 @@
 
 use raft_consensus::Rule;
 
-/// Returns the sentence of a rule as released quizzes print it.
-pub(super) fn sentence_of(rule: Rule) -> &'static str {
+/// Returns the sentence that states `rule`, as released quizzes print it. For some rules, that
+/// differs from [`Rule::sentence`].
+pub(super) fn released_rule_sentence(rule: Rule) -> &'static str {
     match rule {
         Rule::LeaderCountsFlushedOnly => {
             "A leader counts its own copy of an entry only once it is on its disk"

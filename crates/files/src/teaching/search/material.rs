@@ -1,4 +1,4 @@
-//! Turns the texts that teach into articles.
+//! Turns the teaching material into articles for the search.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 use raft_consensus::__private::AnyRule;
 use raft_simulator::check::Property;
 
-use super::terms::term_of;
-use super::{ArticleKind, ArticlePassage, SearchArticle, glossary};
+use super::terms::to_search_term;
+use super::{ArticleKind, SearchArticle, glossary};
 use crate::save::{shelf, topic};
 use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
@@ -15,8 +15,8 @@ use crate::teaching::slides::{INCLUDED, transcript};
 use crate::teaching::without::Story;
 use crate::teaching::without::any::rule_of;
 
-/// The first words of sentences that tell a speaker or a learner what to do, and so answer nothing.
-const DIRECTIONS: [&str; 16] = [
+/// The first words of instructions to a speaker or a learner. Such sentences answer no question.
+const INSTRUCTION_WORDS: [&str; 16] = [
     "Ask",
     "Compare",
     "Count",
@@ -34,10 +34,11 @@ const DIRECTIONS: [&str; 16] = [
     "Take",
     "Watch",
 ];
-/// Fewer words make no sense without the direction before them.
-const WORDS_LEAST: usize = 5;
+/// The minimum number of words in consecutive statements. Fewer words make no sense without the
+/// instruction before them.
+const STATEMENT_WORDS_MIN: usize = 5;
 
-/// The place of a passage.
+/// The place that a passage comes from, which a search result can open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SearchTarget {
     /// A slide of an included lecture.
@@ -60,56 +61,72 @@ pub enum SearchTarget {
 /// The slides that have a run, by their heading and their number below it.
 type SlidesWithRuns = BTreeMap<(String, usize), SearchTarget>;
 
-/// Returns all articles. The first call builds them, so the start of the program does not wait for that.
+/// Returns the articles for all teaching material. They are built on the first call, so that they
+/// don't delay the start of the program.
 pub fn material() -> &'static [SearchArticle] {
-    static ARTICLES: LazyLock<Vec<SearchArticle>> = LazyLock::new(|| {
-        let course = Course::included();
-        let mut articles = Vec::new();
-
-        let mut slides = SlidesWithRuns::new();
-        for (name, text) in INCLUDED {
-            articles.extend(lecture(name, text, &mut slides));
-        }
-        articles.extend(definitions(&course, &articles, &slides));
-        for chapter in &course.chapters {
-            match CourseLevel::of(chapter) {
-                Some(_) => articles.push(level(chapter)),
-                None => articles.push(lesson(chapter)),
-            }
-        }
-        articles.extend(Story::for_quiz().iter().map(rule));
-        articles.extend(shelf::shipped_names().filter_map(scene));
-        articles
-    });
+    static ARTICLES: LazyLock<Vec<SearchArticle>> = LazyLock::new(build_all_articles);
     &ARTICLES
 }
 
-/// Returns an article for each part of a lecture, and adds its slides with a run to `with_runs`.
-fn lecture(name: &'static str, text: &str, with_runs: &mut SlidesWithRuns) -> Vec<SearchArticle> {
+fn build_all_articles() -> Vec<SearchArticle> {
+    let course = Course::included();
     let mut articles = Vec::new();
-    for ((title, slides), part) in transcript(text).into_iter().zip(1..) {
+
+    // The lectures come first, because definitions link to their slides.
+    let mut slides_with_runs = SlidesWithRuns::new();
+    for (name, markdown) in INCLUDED {
+        articles.extend(build_lecture_articles(name, markdown, &mut slides_with_runs));
+    }
+    let definitions = build_definition_articles(&course, &articles, &slides_with_runs);
+    articles.extend(definitions);
+
+    for chapter in &course.chapters {
+        match CourseLevel::of(chapter) {
+            Some(_) => articles.push(build_level_article(chapter)),
+            None => articles.push(build_lesson_article(chapter)),
+        }
+    }
+
+    articles.extend(Story::for_quiz().iter().map(build_rule_article));
+    articles.extend(shelf::shipped_names().filter_map(build_scene_article));
+    articles
+}
+
+/// Builds an article for each part of a lecture. Also records each slide that has a run in
+/// `slides_with_runs`.
+fn build_lecture_articles(
+    lecture_name: &'static str,
+    markdown: &str,
+    slides_with_runs: &mut SlidesWithRuns,
+) -> Vec<SearchArticle> {
+    let mut articles = Vec::new();
+    for ((title, slides), part_number) in transcript(markdown).into_iter().zip(1..) {
         let mut article = SearchArticle::new(ArticleKind::Explanation, &title);
-        for (slide, number) in slides.iter().zip(1..) {
+        for (slide_index, slide) in slides.iter().enumerate() {
+            let slide_number = slide_index + 1;
             let target = SearchTarget::Slide {
-                lecture: name,
-                numbers: (part, number),
+                lecture: lecture_name,
+                numbers: (part_number, slide_number),
                 has_run: slide.has_run,
             };
             if slide.has_run {
-                with_runs.insert((title.clone(), number), target.clone());
+                slides_with_runs.insert((title.clone(), slide_number), target.clone());
             }
 
+            // A question only helps with its answer, and with the reason from the next slide.
             let mut paragraphs = slide.paragraphs.clone();
             if let Some(solution) = &slide.solution
-                && let Some(reason) = slides.get(number).and_then(|next| next.paragraphs.first())
+                && let Some(next_slide) = slides.get(slide_index + 1)
+                && let Some(reason) = next_slide.paragraphs.first()
                 && let Some(question) = paragraphs.first_mut()
             {
                 *question = format!("{question} {solution}. {reason}");
             }
 
-            add_prose(&mut article, &paragraphs.join("\n"), &target);
+            // The prose is one passage, and each row of a table is another.
+            add_statements_as_passage(&mut article, &paragraphs.join("\n"), &target);
             for row in &slide.rows {
-                article.say(vec![row.clone()], Some(target.clone()));
+                article.add_passage(vec![row.clone()], Some(target.clone()));
             }
         }
         articles.push(article);
@@ -117,110 +134,119 @@ fn lecture(name: &'static str, text: &str, with_runs: &mut SlidesWithRuns) -> Ve
     articles
 }
 
-/// Returns the articles of the glossary, of the course's other words, and of the guarantees.
-fn definitions(
+/// Builds an article for each glossary entry, each other word of the course, and each guarantee.
+fn build_definition_articles(
     course: &Course,
-    lectures: &[SearchArticle],
-    with_runs: &SlidesWithRuns,
+    lecture_articles: &[SearchArticle],
+    slides_with_runs: &SlidesWithRuns,
 ) -> Vec<SearchArticle> {
-    let mut articles = Vec::new();
-    let mut define = |title: &str, text: &str, target| {
-        articles.push(SearchArticle::single(
-            ArticleKind::Definition,
-            title,
-            text,
-            target,
-        ));
+    let build_definition = |title: &str, meaning: &str, target| {
+        SearchArticle::with_single_passage(ArticleKind::Definition, title, meaning, target)
     };
+    let mut articles = Vec::new();
 
-    let mut defined = Vec::new();
+    let mut glossary_terms = Vec::new();
     for entry in glossary() {
         let target = entry
             .shown_in
             .as_ref()
-            .and_then(|slide| with_runs.get(slide))
-            .cloned();
-        define(&entry.names.join(", "), &entry.means, target);
-        defined.extend(entry.names.iter().map(|name| term_of(name)));
+            .and_then(|slide| slides_with_runs.get(slide));
+        articles.push(build_definition(
+            &entry.names.join(", "),
+            &entry.means,
+            target.cloned(),
+        ));
+        glossary_terms.extend(entry.names.iter().map(|name| to_search_term(name)));
     }
 
     for word in &course.words {
-        if !defined.contains(&term_of(&word.name)) {
-            define(&word.name, &word.means, step_introducing(&word.name, course));
+        let is_in_glossary = glossary_terms.contains(&to_search_term(&word.name));
+        if !is_in_glossary {
+            let target = find_step_introducing(&word.name, course);
+            articles.push(build_definition(&word.name, &word.means, target));
         }
     }
 
     for guarantee in Property::ALL {
         let meaning = format!("{} ({}).", guarantee.sentence(), guarantee.section());
-        define(
-            guarantee.title(),
-            &meaning,
-            slide_naming(guarantee.title(), lectures),
-        );
+        let target = find_slide_mentioning(guarantee.title(), lecture_articles);
+        articles.push(build_definition(guarantee.title(), &meaning, target));
     }
     articles
 }
 
-/// Returns the first slide with a run whose words include a name.
-fn slide_naming(name: &str, lectures: &[SearchArticle]) -> Option<SearchTarget> {
-    let has_run =
-        |passage: &&ArticlePassage| matches!(passage.target, Some(SearchTarget::Slide { has_run: true, .. }));
-    let mut passages = lectures.iter().flat_map(|part| &part.passages).filter(has_run);
-    let first = passages.find(|passage| passage.sentences.iter().any(|sentence| sentence.contains(name)))?;
-    first.target.clone()
+/// Returns the first slide that has a run, and whose text contains `name`.
+fn find_slide_mentioning(name: &str, lecture_articles: &[SearchArticle]) -> Option<SearchTarget> {
+    for passage in lecture_articles.iter().flat_map(|article| &article.passages) {
+        let has_run = matches!(passage.target, Some(SearchTarget::Slide { has_run: true, .. }));
+        if has_run && passage.sentences.iter().any(|sentence| sentence.contains(name)) {
+            return passage.target.clone();
+        }
+    }
+    None
 }
 
-fn step_introducing(word: &str, course: &Course) -> Option<SearchTarget> {
-    let introduces = |step: &&CourseStep| {
-        runs(&words_of(step)).any(|(run, is_new)| is_new && term_of(run) == term_of(word))
-    };
-    course.chapters.iter().find_map(|chapter| {
-        let step = chapter.steps.iter().find(introduces)?;
-        Some(place_of(chapter, step))
-    })
+/// Returns the first step of the course that marks `word` as new, as in `*leader*`.
+fn find_step_introducing(word: &str, course: &Course) -> Option<SearchTarget> {
+    let term = to_search_term(word);
+    for chapter in &course.chapters {
+        for step in &chapter.steps {
+            let text = collect_step_text(step);
+            let introduces_word =
+                runs(&text).any(|(phrase, is_new)| is_new && to_search_term(phrase) == term);
+            if introduces_word {
+                return Some(build_step_target(chapter, step));
+            }
+        }
+    }
+    None
 }
 
-fn place_of(chapter: &Chapter, step: &CourseStep) -> SearchTarget {
+/// Returns the link to a step of the course, in the form `chapter.step`.
+fn build_step_target(chapter: &Chapter, step: &CourseStep) -> SearchTarget {
     SearchTarget::Course(format!("{}.{}", chapter.name, step.name))
 }
 
-/// Returns the text of a step, its right choice, and what it says afterwards.
-fn words_of(step: &CourseStep) -> String {
-    let afterwards = step.then.as_deref().unwrap_or_default();
-    match step.choices.iter().find(|choice| choice.mistake().is_none()) {
-        Some(solution) => format!("{} {}. {afterwards}", step.text, solution.text()),
-        None => format!("{}\n{afterwards}", step.text),
+/// Joins the text of a step, its right choice if it asks a question, and its closing text.
+fn collect_step_text(step: &CourseStep) -> String {
+    let closing_text = step.then.as_deref().unwrap_or_default();
+    let right_choice = step.choices.iter().find(|choice| choice.mistake().is_none());
+    match right_choice {
+        Some(choice) => format!("{} {}. {closing_text}", step.text, choice.text()),
+        None => format!("{}\n{closing_text}", step.text),
     }
 }
 
-fn lesson(chapter: &Chapter) -> SearchArticle {
+/// Builds the article for a lesson of the course, with up to one passage per step.
+fn build_lesson_article(chapter: &Chapter) -> SearchArticle {
     let mut article = SearchArticle::new(ArticleKind::Explanation, &chapter.title);
     for step in &chapter.steps {
-        add_prose(
-            &mut article,
-            &words_of(step).replace('*', ""),
-            &place_of(chapter, step),
-        );
+        // Remove the markup of new words.
+        let plain_text = collect_step_text(step).replace('*', "");
+        add_statements_as_passage(&mut article, &plain_text, &build_step_target(chapter, step));
     }
     article
 }
 
-/// The servers of a level break its rule, so its other texts are not true of Raft.
-fn level(chapter: &Chapter) -> SearchArticle {
+/// Builds the article for a level of the course, which shows only the level's rule.
+fn build_level_article(chapter: &Chapter) -> SearchArticle {
     let text = format!(
         "{}. In this level, you attack servers that lack this rule.",
         chapter.rule
     );
     let target = SearchTarget::Course(chapter.name.clone());
+    let mut article =
+        SearchArticle::with_single_passage(ArticleKind::Explanation, &chapter.title, &text, Some(target));
 
-    let mut article = SearchArticle::single(ArticleKind::Explanation, &chapter.title, &text, Some(target));
+    // The servers of a level break its rule, so its steps are not true of Raft, and stay hidden.
     for step in &chapter.steps {
-        article.mention(&words_of(step));
+        article.mention(&collect_step_text(step));
     }
     article
 }
 
-fn rule(story: &Story) -> SearchArticle {
+/// Builds the article that states the rule of `story`, and the harm of breaking it.
+fn build_rule_article(story: &Story) -> SearchArticle {
     let rule = rule_of(story);
     let harm = story.harm.words();
     let text = format!(
@@ -228,78 +254,83 @@ fn rule(story: &Story) -> SearchArticle {
         rule.sentence(),
         rule.section()
     );
+    let target = SearchTarget::Without(rule);
 
-    let mut article = SearchArticle::single(
-        ArticleKind::Explanation,
-        rule.word(),
-        &text,
-        Some(SearchTarget::Without(rule)),
-    );
+    let mut article =
+        SearchArticle::with_single_passage(ArticleKind::Explanation, rule.word(), &text, Some(target));
     article.mention(&story.notes().join(" "));
     article
 }
 
-fn scene(name: &'static str) -> Option<SearchArticle> {
+/// Builds the article for an included scene. Returns `None` if the scene can't be loaded, or has no
+/// description.
+fn build_scene_article(name: &'static str) -> Option<SearchArticle> {
     let save = shelf::shipped(name)?.ok()?;
-    let about = topic::about(name)?;
+    let description = topic::about(name)?;
     let target = SearchTarget::Scene(name);
 
-    let mut summary = about.shows.to_owned();
-    if save.image.settings.rules.broken().next().is_some() {
+    let mut summary = description.shows.to_owned();
+    let breaks_rule = save.image.settings.rules.broken().next().is_some();
+    if breaks_rule {
         summary += " This scene breaks a rule of Raft.";
     }
 
     let title = save.title.as_deref().unwrap_or(name);
-    let mut article = SearchArticle::single(ArticleKind::Explanation, title, &summary, Some(target.clone()));
+    let mut article =
+        SearchArticle::with_single_passage(ArticleKind::Explanation, title, &summary, Some(target.clone()));
     article.add_name(name);
-    article.mention(about.topic);
+    article.mention(description.topic);
+
+    // The scene's notes only help to find it. The speaker's notes become further passages.
     for note in &save.notes {
         article.mention(&note.text);
         article.mention(note.answer.as_deref().unwrap_or_default());
         if let Some(slide) = &note.lecture {
-            add_prose(&mut article, &slide.say.join(" "), &target);
+            add_statements_as_passage(&mut article, &slide.say.join(" "), &target);
         }
     }
     Some(article)
 }
 
-/// Adds the statements of a text as one passage. Its open questions and directions only help to find them.
-fn add_prose(article: &mut SearchArticle, text: &str, target: &SearchTarget) {
+/// Adds the statements in `text` to `article` as one passage. Open questions, instructions and very
+/// short statements become hidden text, which only helps to find the article.
+fn add_statements_as_passage(article: &mut SearchArticle, text: &str, target: &SearchTarget) {
     let mut statements = Vec::new();
-    let mut has_gap = false;
+    let mut follows_omission = false;
 
     for paragraph in text.lines() {
+        // Each group is either consecutive statements, or a single other sentence.
         let sentences: Vec<&str> = paragraph.split_inclusive(". ").map(str::trim).collect();
-        for run in sentences.chunk_by(|one, next| is_statement(one) && is_statement(next)) {
-            let whole = run.join(" ");
-            let is_long = whole.split(' ').count() >= WORDS_LEAST;
-            if !is_long || !is_statement(run[0]) {
-                article.mention(&whole);
-                has_gap |= is_long;
+        let groups = sentences.chunk_by(|sentence, next| is_statement(sentence) && is_statement(next));
+
+        for group in groups {
+            let group_text = group.join(" ");
+            let is_long = group_text.split(' ').count() >= STATEMENT_WORDS_MIN;
+            if !is_long || !is_statement(group[0]) {
+                article.mention(&group_text);
+                follows_omission |= is_long;
                 continue;
             }
 
-            for sentence in run {
-                let mark = if has_gap && !statements.is_empty() {
-                    "… "
-                } else {
-                    ""
-                };
-                statements.push(format!("{mark}{sentence}"));
-                has_gap = false;
+            // An ellipsis marks where a long sentence was left out between two statements.
+            for sentence in group {
+                let needs_ellipsis = follows_omission && !statements.is_empty();
+                let prefix = if needs_ellipsis { "… " } else { "" };
+                statements.push(format!("{prefix}{sentence}"));
+                follows_omission = false;
             }
         }
     }
 
     if !statements.is_empty() {
-        article.say(statements, Some(target.clone()));
+        article.add_passage(statements, Some(target.clone()));
     }
 }
 
-/// False for a direction, an open question, or the introduction of a table.
+/// Returns false for an instruction, an open question, or the introduction of a table.
 fn is_statement(sentence: &str) -> bool {
-    let first = sentence.split([' ', '.', ',']).next().unwrap_or_default();
-    !sentence.ends_with(['?', ':']) && !DIRECTIONS.contains(&first)
+    let first_word = sentence.split([' ', '.', ',']).next().unwrap_or_default();
+    !sentence.ends_with(['?', ':']) && !INSTRUCTION_WORDS.contains(&first_word)
 }
 
 #[cfg(test)]

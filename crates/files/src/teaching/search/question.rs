@@ -1,103 +1,130 @@
-//! The terms that a question wants, and their weights.
+//! Turns a question into search terms, each weighted by its rarity.
 
 use super::spelling::UnstemmedQueryWords;
-use super::terms::{SearchTermCounts, synonyms};
-use super::{ArticleName, SearchArticle, real};
+use super::terms::{SearchTermCounts, expand_with_synonyms};
+use super::{ArticleName, SearchArticle, count_to_f64};
 
-/// The weight of two neighbouring words, besides their own.
-const PAIR: f64 = 0.2;
+/// The base weight of a single word.
+const WORD_WEIGHT: f64 = 1.0;
+/// The base weight of two neighbouring words, in addition to their weights as single words.
+const PAIR_WEIGHT: f64 = 0.2;
 
-/// A question, with the weights that its terms have among certain articles.
+/// A question, with the weights that its terms have among the searched articles.
 pub(super) struct SearchQuery {
-    terms: SearchTermCounts,
+    /// The terms as typed, without corrections or synonyms.
+    typed_terms: SearchTermCounts,
     words: Vec<QueryTerm>,
     pairs: Vec<QueryTerm>,
 }
 
-/// A word or a pair of the question.
+/// A word of the question, or a pair of neighbouring words.
 pub(super) struct QueryTerm {
-    /// The terms that match it.
-    forms: Vec<String>,
+    /// The terms that count as a match: its synonyms, completions or corrections.
+    matching_terms: Vec<String>,
     pub(super) weight: f64,
 }
 
 impl SearchQuery {
-    pub(super) fn new(text: &str, articles: &[&SearchArticle]) -> Self {
-        let terms = SearchTermCounts::of(text);
-        let unstemmed_query_words = UnstemmedQueryWords::of(text);
+    /// Splits `question` into terms, and weights them by their rarity among `articles`.
+    pub(super) fn new(question: &str, articles: &[&SearchArticle]) -> Self {
+        let typed_terms = SearchTermCounts::from_text(question);
+        let typed_words = UnstemmedQueryWords::from_question(question);
 
-        let word = |term| {
-            QueryTerm::new(
-                unstemmed_query_words.match_term(term, articles).into_terms(),
-                1.0,
-                articles,
-            )
-        };
-        let pair = |term| QueryTerm::new(synonyms(term), PAIR, articles);
+        // Only single words are completed or corrected.
+        let mut words = Vec::new();
+        for term in typed_terms.words() {
+            let matching_terms = typed_words.match_term(term, articles).into_terms();
+            words.push(QueryTerm::new(matching_terms, WORD_WEIGHT, articles));
+        }
+        let pairs = typed_terms
+            .pairs()
+            .map(|term| QueryTerm::new(expand_with_synonyms(term), PAIR_WEIGHT, articles))
+            .collect();
+
         Self {
-            words: terms.words().map(word).collect(),
-            pairs: terms.pairs().map(pair).collect(),
-            terms,
+            typed_terms,
+            words,
+            pairs,
         }
     }
 
-    pub(super) fn wanted(&self) -> impl Iterator<Item = &QueryTerm> {
+    pub(super) fn words_and_pairs(&self) -> impl Iterator<Item = &QueryTerm> {
         self.words.iter().chain(&self.pairs)
     }
 
-    /// Returns the share of a name's words that it has. With `matchindex`, it has all of `match index`.
-    pub(super) fn share_of(&self, name: &ArticleName) -> f64 {
-        let has = |term: &str| {
-            self.wanted()
-                .any(|query_term| query_term.forms.iter().any(|form| form == term))
-        };
-        if has(&name.whole) {
+    /// Returns true if `term` matches one of the query's words or pairs.
+    fn matches_term(&self, term: &str) -> bool {
+        self.words_and_pairs()
+            .flat_map(|query_term| &query_term.matching_terms)
+            .any(|matching_term| matching_term == term)
+    }
+
+    /// Returns the share of the words in `name` that the query contains, from 0 to 1. The query
+    /// `matchindex` contains all of `match index`.
+    pub(super) fn share_of_name_matched(&self, name: &ArticleName) -> f64 {
+        if self.matches_term(&name.joined_term) {
             return 1.0;
         }
 
-        let present = name.terms.words().filter(|word| has(word));
-        real(present.count()) / real(name.terms.words().len().max(1))
+        let word_count = name.terms.words().len();
+        let matched_count = name.terms.words().filter(|word| self.matches_term(word)).count();
+        count_to_f64(matched_count) / count_to_f64(word_count.max(1))
     }
 
-    /// Returns the share of its words that an article has, by weight.
-    pub(super) fn share_in(&self, article: &SearchArticle) -> f64 {
+    /// Returns the share of the query's words that occur in `article`, by weight, from 0 to 1.
+    pub(super) fn share_of_words_in_article(&self, article: &SearchArticle) -> f64 {
         if self.words.is_empty() {
             return 0.0;
         }
 
-        let whole: f64 = self.words.iter().map(|word| word.weight).sum();
-        let present = self.words.iter().filter(|word| word.is_in_article(article));
-        present.map(|word| word.weight).sum::<f64>() / whole
+        let total_weight: f64 = self.words.iter().map(|word| word.weight).sum();
+        let matched_words = self.words.iter().filter(|word| word.occurs_in_article(article));
+        let matched_weight: f64 = matched_words.map(|word| word.weight).sum();
+        matched_weight / total_weight
     }
 
-    /// True if it has exactly the terms of one of the article's names.
-    pub(super) fn names(&self, article: &SearchArticle) -> bool {
-        article.names.iter().any(|name| name.terms == self.terms)
+    /// Returns true if the query has exactly the terms of one of the article's names.
+    pub(super) fn is_exact_name_of(&self, article: &SearchArticle) -> bool {
+        article.names.iter().any(|name| name.terms == self.typed_terms)
     }
 }
 
 impl QueryTerm {
-    fn new(forms: Vec<String>, weight: f64, articles: &[&SearchArticle]) -> Self {
-        let mut query_term = Self { forms, weight };
-        let having = articles
-            .iter()
-            .filter(|article| query_term.is_in_article(article));
-        let rarity = (real(articles.len() + 1) / (real(having.count()) + 0.5)).ln();
+    /// Creates a term whose weight is `base_weight`, scaled by its rarity among `articles`.
+    fn new(matching_terms: Vec<String>, base_weight: f64, articles: &[&SearchArticle]) -> Self {
+        let mut query_term = Self {
+            matching_terms,
+            weight: base_weight,
+        };
 
-        // In so few texts, many words are rare only by chance. The root keeps them from deciding alone.
+        // The rarity is the inverse document frequency of BM25.
+        let matching_article_count = articles
+            .iter()
+            .filter(|article| query_term.occurs_in_article(article))
+            .count();
+        let rarity = (count_to_f64(articles.len() + 1) / (count_to_f64(matching_article_count) + 0.5)).ln();
+
+        // In so few texts, many words are rare only by chance. The square root keeps such a word
+        // from deciding the ranking alone.
         query_term.weight *= rarity.sqrt();
         query_term
     }
 
-    pub(super) fn count_in(&self, terms: &SearchTermCounts) -> usize {
-        self.forms.iter().map(|form| terms.count(form)).sum()
+    /// Returns how often any of the matching terms occurs in a text with these term counts.
+    pub(super) fn count_occurrences(&self, text_terms: &SearchTermCounts) -> usize {
+        self.matching_terms
+            .iter()
+            .map(|term| text_terms.count(term))
+            .sum()
     }
 
-    pub(super) fn is_in(&self, terms: &SearchTermCounts) -> bool {
-        self.count_in(terms) > 0
+    pub(super) fn occurs_in(&self, text_terms: &SearchTermCounts) -> bool {
+        self.count_occurrences(text_terms) > 0
     }
 
-    fn is_in_article(&self, article: &SearchArticle) -> bool {
-        article.terms().any(|terms| self.is_in(terms))
+    fn occurs_in_article(&self, article: &SearchArticle) -> bool {
+        article
+            .all_term_counts()
+            .any(|text_terms| self.occurs_in(text_terms))
     }
 }

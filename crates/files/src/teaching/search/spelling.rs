@@ -6,17 +6,18 @@ use std::ops::Range;
 use raft_play_syntax::nearest::nearest;
 
 use super::SearchArticle;
-use super::terms::{SearchTermCounts, synonyms, term_of};
+use super::terms::{SearchTermCounts, expand_with_synonyms, to_search_term};
 use crate::save::scalar::brief;
 
-/// The length from which an unknown term can be short for a word, like `ack` or `config`.
-const SHORTENED_FROM: usize = 3;
+/// The minimum length of an unknown term that may abbreviate a word, like `ack` or `config`.
+const ABBREVIATION_LENGTH_MIN: usize = 3;
 /// The length of an ending that a short form can have, as in `configs` or `acked`.
 const ENDING_MAX: usize = 2;
 /// The lengths of words in which a missing letter or a swap is repaired.
-const REPAIRED: Range<usize> = 5..16;
-/// The length from which a term can have any other mistake. A shorter one resembles too many others.
-const MISTYPED_FROM: usize = 8;
+const REPAIRABLE_LENGTHS: Range<usize> = 5..16;
+/// The minimum length of a term in which any other typo is corrected. A shorter term resembles too
+/// many others.
+const FUZZY_MATCH_LENGTH_MIN: usize = 8;
 
 /// The known terms for a word of a question.
 pub(super) enum WordMatch {
@@ -28,149 +29,208 @@ pub(super) enum WordMatch {
 }
 
 impl WordMatch {
+    /// Returns the terms to search for in place of the word.
     pub(super) fn into_terms(self) -> Vec<String> {
         match self {
             Self::Terms(terms) => terms,
-            Self::Corrected(term) => synonyms(&term),
+            Self::Corrected(term) => expand_with_synonyms(&term),
             Self::Unknown => Vec::new(),
         }
     }
 }
 
-/// Says which words of a question were corrected, and which occur in no article. Returns `None` if there are none.
+/// Tells the user which words of a question were corrected, and which occur in no article. Returns
+/// `None` if there are no such words.
+///
+/// Returns e.g. `Searched for “leader” instead of “laeder”. Nothing mentions “zebra”.`
 pub fn spelling_notice(question: &str, articles: &[&SearchArticle]) -> Option<String> {
-    let words = UnstemmedQueryWords::of(question);
+    let typed_words = UnstemmedQueryWords::from_question(question);
     let mut sentences = Vec::new();
-    let mut unknown = Vec::new();
+    let mut unknown_words = Vec::new();
 
-    for term in SearchTermCounts::of(question).words() {
-        // Numbers and other scripts have no entry.
-        let Some(typed) = words.by_term.get(term) else {
+    for term in SearchTermCounts::from_text(question).words() {
+        // Numbers and words in other scripts have no entry.
+        let Some(typed_word) = typed_words.word_by_term.get(term) else {
             continue;
         };
-        match words.match_term(term, articles) {
+        match typed_words.match_term(term, articles) {
             WordMatch::Terms(_) => {}
-            WordMatch::Corrected(meant) => {
-                let meant = word_with_term(&meant, typed, articles).unwrap_or(meant);
-                sentences.push(format!("Searched for “{meant}” instead of “{typed}”."));
+            WordMatch::Corrected(corrected_term) => {
+                let correction =
+                    find_word_for_term(&corrected_term, typed_word, articles).unwrap_or(corrected_term);
+                sentences.push(format!("Searched for “{correction}” instead of “{typed_word}”."));
             }
-            WordMatch::Unknown => unknown.push(format!("“{}”", brief(typed))),
+            WordMatch::Unknown => unknown_words.push(format!("“{}”", brief(typed_word))),
         }
     }
 
-    if !unknown.is_empty() {
-        sentences.push(format!("Nothing mentions {}.", unknown.join(" or ")));
+    if !unknown_words.is_empty() {
+        sentences.push(format!("Nothing mentions {}.", unknown_words.join(" or ")));
     }
-    (!sentences.is_empty()).then(|| sentences.join(" "))
+    if sentences.is_empty() {
+        return None;
+    }
+    Some(sentences.join(" "))
 }
 
-/// Returns the word of the articles that has this term, and is most like the typed one. The term itself is only a stem, such as `elect`.
-fn word_with_term(term: &str, typed: &str, articles: &[&SearchArticle]) -> Option<String> {
+/// Returns a real word to show for `term`, which is only a stem, e.g. `election` for `elect`.
+///
+/// Of the articles' words with that stem, picks the one most like `typed_word`, or else the first
+/// in alphabetical order.
+fn find_word_for_term(term: &str, typed_word: &str, articles: &[&SearchArticle]) -> Option<String> {
     let titles = articles.iter().map(|article| &article.title);
     let passages = articles.iter().flat_map(|article| &article.passages);
     let texts = titles.chain(passages.flat_map(|passage| &passage.sentences));
 
-    let words = texts.flat_map(|text| text.split(|letter: char| !letter.is_ascii_alphabetic()));
-    let forms: BTreeSet<String> = words
+    let words_with_stem: BTreeSet<String> = texts
+        .flat_map(|text| split_into_ascii_words(text))
         .map(str::to_lowercase)
-        .filter(|word| begin_alike(word, term, 2) && term_of(word) == term)
+        .filter(|word| have_same_prefix(word, term, 2) && to_search_term(word) == term)
         .collect();
-    let closest = nearest(typed, forms.iter().map(String::as_str));
-    closest.or(forms.first().map(String::as_str)).map(str::to_owned)
+
+    match nearest(typed_word, words_with_stem.iter().map(String::as_str)) {
+        Some(closest_word) => Some(closest_word.to_owned()),
+        None => words_with_stem.first().cloned(),
+    }
 }
 
-/// The words of a question as they were typed. A mistake can keep the stemmer from finding their endings.
+/// Splits `text` at each character that is not an ASCII letter. Some pieces may be empty.
+fn split_into_ascii_words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|character: char| !character.is_ascii_alphabetic())
+}
+
+/// The words of a question in lower case, but not stemmed. A typo can keep the stemmer from finding
+/// a word's ending, so corrections need the typed word.
 pub(super) struct UnstemmedQueryWords {
-    by_term: BTreeMap<String, String>,
+    word_by_term: BTreeMap<String, String>,
     /// The word that the user may still be typing.
-    last: String,
+    last_word: String,
 }
 
 impl UnstemmedQueryWords {
-    pub(super) fn of(text: &str) -> Self {
-        let text = text.to_lowercase();
-        let mut by_term = BTreeMap::new();
-        for word in text.split(|letter: char| !letter.is_ascii_alphabetic()) {
-            by_term.insert(term_of(word), word.to_owned());
+    pub(super) fn from_question(question: &str) -> Self {
+        let question = question.to_lowercase();
+        let mut word_by_term = BTreeMap::new();
+        for word in split_into_ascii_words(&question) {
+            word_by_term.insert(to_search_term(word), word.to_owned());
         }
 
-        let last = text.rsplit([' ', '-']).next().unwrap_or_default().to_owned();
-        Self { by_term, last }
+        let last_word = question.rsplit([' ', '-']).next().unwrap_or_default().to_owned();
+        Self {
+            word_by_term,
+            last_word,
+        }
     }
 
-    /// Returns the terms of the articles that match a term of the question.
+    /// Finds the terms in `articles` that a term of the question stands for. Tries an exact match,
+    /// then completions, then the correction of a typo.
     pub(super) fn match_term(&self, term: &str, articles: &[&SearchArticle]) -> WordMatch {
-        let texts = || articles.iter().flat_map(|article| article.terms());
-        if texts().any(|terms| terms.count(term) > 0) {
-            return WordMatch::Terms(synonyms(term));
+        let all_term_counts = || articles.iter().flat_map(|article| article.all_term_counts());
+        if all_term_counts().any(|counts| counts.count(term) > 0) {
+            return WordMatch::Terms(expand_with_synonyms(term));
         }
 
-        let mut similar = BTreeSet::new();
-        let known = texts().flat_map(SearchTermCounts::words);
-        similar.extend(known.filter(|word| begin_alike(word, term, 1)));
+        // Assume that the first letter is right.
+        let candidate_terms: BTreeSet<&str> = all_term_counts()
+            .flat_map(SearchTermCounts::words)
+            .filter(|candidate| have_same_prefix(candidate, term, 1))
+            .collect();
 
-        let is_last = term == term_of(&self.last);
-        // The stem of `witness` is no short form of `within`, but `acks` is one of `acknowledgements`.
-        let typed = self.by_term.get(term).map_or(term, String::as_str);
-        let is_short_form = term.len() >= SHORTENED_FROM && typed.len() <= term.len() + ENDING_MAX;
-        let fits = |stem: &&str| {
-            if is_last {
-                is_begun(stem, &self.last)
+        let completions = self.find_completions(term, &candidate_terms);
+        if !completions.is_empty() {
+            return WordMatch::Terms(completions);
+        }
+
+        match self.find_correction(term, &candidate_terms) {
+            Some(corrected_term) => WordMatch::Corrected(corrected_term.to_owned()),
+            None => WordMatch::Unknown,
+        }
+    }
+
+    /// Returns the candidates that `term` may be the beginning of. That requires the question's
+    /// last word, which may be unfinished, or an abbreviation such as `config`.
+    fn find_completions(&self, term: &str, candidate_terms: &BTreeSet<&str>) -> Vec<String> {
+        let is_last_word = term == to_search_term(&self.last_word);
+
+        // A stem is no abbreviation if the stemmer has removed a long ending. `acks` abbreviates
+        // `acknowledgements`, but the stem of `witness` doesn't abbreviate `within`.
+        let typed_word = self.word_by_term.get(term).map_or(term, String::as_str);
+        let is_abbreviation =
+            term.len() >= ABBREVIATION_LENGTH_MIN && typed_word.len() <= term.len() + ENDING_MAX;
+
+        let mut completions = Vec::new();
+        for &candidate in candidate_terms {
+            let is_completion = if is_last_word {
+                can_complete_to_stem(&self.last_word, candidate)
             } else {
-                is_short_form && stem.starts_with(term)
+                is_abbreviation && candidate.starts_with(term)
+            };
+            if is_completion {
+                completions.push(candidate.to_owned());
             }
-        };
-        let completed: Vec<String> = similar.iter().copied().filter(fits).map(str::to_owned).collect();
-        if !completed.is_empty() {
-            return WordMatch::Terms(completed);
+        }
+        completions
+    }
+
+    /// Returns the candidate that `term` is probably a misspelling of, e.g. `leader` for `laeder`.
+    fn find_correction<'a>(&self, term: &str, candidate_terms: &BTreeSet<&'a str>) -> Option<&'a str> {
+        if let Some(typed_word) = self.word_by_term.get(term)
+            && let Some(repaired_term) = repair_missing_or_swapped_letter(typed_word, candidate_terms)
+        {
+            return Some(repaired_term);
         }
 
-        if let Some(meant) = self.by_term.get(term).and_then(|word| repaired(word, &similar)) {
-            return WordMatch::Corrected(meant.to_owned());
+        // Other typos are only corrected in long terms, and not in the first three letters.
+        if term.len() < FUZZY_MATCH_LENGTH_MIN {
+            return None;
         }
-        if term.len() < MISTYPED_FROM {
-            return WordMatch::Unknown;
-        }
-
-        let close = similar.iter().copied().filter(|word| begin_alike(word, term, 3));
-        nearest(term, close).map_or(WordMatch::Unknown, |meant| WordMatch::Corrected(meant.to_owned()))
+        let close_terms = candidate_terms
+            .iter()
+            .copied()
+            .filter(|candidate| have_same_prefix(candidate, term, 3));
+        nearest(term, close_terms)
     }
 }
 
-fn begin_alike(one: &str, other: &str, letters: usize) -> bool {
-    one.chars().take(letters).eq(other.chars().take(letters))
+/// Returns true if the first `char_count` characters of both words are equal.
+fn have_same_prefix(left: &str, right: &str, char_count: usize) -> bool {
+    left.chars().take(char_count).eq(right.chars().take(char_count))
 }
 
-/// True if typing can go on to a word with this stem. The stem can be shorter: `replicat` has `replic`.
-fn is_begun(stem: &str, typed: &str) -> bool {
-    match typed.strip_prefix(stem) {
+/// Returns true if more typing can turn `unfinished_word` into a word with this `stem`.
+fn can_complete_to_stem(unfinished_word: &str, stem: &str) -> bool {
+    match unfinished_word.strip_prefix(stem) {
+        // The user has typed past the stem, as with `replicat` and `replic`. That only counts for a
+        // long stem and a short ending.
         Some(ending) => stem.len() > 4 && ending.len() <= 4,
-        None => stem.starts_with(typed),
+        None => stem.starts_with(unfinished_word),
     }
 }
 
-/// Returns the known term of an ASCII word that lacks a letter, or has two of them swapped.
-/// Replacing a letter would change correct words that we merely don't use, such as `forge` to `force`.
-fn repaired<'a>(word: &str, known: &BTreeSet<&'a str>) -> Option<&'a str> {
-    if !REPAIRED.contains(&word.len()) {
+/// Returns the known term for an ASCII word that lacks a letter, like `elction`, or has two
+/// neighbours swapped, like `laeder`.
+///
+/// Never replaces a letter. That would change correct words that our texts merely don't use, such
+/// as `forge` to `force`.
+fn repair_missing_or_swapped_letter<'a>(word: &str, known_terms: &BTreeSet<&'a str>) -> Option<&'a str> {
+    if !REPAIRABLE_LENGTHS.contains(&word.len()) {
         return None;
     }
 
-    for place in 1..word.len() {
-        let (before, after) = word.split_at(place);
-        let swapped = format!(
-            "{}{}{}{}",
-            &before[..place - 1],
-            &after[..1],
-            &before[place - 1..],
-            &after[1..]
-        );
-        let longer = ('a'..='z').map(|letter| format!("{before}{letter}{after}"));
+    for offset in 1..word.len() {
+        // Try each letter at this offset, and then swap the two letters around it.
+        let (before, after) = word.split_at(offset);
+        let with_inserted_letter = ('a'..='z').map(|letter| format!("{before}{letter}{after}"));
 
-        for candidate in longer.chain([swapped]) {
-            // The stemmer would also turn a nonsense word into a known term: `witness`, `waitness`, `wait`.
-            if let Some(term) = known.get(term_of(&candidate).as_str())
-                && 2 * term.len() > candidate.len()
+        let (head, left_letter) = before.split_at(offset - 1);
+        let (right_letter, tail) = after.split_at(1);
+        let with_swapped_letters = format!("{head}{right_letter}{left_letter}{tail}");
+
+        for repaired_word in with_inserted_letter.chain([with_swapped_letters]) {
+            // The stem must be more than half of the word. Otherwise the stemmer could turn
+            // nonsense into a known term: `witness`, `waitness`, `wait`.
+            if let Some(term) = known_terms.get(to_search_term(&repaired_word).as_str())
+                && 2 * term.len() > repaired_word.len()
             {
                 return Some(term);
             }
@@ -184,11 +244,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slips_are_repaired_but_other_words_stay() {
+    fn corrects_typos_but_not_unrelated_words() {
         let article = SearchArticle::control("", "force the election of a leader, after a timeout");
-        let forms = |word: &str| {
-            UnstemmedQueryWords::of(&format!("{word}?"))
-                .match_term(&term_of(word), &[&article])
+        let find_matching_terms = |word: &str| {
+            UnstemmedQueryWords::from_question(&format!("{word}?"))
+                .match_term(&to_search_term(word), &[&article])
                 .into_terms()
         };
 
@@ -197,10 +257,13 @@ mod tests {
             ("laeder", "leader"),
             ("timouts", "timeout"),
         ] {
-            assert!(forms(typed).contains(&term_of(meant)), "{typed}");
+            assert!(
+                find_matching_terms(typed).contains(&to_search_term(meant)),
+                "{typed}"
+            );
         }
         for other in ["forge", "loader", "léader", "日本"] {
-            assert!(forms(other).is_empty(), "{other}");
+            assert!(find_matching_terms(other).is_empty(), "{other}");
         }
     }
 }

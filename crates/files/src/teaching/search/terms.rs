@@ -1,4 +1,4 @@
-//! The words of a text that count in a search.
+//! Splits a text into the terms that count in a search.
 //!
 //! A term is the stem of a word, or of two neighbours that are written as one word. So `matchIndex`,
 //! `match index` and `matchindex` share a term, and so do `no-op` and `noop`.
@@ -24,112 +24,134 @@ const FILLERS: &str = "\
     those to too up us use used uses using ve very was way we well were what when where whether which \
     while who why will with work works would wouldn you your";
 
-/// The terms of a text, and how often it has each.
+/// How often each term occurs in a text.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct SearchTermCounts {
+    /// The stems of single words.
     words: BTreeMap<String, usize>,
+    /// The stems of neighbouring words that are joined into one, such as `matchindex`.
     pairs: BTreeMap<String, usize>,
 }
 
 impl SearchTermCounts {
-    pub(super) fn of(text: &str) -> Self {
-        let mut terms = Self::default();
-        terms.add(text);
+    /// Counts the terms in `text`. `the match index` has the words `match` and `index`, and the
+    /// pair `matchindex`.
+    pub(super) fn from_text(text: &str) -> Self {
+        let mut counts = Self::default();
+        counts.add_text(text);
 
         // Every text is about Raft, so that word counts only if it is the whole subject.
-        if terms.words.is_empty() && text.to_lowercase().contains("raft") {
-            tally(&mut terms.words, "raft");
+        if counts.words.is_empty() && text.to_lowercase().contains("raft") {
+            increment_stem_count(&mut counts.words, "raft");
         }
-        terms
+        counts
     }
 
-    pub(super) fn add(&mut self, text: &str) {
+    /// Adds the words and pairs in `text` to the counts. Filler words are skipped.
+    pub(super) fn add_text(&mut self, text: &str) {
         let text = join_section_numbers(text);
-        let mut previous: Option<String> = None;
+        let is_separator = |character: char| !character.is_alphanumeric() && !"-_".contains(character);
+        let mut previous_word: Option<String> = None;
 
-        for compound in text.split(|letter: char| !letter.is_alphanumeric() && !"-_".contains(letter)) {
-            let words = words_in(compound);
-
-            // Two words that count become a pair below. Not so `no-op` or `prevLogIndex`.
-            if words.len() > 2 || words.len() == 2 && words.iter().any(|word| is_filler(word)) {
-                tally(&mut self.pairs, &words.concat());
-            }
+        for compound in text.split(is_separator) {
+            let words = split_compound_word(compound);
 
             // Punctuation leaves an empty piece, and no pair reaches across it.
             if words.is_empty() {
-                previous = None;
+                previous_word = None;
+                continue;
             }
+
+            // The loop below joins two ordinary words. It would miss a longer compound such as
+            // `prevLogIndex`, or one with a filler word such as `no-op`.
+            let is_pair_with_filler = words.len() == 2 && words.iter().any(|word| is_filler_word(word));
+            if words.len() > 2 || is_pair_with_filler {
+                increment_stem_count(&mut self.pairs, &words.concat());
+            }
+
             for word in words {
-                let first = previous.take();
-                if is_filler(&word) {
+                if is_filler_word(&word) {
+                    previous_word = None;
                     continue;
                 }
 
-                tally(&mut self.words, &word);
-                if let Some(first) = first {
-                    tally(&mut self.pairs, &(first + &word));
+                increment_stem_count(&mut self.words, &word);
+                if let Some(first_word) = previous_word {
+                    increment_stem_count(&mut self.pairs, &(first_word + &word));
                 }
-                previous = Some(word);
+                previous_word = Some(word);
             }
         }
     }
 
+    /// Returns the distinct terms of single words, in alphabetical order.
     pub(super) fn words(&self) -> impl ExactSizeIterator<Item = &str> {
         self.words.keys().map(String::as_str)
     }
 
+    /// Returns the distinct terms of joined words, in alphabetical order.
     pub(super) fn pairs(&self) -> impl Iterator<Item = &str> {
         self.pairs.keys().map(String::as_str)
     }
 
+    /// Returns how often `term` occurs, as a single word or as a pair.
     pub(super) fn count(&self, term: &str) -> usize {
         self.words.get(term).unwrap_or(&0) + self.pairs.get(term).unwrap_or(&0)
     }
 }
 
-/// Makes one word of `§2` or `4.2.2`. Otherwise its digits would match the number in `2 nodes`.
+/// Rewrites each section number as one word: `§2` as `§section2`, and `4.2.2` as `section4x2x2`.
+/// Otherwise its digits would match the number in `2 nodes`.
 fn join_section_numbers(text: &str) -> String {
-    let join = |word: &str| {
-        let number = word.trim_matches(|sign: char| !sign.is_alphanumeric());
-        let is_numeric =
-            !number.is_empty() && number.chars().all(|sign| sign == '.' || sign.is_ascii_digit());
-        if is_numeric && (word.contains('§') || number.contains('.')) {
-            word.replacen(number, &format!("section{}", number.replace('.', "x")), 1)
-        } else {
-            word.to_owned()
+    let rewrite_word = |word: &str| {
+        let number = word.trim_matches(|character: char| !character.is_alphanumeric());
+        let is_numeric = !number.is_empty()
+            && number
+                .chars()
+                .all(|character| character == '.' || character.is_ascii_digit());
+        let is_section_number = is_numeric && (word.contains('§') || number.contains('.'));
+        if !is_section_number {
+            return word.to_owned();
         }
+
+        let joined_number = format!("section{}", number.replace('.', "x"));
+        word.replacen(number, &joined_number, 1)
     };
-    text.split(' ').map(join).collect::<Vec<_>>().join(" ")
+
+    let words: Vec<String> = text.split(' ').map(rewrite_word).collect();
+    words.join(" ")
 }
 
-fn tally(counts: &mut BTreeMap<String, usize>, word: &str) {
-    *counts.entry(stem(word)).or_default() += 1;
+fn increment_stem_count(counts: &mut BTreeMap<String, usize>, word: &str) {
+    *counts.entry(stem_word(word)).or_default() += 1;
 }
 
-/// Returns the parts of `prevLogIndex` or `up-to-date`, in lower case.
-fn words_in(compound: &str) -> Vec<String> {
-    let mut spaced = String::new();
-    let mut follows_small = false;
-    for letter in compound.chars() {
-        if follows_small && letter.is_uppercase() {
-            spaced.push('-');
+/// Splits a compound such as `prevLogIndex`, `match_index` or `up-to-date` into lowercase words.
+fn split_compound_word(compound: &str) -> Vec<String> {
+    // Turn camel case into hyphens: `prevLogIndex` becomes `prev-log-index`.
+    let mut hyphenated = String::new();
+    let mut follows_lowercase = false;
+    for character in compound.chars() {
+        if follows_lowercase && character.is_uppercase() {
+            hyphenated.push('-');
         }
-        spaced.extend(letter.to_lowercase());
-        follows_small = letter.is_lowercase();
+        hyphenated.extend(character.to_lowercase());
+        follows_lowercase = character.is_lowercase();
     }
 
-    let words = spaced.split(['-', '_']).filter(|word| !word.is_empty());
+    let words = hyphenated.split(['-', '_']).filter(|word| !word.is_empty());
     words.map(str::to_owned).collect()
 }
 
-fn is_filler(word: &str) -> bool {
-    static ALL: LazyLock<BTreeSet<&str>> = LazyLock::new(|| FILLERS.split(' ').collect());
-    ALL.contains(word)
+fn is_filler_word(word: &str) -> bool {
+    static FILLER_SET: LazyLock<BTreeSet<&str>> = LazyLock::new(|| FILLERS.split(' ').collect());
+    FILLER_SET.contains(word)
 }
 
-fn stem(word: &str) -> String {
+/// Returns the stem of a lowercase word, e.g. `elect` for `elections`, or `send` for `sent`.
+fn stem_word(word: &str) -> String {
     // The stemmer knows neither irregular forms, nor plurals of words without a vowel.
-    let regular = match word {
+    let regular_form = match word {
         "dead" => "die",
         "failure" | "failures" => "fail",
         "forgot" | "forgotten" => "forget",
@@ -145,23 +167,29 @@ fn stem(word: &str) -> String {
         "wrote" | "written" => "write",
         word => word,
     };
-    Stemmer::create(Algorithm::English).stem(regular).into_owned()
+    Stemmer::create(Algorithm::English)
+        .stem(regular_form)
+        .into_owned()
 }
 
-/// Returns the term for a whole name, such as `match index`.
-pub(super) fn term_of(name: &str) -> String {
-    stem(&name.to_lowercase().replace([' ', '-'], ""))
+/// Returns the single term for a word or a whole name, e.g. `matchindex` for `Match Index`.
+pub(super) fn to_search_term(name: &str) -> String {
+    stem_word(&name.to_lowercase().replace([' ', '-'], ""))
 }
 
-/// Returns a term, and the others that the glossary gives the same meaning.
-pub(super) fn synonyms(term: &str) -> Vec<String> {
-    static ENTRIES: LazyLock<Vec<Vec<String>>> = LazyLock::new(|| {
-        let terms_of = |entry: &GlossaryEntry| entry.names.iter().map(|name| term_of(name)).collect();
-        glossary().iter().map(terms_of).collect()
+/// Returns `term` and the terms that share its glossary entry, e.g. `leader` and `master`.
+pub(super) fn expand_with_synonyms(term: &str) -> Vec<String> {
+    static SYNONYM_GROUPS: LazyLock<Vec<Vec<String>>> = LazyLock::new(|| {
+        let to_terms = |entry: &GlossaryEntry| entry.names.iter().map(|name| to_search_term(name)).collect();
+        glossary().iter().map(to_terms).collect()
     });
 
-    let entry = ENTRIES.iter().find(|terms| terms.iter().any(|own| own == term));
-    entry.cloned().unwrap_or_else(|| vec![term.to_owned()])
+    for group in SYNONYM_GROUPS.iter() {
+        if group.iter().any(|synonym| synonym == term) {
+            return group.clone();
+        }
+    }
+    vec![term.to_owned()]
 }
 
 #[cfg(test)]
@@ -181,13 +209,16 @@ mod tests {
                 "`AppendEntries()`",
             ],
         ] {
-            let term = term_of(spellings[0]);
+            let term = to_search_term(spellings[0]);
             for spelling in spellings {
-                assert!(SearchTermCounts::of(spelling).count(&term) > 0, "{spelling}");
+                assert!(
+                    SearchTermCounts::from_text(spelling).count(&term) > 0,
+                    "{spelling}"
+                );
             }
         }
         assert_eq!(
-            SearchTermCounts::of("They match. Index 3 is next.").count(&term_of("matchIndex")),
+            SearchTermCounts::from_text("They match. Index 3 is next.").count(&to_search_term("matchIndex")),
             0
         );
     }
