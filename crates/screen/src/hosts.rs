@@ -1,4 +1,5 @@
-//! The places where the screen runs: a terminal with its disk, a prompt, and a web page.
+//! The environments that the user interface runs in: a full-screen terminal with file storage, a
+//! line-based prompt (REPL), and a web page.
 
 #[cfg(feature = "terminal")]
 pub mod disk;

@@ -1,5 +1,5 @@
-//! File storage for the screen: saves in their folders, and scripts and images under the names that
-//! the user types.
+//! Implements [`Store`] on the local disk. Saves go into the folders of a [`Shelf`]. Scripts and
+//! images go to the paths that the user types.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::path::{Path, PathBuf};
@@ -29,21 +29,22 @@ use crate::store::host::{Overwrite, Refusal, Store};
 /// Maximum size of saves that have a preview, in bytes.
 const PREVIEWED_MAX: u64 = 1 << 20;
 
-/// Name of the file with the progress in the course. It is next to the automatic saves.
-const PROGRESS: &str = "course";
+/// Name of the file that stores the user's progress in the course, next to the automatic saves.
+const COURSE_PROGRESS_FILE: &str = "course";
 /// Upper limit of random seeds, so that they are easy to read out and to type.
-const SEEDS: u64 = 1_000_000;
+const SEED_LIMIT: u64 = 1_000_000;
 
-/// Time between two checks whether the user stops the loading.
-const FRAME: Duration = Duration::from_millis(50);
+/// How often to check whether the user has cancelled loading a large save.
+const CANCEL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Store for Shelf {
     fn list(&self) -> Vec<OpenRow> {
-        super::listing::rows(self)
+        super::listing::list_saves(self)
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
-        self.load(&typed_path(name)).map_err(|error| error.to_string())
+        self.load(&expand_typed_path(name))
+            .map_err(|error| error.to_string())
     }
 
     fn load_large(&self, name: &str, watcher: &Watcher) -> Result<Save, String> {
@@ -51,49 +52,34 @@ impl Store for Shelf {
     }
 
     fn load_run(&self, name: &str, watcher: &Watcher) -> Result<SavedRun, String> {
-        let (saves, name) = (self.clone(), typed_path(name));
-        if !self.is_large(&name) {
-            return saves.load_run(&name).map_err(|error| error.to_string());
-        }
-        let (sender, loaded) = crossbeam_channel::bounded(1);
-        let load = move || {
-            // The channel is closed if the user has stopped the loading.
-            let _ = sender.send(saves.load_run(&name));
-        };
-        thread::Builder::new()
-            .name("load".to_owned())
-            .spawn(load)
-            .map_err(|error| format!("can't start a thread to load the save: {error}"))?;
-        let mut work = Work::new(watcher, "opening a large save", VirtualTime::default());
-        loop {
-            match loaded.recv_timeout(FRAME) {
-                Ok(save) => return save.map_err(|error| error.to_string()),
-                Err(RecvTimeoutError::Disconnected) => {
-                    return Err("internal error: loading the save panicked".to_owned());
-                }
-                Err(RecvTimeoutError::Timeout) if work.goes_on(VirtualTime::default()) => {}
-                // The thread ends when it has read the file. Its result is dropped.
-                Err(RecvTimeoutError::Timeout) => return Err("Stopped. The save was not opened".to_owned()),
-            }
+        let name = expand_typed_path(name);
+        if self.is_large(&name) {
+            load_run_in_background(self.clone(), name, watcher)
+        } else {
+            Shelf::load_run(self, &name).map_err(|error| error.to_string())
         }
     }
 
     fn task(&self, name: &str) -> Option<TaskText> {
-        let path = self.file_of(&typed_path(name))?;
+        let path = self.file_of(&expand_typed_path(name))?;
         let text = read_text(&path, PREVIEWED_MAX).ok()?;
-        homework::is_task(&text).then(|| TaskText::of(text, &path.display().to_string()))
+        if !homework::is_task(&text) {
+            return None;
+        }
+        Some(TaskText::of(text, &path.display().to_string()))
     }
 
     fn script(&self, path: &Path) -> Option<Script> {
         Script::read_up_to(path, SUBMISSION_BYTES_MAX).ok()
     }
 
-    /// Reading a pipe would block until its writer closes it.
+    /// Rejects standard input, pipes and devices. Reading a pipe would block until its writer
+    /// closes it.
     fn check_ready(&self, name: &str) -> Result<(), String> {
-        let name = typed_path(name);
+        let name = expand_typed_path(name);
         let path = Path::new(&name);
-        let is_slow = name == STDIN || path.exists() && !path.is_file() && !path.is_dir();
-        if is_slow {
+        let is_special_file = || path.exists() && !path.is_file() && !path.is_dir();
+        if name == STDIN || is_special_file() {
             return Err(format!(
                 "{name} is not a file. Only `raft-play --load` reads pipes"
             ));
@@ -102,14 +88,15 @@ impl Store for Shelf {
     }
 
     fn is_large(&self, name: &str) -> bool {
-        let file = self.file_of(&typed_path(name));
-        let file = file.and_then(|path| std::fs::metadata(path).ok());
-        file.is_some_and(|file| file.len() > PREVIEWED_MAX)
+        let Some(path) = self.file_of(&expand_typed_path(name)) else {
+            return false;
+        };
+        std::fs::metadata(path).is_ok_and(|metadata| metadata.len() > PREVIEWED_MAX)
     }
 
     fn remember(&self, name: &str) {
-        if let Some(path) = self.file_of(&typed_path(name)) {
-            self.remember(&path);
+        if let Some(path) = self.file_of(&expand_typed_path(name)) {
+            Shelf::remember(self, &path);
         }
     }
 
@@ -118,9 +105,11 @@ impl Store for Shelf {
     }
 
     fn load_automatic(&self, name: &str) -> Option<Result<SavedRun, String>> {
-        self.automatic(name)?
-            .exists()
-            .then(|| self.load_run(name).map_err(|error| error.to_string()))
+        let path = self.automatic(name)?;
+        if !path.exists() {
+            return None;
+        }
+        Some(Shelf::load_run(self, name).map_err(|error| error.to_string()))
     }
 
     fn save_automatic(&mut self, name: &str, run: &SavedRun) -> Result<PathBuf, String> {
@@ -128,12 +117,17 @@ impl Store for Shelf {
     }
 
     fn save_run(&mut self, name: &str, run: &SavedRun, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        let path = self.target(&typed_path(name)).map_err(refusal)?;
+        let path = self.target(&expand_typed_path(name)).map_err(to_refusal)?;
+
+        // Check this first. Otherwise the user would wait for a long run to be serialized before
+        // being asked whether to replace the file.
         if overwrite == Overwrite::No && path.is_file() {
-            // Otherwise the question would come only after the text of a long run is made.
             return Err(Refusal::Exists(path));
         }
-        let path = self.write_run(&path, run, mode(overwrite)).map_err(refusal)?;
+
+        let path = self
+            .write_run(&path, run, to_save_overwrite(overwrite))
+            .map_err(to_refusal)?;
         Self::remember(self, &path);
         Ok(path)
     }
@@ -155,7 +149,7 @@ impl Store for Shelf {
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
-        let path = PathBuf::from(typed_path(name));
+        let path = PathBuf::from(expand_typed_path(name));
         if path.extension().is_some() {
             path
         } else {
@@ -164,47 +158,62 @@ impl Store for Shelf {
     }
 
     fn write(&mut self, path: &Path, text: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        save::write_text(path, text, mode(overwrite)).map_err(refusal)
+        save::write_text(path, text, to_save_overwrite(overwrite)).map_err(to_refusal)
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, DocumentError>> {
         self.check_ready(name).ok()?;
-        Lecture::in_file(&typed_path(name))
+        Lecture::in_file(&expand_typed_path(name))
     }
 
     fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
-        let name = typed_path(name);
-        let path = Some(Path::new(&name))
-            .filter(|path| path.is_file() || !path.exists() && is_lesson_name(&name))?;
+        let name = expand_typed_path(name);
+        let path = Path::new(&name);
+
+        // A missing file counts if it is named like a lesson, so that the user gets the read error.
+        let may_be_lesson = path.is_file() || (!path.exists() && is_lesson_name(&name));
+        if !may_be_lesson {
+            return None;
+        }
+
         match read_text(path, LESSON_BYTES_MAX) {
-            Ok(text) => is_lesson(&name, &text).then_some(Ok(text)),
-            // An earlier release can have written a large save under this name.
-            Err(error) => {
-                (is_lesson_name(&name) && self.load(&name).is_err()).then(|| Err(format!("{name}: {error}")))
+            Ok(text) if is_lesson(&name, &text) => Some(Ok(text)),
+            // The file may be too large for a lesson because an earlier release wrote a save
+            // under this name. So report the error only if it doesn't load as a save either.
+            Err(error) if is_lesson_name(&name) && self.load(&name).is_err() => {
+                Some(Err(format!("{name}: {error}")))
             }
+            Ok(_) | Err(_) => None,
         }
     }
 
     fn __private_picture(&self, path: &Path) -> Result<Vec<u8>, PictureError> {
+        let metadata = path.metadata().map_err(|_| PictureError::Missing)?;
+
         // Reading a pipe or a device could take forever.
-        let metadata = path.metadata().ok().filter(std::fs::Metadata::is_file);
-        if metadata.ok_or(PictureError::Missing)?.len() > PICTURE_BYTES_MAX {
+        if !metadata.is_file() {
+            return Err(PictureError::Missing);
+        }
+        if metadata.len() > PICTURE_BYTES_MAX {
             return Err(PictureError::TooLarge);
         }
+
         std::fs::read(path).map_err(|_| PictureError::Missing)
     }
 
     fn __private_leaves(&self, folder: &Path, path: &Path) -> bool {
-        // A file that is missing is judged by its name, so that a lesson can't find out which files exist.
-        let by_name = || {
-            let rest = path.strip_prefix(folder).ok();
-            rest.and_then(|rest| within_folder(&rest.to_string_lossy()))
-                .is_none()
-        };
-        match (folder.join(".").canonicalize(), path.canonicalize()) {
-            (Ok(folder), Ok(path)) => !path.starts_with(folder),
-            _ => by_name(),
+        // Compare the real locations, with symbolic links resolved.
+        if let Ok(real_folder) = folder.join(".").canonicalize()
+            && let Ok(real_path) = path.canonicalize()
+        {
+            return !real_path.starts_with(real_folder);
         }
+
+        // Judge a missing file by its path alone, so that a lesson can't probe which files exist.
+        let Ok(relative_path) = path.strip_prefix(folder) else {
+            return true;
+        };
+        within_folder(&relative_path.to_string_lossy()).is_none()
     }
 
     fn __private_shelf(&self) -> Option<&Shelf> {
@@ -216,36 +225,46 @@ impl Store for Shelf {
     }
 
     fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
-        let written = |name: &str| self.target(&typed_path(name)).ok().filter(|path| path.is_file());
-        let path = self.file_of(&typed_path(name)).or_else(|| written(name))?;
+        let path = self
+            .file_of(&expand_typed_path(name))
+            .or_else(|| find_file_replaced_by_saving(self, name))?;
 
-        // A save can be in another folder than the one that its plain name is written to.
-        let forms = [path.file_stem()?.to_str()?, name, path.to_str()?];
-        let name = forms
+        // Find the simplest name under which saving replaces this file. The bare name is not always
+        // enough, because the file can be outside the folder that bare names are saved to.
+        let candidate_names = [path.file_stem()?.to_str()?, name, path.to_str()?];
+        let save_name = candidate_names
             .into_iter()
-            .find(|name| written(name).as_ref() == Some(&path))?;
+            .find(|candidate| find_file_replaced_by_saving(self, candidate).as_ref() == Some(&path))?;
 
-        // Reading a large save would stop the screen.
-        let file = std::fs::metadata(&path).ok()?;
-        let stamp = digest(&format!("{} {:?}", file.len(), file.modified().ok()?));
-        Some((name.to_owned(), stamp))
+        // Hash only the size and the modification time. Reading a large save would block the
+        // screen.
+        let metadata = std::fs::metadata(&path).ok()?;
+        let stamp = digest(&format!("{} {:?}", metadata.len(), metadata.modified().ok()?));
+        Some((save_name.to_owned(), stamp))
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
-        super::speaker::publish(notes)
+        super::speaker::publish_notes(notes)
     }
 
     fn course_progress(&self) -> Option<Result<String, String>> {
-        let path = self.automatic(PROGRESS).filter(|path| path.exists())?;
+        let path = self
+            .automatic(COURSE_PROGRESS_FILE)
+            .filter(|path| path.exists())?;
         let text = read_text(&path, PREVIEWED_MAX);
         Some(text.map_err(|error| format!("{}: {error}", path.display())))
     }
 
     fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
-        let path = self.automatic(PROGRESS).ok_or(SaveError::NoPlace.to_string())?;
-        let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-        let written = folder.and_then(|()| save::place::put_unsynced(&path, text));
-        written.map_err(|error| format!("{}: {error}", path.display()))
+        let path = self
+            .automatic(COURSE_PROGRESS_FILE)
+            .ok_or(SaveError::NoPlace.to_string())?;
+        let describe_error = |error: std::io::Error| format!("{}: {error}", path.display());
+
+        if let Some(folder) = path.parent() {
+            std::fs::create_dir_all(folder).map_err(describe_error)?;
+        }
+        save::place::put_unsynced(&path, text).map_err(describe_error)
     }
 
     fn seed(&self) -> u64 {
@@ -253,36 +272,75 @@ impl Store for Shelf {
     }
 }
 
-fn mode(overwrite: Overwrite) -> save::Overwrite {
+/// Loads a save on another thread, while this thread reports progress to `watcher` and lets the
+/// user cancel.
+fn load_run_in_background(shelf: Shelf, name: String, watcher: &Watcher) -> Result<SavedRun, String> {
+    let (sender, receiver) = crossbeam_channel::bounded(1);
+    let load = move || {
+        // Sending fails if the user has cancelled.
+        let _ = sender.send(shelf.load_run(&name));
+    };
+    thread::Builder::new()
+        .name("load".to_owned())
+        .spawn(load)
+        .map_err(|error| format!("can't start a thread to load the save: {error}"))?;
+
+    let mut work = Work::new(watcher, "opening a large save", VirtualTime::default());
+    loop {
+        match receiver.recv_timeout(CANCEL_POLL_INTERVAL) {
+            Ok(result) => return result.map_err(|error| error.to_string()),
+            Err(RecvTimeoutError::Disconnected) => {
+                return Err("internal error: loading the save panicked".to_owned());
+            }
+            Err(RecvTimeoutError::Timeout) => {}
+        }
+
+        let should_continue = work.goes_on(VirtualTime::default());
+        if !should_continue {
+            // The thread still finishes reading the file, and its result is dropped.
+            return Err("Stopped. The save was not opened".to_owned());
+        }
+    }
+}
+
+/// Returns the existing file that saving under `name` would replace.
+fn find_file_replaced_by_saving(shelf: &Shelf, name: &str) -> Option<PathBuf> {
+    let path = shelf.target(&expand_typed_path(name)).ok()?;
+    path.is_file().then_some(path)
+}
+
+fn to_save_overwrite(overwrite: Overwrite) -> save::Overwrite {
     match overwrite {
         Overwrite::Yes => save::Overwrite::Replace,
         Overwrite::No => save::Overwrite::Ask,
     }
 }
 
-/// Reads a path as shells do: removes the quoting of a dropped file, and replaces a leading `~` with
-/// the user's home directory.
-fn typed_path(name: &str) -> String {
-    let name = SHELL.dropped_path(name);
-    let rest = name
-        .strip_prefix('~')
-        .filter(|rest| rest.is_empty() || rest.starts_with(std::path::is_separator));
-    match (rest, etcetera::home_dir()) {
-        (Some(rest), Ok(home)) => format!("{}{rest}", home.display()),
-        (Some(_), Err(_)) | (None, _) => name,
+/// Expands a path as a shell would, e.g. `~/a.ron` to `/home/anna/a.ron`. Also removes the quoting
+/// that a terminal adds when a file is dragged into it.
+fn expand_typed_path(typed_path: &str) -> String {
+    let path = SHELL.dropped_path(typed_path);
+
+    // `~anna/a.ron` is left as it is.
+    if let Some(after_tilde) = path.strip_prefix('~')
+        && (after_tilde.is_empty() || after_tilde.starts_with(std::path::is_separator))
+        && let Ok(home) = etcetera::home_dir()
+    {
+        return format!("{}{after_tilde}", home.display());
     }
+    path
 }
 
-fn refusal(error: SaveError) -> Refusal {
+fn to_refusal(error: SaveError) -> Refusal {
     match error {
         SaveError::Exists { path } => Refusal::Exists(path),
         other => Refusal::Failed(other.to_string()),
     }
 }
 
-/// Returns a random seed.
+/// Returns a random seed for a new cluster, with up to six digits.
 pub fn drawn_seed() -> u64 {
-    RandomState::new().build_hasher().finish() % SEEDS
+    RandomState::new().build_hasher().finish() % SEED_LIMIT
 }
 
 #[cfg(test)]
@@ -303,21 +361,26 @@ mod tests {
         let name = path.to_str().unwrap();
         let shelf = Shelf::new(folder.path(), None);
         assert!(Store::is_large(&shelf, name));
-        let stops = Watcher::new(Clock::STOPPED, |_| false);
-        let stopped = shelf.load_large(name, &stops).unwrap_err();
-        assert!(stopped.starts_with("Stopped."), "{stopped}");
-        let waits = Watcher::default();
-        assert_eq!(shelf.load_large(name, &waits).unwrap().title, shipped.title);
+
+        let cancelling_watcher = Watcher::new(Clock::STOPPED, |_| false);
+        let error = shelf.load_large(name, &cancelling_watcher).unwrap_err();
+        assert!(error.starts_with("Stopped."), "{error}");
+
+        let patient_watcher = Watcher::default();
+        assert_eq!(
+            shelf.load_large(name, &patient_watcher).unwrap().title,
+            shipped.title
+        );
     }
 
     #[test]
-    fn a_tilde_at_the_beginning_of_a_path_is_the_home_directory() {
+    fn expands_leading_tilde_to_home_directory() {
         let home = etcetera::home_dir().unwrap();
-        assert_eq!(Path::new(&typed_path("~/a/b.ron")), home.join("a/b.ron"));
-        assert_eq!(Path::new(&typed_path("~")), home);
+        assert_eq!(Path::new(&expand_typed_path("~/a/b.ron")), home.join("a/b.ron"));
+        assert_eq!(Path::new(&expand_typed_path("~")), home);
         assert_eq!(Shelf::here().path("~/picture", "svg"), home.join("picture.svg"));
         for other in ["~anna/b.ron", "a/~/b.ron", "b~", ""] {
-            assert_eq!(typed_path(other), other);
+            assert_eq!(expand_typed_path(other), other);
         }
     }
 }

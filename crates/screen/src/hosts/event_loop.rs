@@ -55,7 +55,7 @@ pub struct ScreenOptions {
 #[derive(Debug, thiserror::Error)]
 pub enum ScreenError {
     /// Standard input or output is not a terminal.
-    #[error("The screen needs a terminal, but standard {} is not one. Without a screen: {headless}", name(*missing))]
+    #[error("The screen needs a terminal, but standard {} is not one. Without a screen: {headless}", stream_name(*missing))]
     NoTerminal {
         /// Which of them is not a terminal.
         missing: Missing,
@@ -75,7 +75,7 @@ pub enum ScreenError {
     Terminal(#[from] io::Error),
 }
 
-fn name(missing: Missing) -> &'static str {
+fn stream_name(missing: Missing) -> &'static str {
     match missing {
         Missing::Input => "input",
         Missing::Output => "output",
@@ -103,48 +103,54 @@ pub fn play<W: Playable>(app: &mut App<W>, options: &ScreenOptions) -> Result<Ex
         let headless = options.headless.clone();
         return Err(ScreenError::NoTerminal { missing, headless });
     }
-    let log = options.log.as_ref().map(open_log).transpose()?;
+    let log = options.log.as_ref().map(open_log_file).transpose()?;
+
     terminal::guard_panics();
-    let ended = catch_unwind(AssertUnwindSafe(|| run(app, options, log)));
+    let loop_result = catch_unwind(AssertUnwindSafe(|| run_event_loop(app, options, log)));
     terminal::give_back();
+
     // After a panic, saving can panic too. The first panic must still be reported.
-    let saved = catch_unwind(AssertUnwindSafe(|| app.leave()));
-    match ended {
+    let save_result = catch_unwind(AssertUnwindSafe(|| app.leave()));
+
+    match loop_result {
         // The terminal can be closed while a frame is drawn, before SIGHUP is handled.
         Ok(Err(ScreenError::Terminal(error))) if terminal::is_gone(&error) => Ok(Exit::HangUp),
-        Ok(ended) => {
-            if let Ok(saved) = saved {
-                say_goodbye(saved, app.shared());
+        Ok(result) => {
+            if let Ok(save_result) = save_result {
+                print_exit_messages(save_result, app.shared());
             }
-            ended
+            result
         }
         Err(panic) => resume_unwind(panic),
     }
 }
 
-/// Opens the log file. Appends to an existing file.
-pub(super) fn open_log(path: &PathBuf) -> Result<File, ScreenError> {
-    let failed = |source| ScreenError::Log {
+/// Opens the log file for appending, and writes a line that marks the start of this session.
+pub(super) fn open_log_file(path: &PathBuf) -> Result<File, ScreenError> {
+    let to_log_error = |source| ScreenError::Log {
         path: path.clone(),
         source,
     };
+
     let mut log = OpenOptions::new()
         .create(true)
         .append(true)
         .open(path)
-        .map_err(failed)?;
-    writeln!(log, "raft-play {} begins", env!("CARGO_PKG_VERSION")).map_err(failed)?;
+        .map_err(to_log_error)?;
+    writeln!(log, "raft-play {} begins", env!("CARGO_PKG_VERSION")).map_err(to_log_error)?;
     Ok(log)
 }
 
-/// Ignores errors, because the terminal may be closed.
-fn say_goodbye(saved: Result<String, String>, shared: Option<&str>) {
-    if let Some(code) = shared {
+/// Prints the share code, if any, and the result of saving the cluster. Ignores write errors,
+/// because the terminal may be closed.
+fn print_exit_messages(save_result: Result<String, String>, share_code: Option<&str>) {
+    if let Some(code) = share_code {
         let _ = writeln!(stdout(), "Your share code: raft-play --share {code}");
     }
-    let _ = match saved {
+
+    let _ = match save_result {
         Ok(farewell) => writeln!(stdout(), "{farewell}"),
-        Err(sentence) => writeln!(io::stderr(), "The cluster was not saved as `last`: {sentence}"),
+        Err(reason) => writeln!(io::stderr(), "The cluster was not saved as `last`: {reason}"),
     };
 }
 
@@ -154,145 +160,191 @@ struct WakeSources {
     signals: Receiver<Signal>,
 }
 
-/// The terminal, and the input and signals from it. Used by the loop, and by long work to show its
-/// progress.
+/// The terminal with its input and signals. It is shared between the event loop and the watcher
+/// that shows the progress of long-running work.
 struct TerminalIo {
     screen: Screen,
     sources: WakeSources,
     /// Input that arrived during long work, or that was left over when the next frame was due.
-    waiting: VecDeque<io::Result<Event>>,
-    signals: VecDeque<Signal>,
+    pending_input: VecDeque<io::Result<Event>>,
+    pending_signals: VecDeque<Signal>,
 }
 
 /// The state of the event loop.
 struct EventLoop {
     io: Rc<RefCell<TerminalIo>>,
-    last: Instant,
+    /// The next tick advances the application by the time since this instant.
+    last_tick: Instant,
     has_focus: bool,
 }
 
 /// The operating system's monotonic clock.
 pub(crate) const CLOCK: Clock = Clock(|| {
-    static BEGUN: LazyLock<Instant> = LazyLock::new(Instant::now);
-    BEGUN.elapsed()
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    START.elapsed()
 });
-/// Maximum time between two frames for running the cluster.
-pub(super) const WORK_LIMIT: Duration = Duration::from_millis(20);
-/// Maximum time between two frames for handling input. The last action can exceed it.
-const INPUT_LIMIT: Duration = Duration::from_millis(50);
+/// Maximum time spent on running the cluster between two frames.
+pub(super) const WORK_TIME_PER_FRAME: Duration = Duration::from_millis(20);
+/// Maximum time spent on handling input between two frames. The last action can exceed it.
+const INPUT_TIME_PER_FRAME: Duration = Duration::from_millis(50);
 /// If an action takes longer than this, repeated presses of its key are dropped, because the user
 /// holds the key down.
-const SLOW_ACTION: Duration = Duration::from_millis(100);
+const SLOW_ACTION_THRESHOLD: Duration = Duration::from_millis(100);
 /// Maximum duration of any work. Longer work is stopped, as if the user had pressed `Esc`.
-pub(super) const LONGEST_WORK: Duration = Duration::from_secs(60);
+pub(super) const WORK_TIMEOUT: Duration = Duration::from_secs(60);
 /// Time between two frames that show the progress of long work.
-const PROGRESS_FRAME: Duration = Duration::from_millis(100);
+const PROGRESS_FRAME_INTERVAL: Duration = Duration::from_millis(100);
 /// Time between two frames while the terminal doesn't have the focus.
-const UNSEEN_FRAME: Duration = Duration::from_millis(200);
-/// How long the loop may take to answer a signal that ends the program. After that, the program
+const UNFOCUSED_FRAME_INTERVAL: Duration = Duration::from_millis(200);
+/// How long the loop may take to handle a signal that ends the program. After that, the program
 /// exits without saving.
-const SIGNAL_GRACE: Duration = Duration::from_secs(5);
+const SIGNAL_GRACE_PERIOD: Duration = Duration::from_secs(5);
+
+/// Number of input events that can wait in the channel before the input thread blocks.
+const INPUT_CHANNEL_CAPACITY: usize = 256;
+/// Number of signals that can wait in the channel before further ones are dropped.
+const SIGNAL_CHANNEL_CAPACITY: usize = 16;
 
 impl TerminalIo {
-    /// Waits for input, a signal or the time of the next frame.
-    fn wait(&mut self, frame: Option<Duration>) {
-        if self.waiting.is_empty() && self.signals.is_empty() {
-            let deadline = frame.map_or_else(never, after);
+    /// Blocks until input or a signal is pending, or until the timeout expires. `None` waits
+    /// forever.
+    fn wait_for_events(&mut self, timeout: Option<Duration>) {
+        if self.pending_input.is_empty() && self.pending_signals.is_empty() {
+            let deadline = timeout.map_or_else(never, after);
             select! {
-                recv(self.sources.input) -> input => self.waiting.push_back(input.unwrap_or_else(|_| ended())),
-                recv(self.sources.signals) -> number => self.signals.extend(number),
+                recv(self.sources.input) -> received => {
+                    // The channel closes when the input thread ends, which means the end of input.
+                    let input = received.unwrap_or_else(|_| Err(io::ErrorKind::UnexpectedEof.into()));
+                    self.pending_input.push_back(input);
+                }
+                recv(self.sources.signals) -> received => {
+                    if let Ok(signal) = received {
+                        self.pending_signals.push_back(signal);
+                    }
+                }
                 recv(deadline) -> _ => {}
             }
         }
-        self.collect();
+
+        self.drain_channels();
     }
 
-    /// Collects all input and signals that have arrived. Both channels are bounded.
-    fn collect(&mut self) {
-        self.waiting.extend(self.sources.input.try_iter());
-        self.signals.extend(self.sources.signals.try_iter());
+    /// Moves all input and signals that have arrived into the pending queues. Both channels are
+    /// bounded.
+    fn drain_channels(&mut self) {
+        self.pending_input.extend(self.sources.input.try_iter());
+        self.pending_signals.extend(self.sources.signals.try_iter());
     }
 
-    /// Drops repeated presses of the same key.
-    fn skip_repeats(&mut self, key: &Event) {
-        self.collect();
-        while matches!(self.waiting.front(), Some(Ok(next)) if next == key) {
-            self.waiting.pop_front();
+    /// Drops presses of `key` from the front of the pending input.
+    fn drop_key_repeats(&mut self, key: &Event) {
+        self.drain_channels();
+        while matches!(self.pending_input.front(), Some(Ok(next)) if next == key) {
+            self.pending_input.pop_front();
         }
     }
 
-    /// Shows the progress of long work. Returns false if the work must stop, because the user
-    /// pressed `Esc` or the program has to exit.
-    fn watch(&mut self, progress: Progress, shown: &mut Instant) -> bool {
-        if shown.elapsed() >= PROGRESS_FRAME {
-            *shown = Instant::now();
+    /// Draws the progress of long work, unless it was drawn only a moment ago.
+    fn draw_progress_if_due(&mut self, progress: Progress, last_drawn: &mut Instant) {
+        if last_drawn.elapsed() >= PROGRESS_FRAME_INTERVAL {
+            *last_drawn = Instant::now();
             // If the terminal is closed, reading from it reports the error.
             let _ = self.screen.draw_over(&progress.to_string());
         }
-        self.collect();
-        if let Some(stop) = self.waiting.iter().position(is_stop) {
-            let is_leaving =
-                !matches!(&self.waiting[stop], Ok(Event::Key(key)) if key.code == TerminalKey::Esc);
-            // Drop everything that was typed before. Keep the key itself if it ends the program.
-            self.waiting.drain(..stop + usize::from(!is_leaving));
-            return false;
+    }
+
+    /// Checks the input and signals that have arrived during long work. Returns true if the work
+    /// must stop, because the user pressed `Esc` or the program has to exit.
+    fn poll_for_cancellation(&mut self) -> bool {
+        self.drain_channels();
+
+        if let Some(position) = self.pending_input.iter().position(is_cancelling_input) {
+            // Drop everything that was typed before it.
+            self.pending_input.drain(..position);
+
+            // `Esc` has done its job. Other input stays pending, because it ends the program.
+            let is_escape = matches!(
+                self.pending_input.front(),
+                Some(Ok(Event::Key(key))) if key.code == TerminalKey::Esc
+            );
+            if is_escape {
+                self.pending_input.pop_front();
+            }
+            return true;
         }
-        let is_ending = |signal: &Signal| signal.exit_code().is_some();
-        progress.elapsed < LONGEST_WORK && !self.signals.iter().any(is_ending)
+
+        self.pending_signals
+            .iter()
+            .any(|signal| signal.exit_code().is_some())
     }
 }
 
-/// A terminal sends the same bytes for `Alt` with a key, and for `Esc` and a key that follows at once,
-/// as over ssh. They are two keys only if `Alt` has no meaning here, and if the second key can't change the
+/// Splits `Alt` plus a key into `Esc` followed by that key, if that is what the user probably
+/// typed. Returns any other key unchanged.
+///
+/// A terminal sends the same bytes for both when the two keys arrive together, as they can over
+/// ssh. The key is split only if it has no binding with `Alt`, and the second key can't change the
 /// cluster.
-fn apart(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
+fn split_ambiguous_alt_key(key: KeyPress, mode: Mode) -> Vec<KeyPress> {
+    let is_ambiguous = cfg!(unix) && key.modifiers == Modifiers::ALT;
     // A Mac sends these for Option with an arrow, or with Delete.
-    let is_word_key = matches!(key.code, KeyCode::Char('b' | 'f' | 'd'));
-    if !cfg!(unix) || key.modifiers != Modifiers::ALT || is_word_key || keymap::action(mode, key).is_some() {
+    let is_word_editing_key = matches!(key.code, KeyCode::Char('b' | 'f' | 'd'));
+    if !is_ambiguous || is_word_editing_key || keymap::action(mode, key).is_some() {
         return vec![key];
     }
 
-    // If a prompt did not open, the text that follows would act as keys.
-    let second = KeyPress::plain(key.code);
-    let behind = if mode == Mode::Course { mode } else { Mode::Main };
+    // Keys that open a prompt must get through. Otherwise the text after them would act as keys.
+    let second_key = KeyPress::plain(key.code);
+    let mode_after_escape = if mode == Mode::Course { mode } else { Mode::Main };
     let is_harmless = matches!(
-        keymap::action(behind, second),
+        keymap::action(mode_after_escape, second_key),
         Some(Action::Ask(_) | Action::Help | Action::Pick(_) | Action::ToggleRun | Action::Leave(_))
     );
     if is_harmless {
-        return vec![KeyPress::plain(KeyCode::Esc), second];
+        vec![KeyPress::plain(KeyCode::Esc), second_key]
+    } else {
+        vec![key]
     }
-    vec![key]
 }
 
-/// Returns true for input that stops long work: `Esc`, `Ctrl-C`, or a closed terminal.
-fn is_stop(input: &io::Result<Event>) -> bool {
+/// Returns true for input that cancels long work: `Esc`, `Ctrl-C`, or a closed terminal.
+fn is_cancelling_input(input: &io::Result<Event>) -> bool {
     match input {
         Ok(Event::Key(key)) => {
-            let is_interrupt =
+            let is_ctrl_c =
                 key.code == TerminalKey::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL);
-            key.code == TerminalKey::Esc || is_interrupt
+            key.code == TerminalKey::Esc || is_ctrl_c
         }
         Ok(_) => false,
         Err(_) => true,
     }
 }
 
-fn watcher(io: &Rc<RefCell<TerminalIo>>) -> Watcher {
+/// Creates the callback that long work calls regularly. It draws the progress, and returns whether
+/// the work may continue.
+fn create_progress_watcher(io: &Rc<RefCell<TerminalIo>>) -> Watcher {
     let io = Rc::clone(io);
-    let mut shown = Instant::now();
-    Watcher::new(CLOCK, move |progress| match io.try_borrow_mut() {
-        Ok(mut io) => io.watch(progress, &mut shown),
-        Err(_) => true,
+    let mut last_drawn = Instant::now();
+
+    Watcher::new(CLOCK, move |progress| {
+        // While the event loop is using the terminal, the work continues unwatched.
+        let Ok(mut io) = io.try_borrow_mut() else {
+            return true;
+        };
+
+        io.draw_progress_if_due(progress, &mut last_drawn);
+        let is_cancelled = io.poll_for_cancellation();
+        !is_cancelled && progress.elapsed < WORK_TIMEOUT
     })
 }
 
-fn run<W: Playable>(
+/// Sets up the terminal, then draws frames and handles events until the application asks to exit.
+fn run_event_loop<W: Playable>(
     app: &mut App<W>,
     options: &ScreenOptions,
     mut log: Option<File>,
 ) -> Result<Exit, ScreenError> {
-    let signals = signals(&[
+    let signals = listen_for_signals(&[
         Signal::Interrupt,
         Signal::Terminate,
         Signal::HangUp,
@@ -301,102 +353,119 @@ fn run<W: Playable>(
         Signal::Resize,
     ])?;
     let screen = Screen::take(options.mouse)?;
+
     app.update(Action::Resize(screen.size()?));
-    app.limit_work(WORK_LIMIT, CLOCK);
+    app.limit_work(WORK_TIME_PER_FRAME, CLOCK);
     app.save_automatically(CLOCK);
+
+    let input = spawn_input_thread()?;
     let io = Rc::new(RefCell::new(TerminalIo {
         screen,
-        sources: WakeSources {
-            input: input()?,
-            signals,
-        },
-        waiting: VecDeque::new(),
-        signals: VecDeque::new(),
+        sources: WakeSources { input, signals },
+        pending_input: VecDeque::new(),
+        pending_signals: VecDeque::new(),
     }));
-    app.watch(watcher(&io));
-    let mut running = EventLoop {
+    app.watch(create_progress_watcher(&io));
+    let mut event_loop = EventLoop {
         io,
-        last: Instant::now(),
+        last_tick: Instant::now(),
         has_focus: true,
     };
-    let help = app.keys();
-    running.draw(app, &help)?;
+
+    // Replaying a saved run can take long. Draw a frame first, and don't count that time in the
+    // first tick.
+    let key_hints = app.keys();
+    event_loop.draw_frame(app, &key_hints)?;
     app.catch_up();
-    running.last = Instant::now();
+    event_loop.last_tick = Instant::now();
+
     loop {
-        running.draw(app, &help)?;
-        running.wait(app)?;
-        write_down(app, &mut log);
-        if let Some(exit) = running.grant(app)? {
+        event_loop.draw_frame(app, &key_hints)?;
+        event_loop.wait_and_handle_events(app)?;
+        append_events_to_log(app, &mut log);
+        if let Some(exit) = event_loop.execute_app_request(app)? {
             return Ok(exit);
         }
     }
 }
 
 /// Writes new events to the log file at once, so that the user can follow it while the program
-/// runs.
-pub(super) fn write_down<W: Playable>(app: &mut App<W>, log: &mut Option<File>) {
+/// runs. If that fails, warns the user and closes the log.
+pub(super) fn append_events_to_log<W: Playable>(app: &mut App<W>, log: &mut Option<File>) {
     let Some(file) = log else { return };
     let lines = app.drain_journal();
     if lines.is_empty() {
         return;
     }
 
-    if let Err(error) = file.write_all(format!("{}\n", lines.join("\n")).as_bytes()) {
+    let text = format!("{}\n", lines.join("\n"));
+    if let Err(error) = file.write_all(text.as_bytes()) {
         app.warn(&format!("The log file can't be written any more: {error}"));
         *log = None;
     }
 }
 
 impl EventLoop {
-    fn draw<W: Playable>(&mut self, app: &App<W>, help: &[KeyHint]) -> io::Result<()> {
-        self.io.borrow_mut().screen.draw(|frame| app.draw(help, frame))
+    fn draw_frame<W: Playable>(&mut self, app: &App<W>, key_hints: &[KeyHint]) -> io::Result<()> {
+        self.io
+            .borrow_mut()
+            .screen
+            .draw(|frame| app.draw(key_hints, frame))
     }
 
-    /// Waits for input, signals or the next frame. Handles input until the next frame is due,
-    /// signals first.
-    fn wait<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
-        let frame = app.rests_for().map(|rest| {
-            if self.has_focus {
-                rest
-            } else {
-                rest.max(UNSEEN_FRAME)
-            }
-        });
-        self.io.borrow_mut().wait(frame);
-        app.tick(self.last.elapsed());
-        self.last = Instant::now();
-        while let Some(number) = self.next_signal() {
-            self.obey(app, number)?;
+    /// Waits for input, a signal or the next frame. Then advances the application's time, and
+    /// handles the signals and the input, in that order.
+    fn wait_and_handle_events<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
+        let mut time_to_next_frame = app.rests_for();
+        if !self.has_focus {
+            time_to_next_frame = time_to_next_frame.map(|time| time.max(UNFOCUSED_FRAME_INTERVAL));
         }
-        let begun = Instant::now();
-        while !app.has_request()
-            && begun.elapsed() < INPUT_LIMIT
-            && let Some(input) = self.next_input()
-        {
-            let key = input
-                .as_ref()
-                .ok()
-                .filter(|event| matches!(event, Event::Key(_)))
-                .cloned();
-            let handled = Instant::now();
-            self.handle_event(app, input);
-            if let Some(key) = key.filter(|_| handled.elapsed() >= SLOW_ACTION) {
-                self.io.borrow_mut().skip_repeats(&key);
-            }
+        self.io.borrow_mut().wait_for_events(time_to_next_frame);
+
+        app.tick(self.last_tick.elapsed());
+        self.last_tick = Instant::now();
+
+        while let Some(signal) = self.pop_signal() {
+            self.handle_signal(app, signal)?;
         }
+        self.handle_pending_input(app);
         Ok(())
     }
 
-    fn next_signal(&mut self) -> Option<Signal> {
-        self.io.borrow_mut().signals.pop_front()
+    /// Handles input until none is left, the next frame is due, or the application has a request
+    /// for the host.
+    fn handle_pending_input<W: Playable>(&mut self, app: &mut App<W>) {
+        let batch_start = Instant::now();
+        while !app.has_request() && batch_start.elapsed() < INPUT_TIME_PER_FRAME {
+            let Some(input) = self.pop_input() else {
+                return;
+            };
+            let key_event = match &input {
+                Ok(event @ Event::Key(_)) => Some(event.clone()),
+                _ => None,
+            };
+
+            let action_start = Instant::now();
+            self.handle_event(app, input);
+
+            // If the user holds the key down, its repeats pile up faster than a slow action runs.
+            if let Some(key_event) = key_event
+                && action_start.elapsed() >= SLOW_ACTION_THRESHOLD
+            {
+                self.io.borrow_mut().drop_key_repeats(&key_event);
+            }
+        }
     }
 
-    fn next_input(&mut self) -> Option<io::Result<Event>> {
-        self.io.borrow_mut().waiting.pop_front()
+    fn pop_signal(&mut self) -> Option<Signal> {
+        self.io.borrow_mut().pending_signals.pop_front()
     }
 
-    fn size(&self) -> io::Result<Size> {
+    fn pop_input(&mut self) -> Option<io::Result<Event>> {
+        self.io.borrow_mut().pending_input.pop_front()
+    }
+
+    fn screen_size(&self) -> io::Result<Size> {
         self.io.borrow().screen.size()
     }
 
@@ -405,8 +474,11 @@ impl EventLoop {
         match input {
             Ok(Event::FocusGained) => self.has_focus = true,
             Ok(Event::FocusLost) => self.has_focus = false,
-            Ok(Event::Key(key)) => {
-                for key in pressed(key).map(|key| apart(key, app.mode())).unwrap_or_default() {
+            Ok(Event::Key(event)) => {
+                let Some(key_press) = to_key_press(event) else {
+                    return;
+                };
+                for key in split_ambiguous_alt_key(key_press, app.mode()) {
                     app.press_key(key);
                 }
             }
@@ -417,7 +489,7 @@ impl EventLoop {
                 }
             }
             Ok(Event::Mouse(mouse)) => {
-                if let Some(action) = pointed(mouse) {
+                if let Some(action) = to_mouse_action(mouse) {
                     app.update(action);
                 }
             }
@@ -429,56 +501,59 @@ impl EventLoop {
         }
     }
 
-    fn obey<W: Playable>(&mut self, app: &mut App<W>, signal: Signal) -> io::Result<()> {
-        HAS_ANSWERED.store(true, Ordering::SeqCst);
+    fn handle_signal<W: Playable>(&mut self, app: &mut App<W>, signal: Signal) -> io::Result<()> {
+        // This keeps the guard thread from forcing an exit.
+        IS_SIGNAL_HANDLED.store(true, Ordering::SeqCst);
+
         match signal {
-            // A signal gets no question about unsaved work.
+            // Unlike the key, the signal exits without asking about unsaved work.
             Signal::Interrupt => app.end(Exit::Interrupt),
             Signal::Terminate => app.update(Action::Leave(Exit::Terminate)),
             Signal::HangUp => app.update(Action::Leave(Exit::HangUp)),
             Signal::Suspend => app.update(Action::Suspend),
-            // The program continues after a stop, and possibly after a SIGSTOP, which can't be
-            // caught. The shell may have changed the terminal meanwhile.
-            Signal::Continue => self.wake(app)?,
-            Signal::Resize => app.update(Action::Resize(self.size()?)),
+            // The program may have been stopped by SIGSTOP, which can't be caught. The shell may
+            // have changed the terminal meanwhile, so set it up again.
+            Signal::Continue => {
+                self.io.borrow_mut().screen.take_again()?;
+                self.resume_after_suspension(app)?;
+            }
+            Signal::Resize => app.update(Action::Resize(self.screen_size()?)),
         }
         Ok(())
     }
 
-    fn wake<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
-        self.io.borrow_mut().screen.take_again()?;
-        app.update(Action::Resize(self.size()?));
-        self.last = Instant::now();
+    /// Picks up the current terminal size, and leaves the time spent suspended out of the next
+    /// tick.
+    fn resume_after_suspension<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
+        app.update(Action::Resize(self.screen_size()?));
+        self.last_tick = Instant::now();
         Ok(())
     }
 
     /// Executes the application's pending request. Returns the reason if the program must exit.
-    fn grant<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<Option<Exit>> {
+    fn execute_app_request<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<Option<Exit>> {
         match app.take_request() {
-            Some(AppRequest::Leave(exit)) => Ok(Some(exit)),
+            Some(AppRequest::Leave(exit)) => return Ok(Some(exit)),
             Some(AppRequest::Copy(text)) => {
                 // The screen has already said what to do if the text does not reach the clipboard.
                 let _ = self.io.borrow_mut().screen.copy(&text);
-                Ok(None)
             }
-            Some(AppRequest::Repaint) => {
-                self.io.borrow_mut().screen.repaint()?;
-                Ok(None)
-            }
+            Some(AppRequest::Repaint) => self.io.borrow_mut().screen.repaint()?,
             Some(AppRequest::Suspend) => {
                 self.io.borrow_mut().screen.sleep()?;
-                app.update(Action::Resize(self.size()?));
-                self.last = Instant::now();
-                Ok(None)
+                self.resume_after_suspension(app)?;
             }
-            None => Ok(None),
+            None => {}
         }
+        Ok(None)
     }
 }
 
-/// Starts a thread that reads keys and mouse events, because reading blocks.
-fn input() -> io::Result<Receiver<io::Result<Event>>> {
-    let (sender, receiver) = bounded(256);
+/// Starts a thread that reads keys and mouse events, because reading blocks. The thread ends after
+/// it has sent an error, or when the receiver is dropped.
+fn spawn_input_thread() -> io::Result<Receiver<io::Result<Event>>> {
+    let (sender, receiver) = bounded(INPUT_CHANNEL_CAPACITY);
+
     #[cfg(unix)]
     let mut reader = decoder::InputEventReader::start()?;
     #[cfg(unix)]
@@ -487,65 +562,73 @@ fn input() -> io::Result<Receiver<io::Result<Event>>> {
     let next_events = paste::next_events;
 
     thread::Builder::new().name("input".to_owned()).spawn(move || {
-        let mut stall = StallDetector::default();
+        let mut stall_detector = StallDetector::default();
         loop {
             let events = match next_events() {
                 Ok(events) => events,
-                Err(error) => return drop(sender.send(Err(error))),
-            };
-            for event in events.into_iter().filter(has_meaning) {
-                if stall.is_given_up_by(&event, sender.len()) {
-                    end_unsaved(Signal::Interrupt);
-                }
-                if sender.send(Ok(event)).is_err() {
+                Err(error) => {
+                    let _ = sender.send(Err(error));
                     return;
                 }
+            };
+
+            for event in events.into_iter().filter(is_relevant_event) {
+                let must_force_exit = stall_detector.record_event(&event, sender.len());
+                if must_force_exit {
+                    exit_without_saving(Signal::Interrupt);
+                }
+
+                let Ok(()) = sender.send(Ok(event)) else {
+                    return;
+                };
             }
         }
     })?;
     Ok(receiver)
 }
 
-fn has_meaning(event: &Event) -> bool {
+/// False for events that the application ignores: key releases, and mouse events without an action.
+fn is_relevant_event(event: &Event) -> bool {
     match event {
-        Event::Mouse(mouse) => pointed(*mouse).is_some(),
+        Event::Mouse(mouse) => to_mouse_action(*mouse).is_some(),
         other => !other.is_key_release(),
     }
 }
 
-/// Returns the error that stands for a reader thread that has ended.
-fn ended() -> io::Result<Event> {
-    Err(io::ErrorKind::UnexpectedEof.into())
-}
-
-/// Listens to these signals. The program exits by force if it does not set [`HAS_ANSWERED`] in time.
-pub(super) fn signals(all: &'static [Signal]) -> io::Result<Receiver<Signal>> {
-    let (sender, receiver) = bounded(16);
-    signals::listen(all, move |signal| {
-        if signal.exit_code().is_some() {
-            HAS_ANSWERED.store(false, Ordering::SeqCst);
-            let guard = thread::Builder::new().name("signal-guard".to_owned());
-            // If the thread can't be started, the loop still answers signals unless it is busy.
-            let _ = guard.spawn(move || end_without_answer(signal));
+/// Returns a channel that receives the given signals.
+///
+/// After a signal that ends the program, the receiver must set [`IS_SIGNAL_HANDLED`] within
+/// [`SIGNAL_GRACE_PERIOD`]. Otherwise a guard thread exits without saving.
+pub(super) fn listen_for_signals(wanted_signals: &'static [Signal]) -> io::Result<Receiver<Signal>> {
+    let (sender, receiver) = bounded(SIGNAL_CHANNEL_CAPACITY);
+    signals::listen(wanted_signals, move |signal| {
+        let ends_program = signal.exit_code().is_some();
+        if ends_program {
+            IS_SIGNAL_HANDLED.store(false, Ordering::SeqCst);
+            let guard_thread = thread::Builder::new().name("signal-guard".to_owned());
+            // If the thread can't be started, the loop still handles signals unless it is busy.
+            let _ = guard_thread.spawn(move || exit_if_signal_is_ignored(signal));
         }
+
         // If the channel is full, the loop will wake up anyway.
         let _ = sender.try_send(signal);
     })?;
     Ok(receiver)
 }
 
-/// True if the loop has answered the last signal.
-pub(super) static HAS_ANSWERED: AtomicBool = AtomicBool::new(true);
+/// True if the loop has handled the last signal.
+pub(super) static IS_SIGNAL_HANDLED: AtomicBool = AtomicBool::new(true);
 
-/// Exits if the loop doesn't answer a signal in time, so that long work can't prevent the exit.
-fn end_without_answer(signal: Signal) {
-    thread::sleep(SIGNAL_GRACE);
-    if !HAS_ANSWERED.load(Ordering::SeqCst) {
-        end_unsaved(signal);
+/// Exits if the loop doesn't handle a signal in time, so that long work can't prevent the exit.
+fn exit_if_signal_is_ignored(signal: Signal) {
+    thread::sleep(SIGNAL_GRACE_PERIOD);
+    if !IS_SIGNAL_HANDLED.load(Ordering::SeqCst) {
+        exit_without_saving(signal);
     }
 }
 
-fn end_unsaved(signal: Signal) -> ! {
+/// Restores the terminal, warns the user, and exits with the exit code of `signal`.
+fn exit_without_saving(signal: Signal) -> ! {
     terminal::give_back();
     let _ = writeln!(io::stderr(), "raft-play was busy and ended without saving `last`");
     signal.exit()
@@ -553,12 +636,13 @@ fn end_unsaved(signal: Signal) -> ! {
 
 /// Converts a key event. Returns `None` for released keys, and for keys that have no character and
 /// no name.
-fn pressed(event: KeyEvent) -> Option<KeyPress> {
+fn to_key_press(event: KeyEvent) -> Option<KeyPress> {
     if event.is_release() {
         return None;
     }
+
     let code = match event.code {
-        TerminalKey::Char(letter) => KeyCode::Char(letter),
+        TerminalKey::Char(character) => KeyCode::Char(character),
         TerminalKey::F(number) => KeyCode::F(number),
         TerminalKey::Enter => KeyCode::Enter,
         TerminalKey::Esc => KeyCode::Esc,
@@ -577,16 +661,18 @@ fn pressed(event: KeyEvent) -> Option<KeyPress> {
         TerminalKey::PageDown => KeyCode::PageDown,
         _ => return None,
     };
-    let holds = |modifiers| event.modifiers.intersects(modifiers);
+
+    let is_held = |modifiers| event.modifiers.intersects(modifiers);
     let modifiers = Modifiers {
-        control: holds(KeyModifiers::CONTROL),
-        alt: holds(KeyModifiers::ALT),
-        command: holds(KeyModifiers::SUPER | KeyModifiers::HYPER | KeyModifiers::META),
+        control: is_held(KeyModifiers::CONTROL),
+        alt: is_held(KeyModifiers::ALT),
+        command: is_held(KeyModifiers::SUPER | KeyModifiers::HYPER | KeyModifiers::META),
     };
     Some(KeyPress { code, modifiers })
 }
 
-fn pointed(mouse: MouseEvent) -> Option<Action> {
+/// Converts an event of the left button or the vertical wheel. Returns `None` for all others.
+fn to_mouse_action(mouse: MouseEvent) -> Option<Action> {
     let place = Place {
         column: mouse.column,
         row: mouse.row,
@@ -613,10 +699,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_released_key_does_nothing_and_shift_is_part_of_the_character() {
+    fn key_conversion_ignores_releases_and_folds_shift_into_the_character() {
         let mut event = KeyEvent::new(TerminalKey::Char('C'), KeyModifiers::SHIFT);
-        assert_eq!(pressed(event), Some(KeyPress::plain(KeyCode::Char('C'))));
+        assert_eq!(to_key_press(event), Some(KeyPress::plain(KeyCode::Char('C'))));
         event.kind = KeyEventKind::Release;
-        assert_eq!(pressed(event), None);
+        assert_eq!(to_key_press(event), None);
     }
 }

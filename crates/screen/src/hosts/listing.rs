@@ -1,4 +1,4 @@
-//! The list of the saves on a disk: the user's own come first, newest first, with their dates.
+//! Lists the saves on disk for the Open dialog. The user's saves come first, newest first.
 
 use std::cmp::Reverse;
 use std::fs;
@@ -15,32 +15,41 @@ use crate::state::view::OpenRow;
 /// Maximum size of all saves that are read for their descriptions, in bytes.
 const DESCRIBED_MAX: u64 = 4 << 20;
 
-/// The parts of the list, in their order.
+/// The sections of the list, in display order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum SaveListSection {
+    /// Saves that the user has named.
     Named,
+    /// Saves that the program has written by itself, such as `last`.
     Automatic,
+    /// Scenes that ship with the program.
     Included,
 }
 
-/// Returns the rows of all saves.
-pub(super) fn rows(shelf: &Shelf) -> Vec<OpenRow> {
-    let mut all = shelf.list();
-    // The sort is stable, so the included scenes keep their order.
-    all.sort_by_cached_key(|listed| match part_of(listed) {
-        (section, Some(path)) => (section, Reverse(modified(path))),
-        (section, None) => (section, Reverse(None)),
+/// Returns a row of the Open dialog for each save, sorted by section and then newest first.
+pub(super) fn list_saves(shelf: &Shelf) -> Vec<OpenRow> {
+    let mut saves = shelf.list();
+
+    // Included scenes have no date. The sort is stable, so they keep their order.
+    saves.sort_by_cached_key(|save| {
+        let (section, user_file) = classify_save(save);
+        (section, Reverse(user_file.and_then(modification_time)))
     });
 
-    let mut room = DESCRIBED_MAX;
-    all.iter().map(|listed| row(shelf, listed, &mut room)).collect()
+    let mut read_budget = DESCRIBED_MAX;
+    saves
+        .iter()
+        .map(|save| build_row(shelf, save, &mut read_budget))
+        .collect()
 }
 
-/// Returns the part that a save is in, and the file of one that the user has made.
-fn part_of(listed: &Listed) -> (SaveListSection, Option<&Path>) {
-    match &listed.origin {
+/// Returns the section that a save is listed in, and its file unless it is an included scene.
+fn classify_save(save: &Listed) -> (SaveListSection, Option<&Path>) {
+    match &save.origin {
         Origin::Shipped => (SaveListSection::Included, None),
-        Origin::File(path) if is_included(&listed.name, path) => (SaveListSection::Included, None),
+        Origin::File(path) if is_copy_of_included_scene(&save.name, path) => {
+            (SaveListSection::Included, None)
+        }
         Origin::File(path) | Origin::Recent(path) => (SaveListSection::Named, Some(path)),
         Origin::Last(path) | Origin::Previous(path) | Origin::Unfinished(path) => {
             (SaveListSection::Automatic, Some(path))
@@ -48,60 +57,85 @@ fn part_of(listed: &Listed) -> (SaveListSection, Option<&Path>) {
     }
 }
 
-/// True if a file is only a copy of the included scene with its name, as in the program's sources.
-fn is_included(name: &str, path: &Path) -> bool {
-    shipped_text(name)
-        .is_some_and(|scene| read_text(path, 2 * scene.len() as u64).is_ok_and(|text| text == scene))
+/// True if the file has the same text as the included scene `name`. That happens when the program
+/// runs in its source tree.
+fn is_copy_of_included_scene(name: &str, path: &Path) -> bool {
+    let Some(scene_text) = shipped_text(name) else {
+        return false;
+    };
+    let max_bytes = 2 * scene_text.len() as u64;
+    read_text(path, max_bytes).is_ok_and(|file_text| file_text == scene_text)
 }
 
-/// `room` is the number of bytes that may still be read.
-fn row(shelf: &Shelf, listed: &Listed, room: &mut u64) -> OpenRow {
-    let title = match &listed.title {
+/// Builds the row for one save. `read_budget` is the number of bytes that may still be read to
+/// describe saves.
+fn build_row(shelf: &Shelf, save: &Listed, read_budget: &mut u64) -> OpenRow {
+    let name = save.name.clone();
+    let title = match &save.title {
         Ok(title) => title.clone().unwrap_or_default(),
         Err(error) => error.to_string(),
     };
-    let (title, origin) = match part_of(listed).1 {
-        None => (title, "included".to_owned()),
-        Some(path) => (
-            description(shelf, path, room).unwrap_or(title),
-            modified(path).map(date_of).unwrap_or_default(),
-        ),
-    };
-    OpenRow {
-        name: listed.name.clone(),
-        title,
-        origin,
+
+    let (_, user_file) = classify_save(save);
+    match user_file {
+        None => OpenRow {
+            name,
+            title,
+            origin: "included".to_owned(),
+        },
+        // For the user's saves, the date takes the place of the origin.
+        Some(path) => OpenRow {
+            name,
+            title: describe_save(shelf, path, read_budget).unwrap_or(title),
+            origin: modification_time(path).map(format_local_time).unwrap_or_default(),
+        },
     }
 }
 
-/// Describes a save, or says why it can't be opened. Returns `None` if it is not read.
-fn description(shelf: &Shelf, path: &Path, room: &mut u64) -> Option<String> {
-    let length = fs::metadata(path).ok()?.len();
-    if length > DESCRIBED_MAX {
-        return Some(format!("a large save of {} MiB", length >> 20));
+/// Describes the contents of a save, or says why it can't be opened. Deducts the bytes that it
+/// reads from `read_budget`.
+///
+/// Returns `None` if the file can't be read or the remaining budget is too small.
+fn describe_save(shelf: &Shelf, path: &Path, read_budget: &mut u64) -> Option<String> {
+    let file_size = fs::metadata(path).ok()?.len();
+    if file_size > DESCRIBED_MAX {
+        let mebibytes = file_size >> 20;
+        return Some(format!("a large save of {mebibytes} MiB"));
     }
-    *room = room.checked_sub(length)?;
+    *read_budget = read_budget.checked_sub(file_size)?;
 
-    let text = read_text(path, length).ok()?;
+    let text = read_text(path, file_size).ok()?;
     let description = description_of(&text, &path.display().to_string(), played_by(shelf));
     Some(description.unwrap_or_else(|error| error.to_string()))
 }
 
-fn modified(path: &Path) -> Option<SystemTime> {
+fn modification_time(path: &Path) -> Option<SystemTime> {
     fs::metadata(path).ok()?.modified().ok()
 }
 
-/// Returns the local date and time, as in `2026-12-26 09:41`. Returns an empty text if it is out of range.
-pub(super) fn date_of(time: SystemTime) -> String {
-    let seconds = time.duration_since(SystemTime::UNIX_EPOCH).ok();
-    let seconds = seconds.and_then(|since| i64::try_from(since.as_secs()).ok());
-    let Some(utc) = seconds.and_then(|seconds| OffsetDateTime::from_unix_timestamp(seconds).ok()) else {
+/// Returns e.g. `2026-12-26 09:41`, or `2026-12-26 08:41 UTC` if the local time zone is unknown.
+/// Returns an empty string if the time is out of range.
+pub(super) fn format_local_time(time: SystemTime) -> String {
+    let Some(utc) = to_utc(time) else {
         return String::new();
     };
 
     let local = UtcOffset::local_offset_at(utc)
         .ok()
         .and_then(|offset| utc.checked_to_offset(offset));
-    let (time, zone) = local.map_or((utc, " UTC"), |local| (local, ""));
-    format!("{} {:02}:{:02}{zone}", time.date(), time.hour(), time.minute())
+    let zone_suffix = if local.is_some() { "" } else { " UTC" };
+    let time = local.unwrap_or(utc);
+    format!(
+        "{} {:02}:{:02}{zone_suffix}",
+        time.date(),
+        time.hour(),
+        time.minute()
+    )
+}
+
+/// Converts a time to UTC in whole seconds. Returns `None` if it is before 1970 or out of range.
+fn to_utc(time: SystemTime) -> Option<OffsetDateTime> {
+    let since_epoch = time.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+    let seconds = i64::try_from(since_epoch.as_secs()).ok()?;
+    OffsetDateTime::from_unix_timestamp(seconds).ok()
 }

@@ -17,9 +17,11 @@ mod slide;
 mod verbs;
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{ClusterView, MessageId, NodeView};
 use serde::{Serialize, Serializer};
 
@@ -46,12 +48,13 @@ use crate::input::keymap;
 use crate::state::assignment::Assignment;
 use crate::state::first_steps::PURPOSE;
 use crate::state::overlay::{Mode, Overlay};
+use crate::state::search::SearchSession;
 use crate::state::view::PaneInput;
 
-/// Maximum number of log columns.
-const COLUMNS: u64 = 24;
+/// Maximum number of log indices that the page shows at a time, one per column.
+const MAX_LOG_COLUMNS: u64 = 24;
 
-/// A time in milliseconds.
+/// A virtual time that is serialized in milliseconds with up to three decimals, e.g. `152.375`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Millis(VirtualTime);
 
@@ -61,7 +64,8 @@ impl Serialize for Millis {
         reason = "microseconds of a run fit into 52 bits"
     )]
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_f64((self.0.nanos() / 1_000) as f64 / 1_000.0)
+        let micros = self.0.nanos() / 1_000;
+        serializer.serialize_f64(micros as f64 / 1_000.0)
     }
 }
 
@@ -89,7 +93,8 @@ struct PageFrameData {
     search: Option<dialog::PageSearch>,
 }
 
-/// The released facts about one moment.
+/// The state of the cluster and the user interface at one moment. This is the part of the page's
+/// data that is public API.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Stage {
@@ -206,39 +211,47 @@ pub enum Open {
 }
 
 impl Open {
-    fn of(overlay: &Overlay, pane_input: &PaneInput<'_>) -> Self {
-        let cluster = pane_input.snapshot;
-        let names = pane_input.story.names();
+    fn from_overlay(overlay: &Overlay, input: &PaneInput<'_>) -> Self {
+        let cluster = input.snapshot;
+        let names = input.story.names();
+
         match overlay {
             Overlay::Why(_) | Overlay::Because(_) => Self::Why,
-            Overlay::Help(_) => Self::Help(Dialog::help()),
+            Overlay::Help(_) => Self::Help(Dialog::for_key_help()),
             Overlay::Partition(draft) => Self::Partition { target: draft.target },
             Overlay::Link { from, .. } => Self::LinkFrom(*from),
-            Overlay::Links(choice) => Self::Link {
-                from: choice.from,
-                to: choice.to,
-                what: links::in_words(cluster, names, *choice),
+            Overlay::Links(link) => Self::Link {
+                from: link.from,
+                to: link.to,
+                what: links::in_words(cluster, names, *link),
             },
-            Overlay::Sliders(slider) => Self::Help(Dialog::sliders(*slider, &cluster.settings)),
+            Overlay::Sliders(slider) => Self::Help(Dialog::from_settings(*slider, &cluster.settings)),
             Overlay::Point(entry) => Self::Entry(entry.map(LogIndex::number)),
-            Overlay::Messages(hand) => Self::Messages {
-                list: Dialog::messages(hand, cluster, names),
-                chosen: hand.message(cluster).map(|message| message.id),
+            Overlay::Messages(message_list) => Self::Messages {
+                list: Dialog::from_message_list(message_list, cluster, names),
+                chosen: message_list.message(cluster).map(|message| message.id),
             },
-            Overlay::Task(progress) => Self::Help(Dialog::task(progress)),
-            Overlay::Compare(comparison) => Self::Compare(Box::new(Branches::of(comparison, names))),
-            Overlay::Palette(palette) => {
-                Self::Dialog(Dialog::palette(palette, pane_input.story.machine_vtable()))
+            Overlay::Task(progress) => Self::Help(Dialog::from_task_progress(progress)),
+            Overlay::Compare(comparison) => {
+                Self::Compare(Box::new(Branches::from_comparison(comparison, names)))
             }
-            Overlay::Open(open) => Self::Dialog(Dialog::open(open)),
-            Overlay::Save(save) => Self::Dialog(Dialog::save(save)),
-            Overlay::Propose(input) => Self::Dialog(Dialog::asks("Propose a value, for example x=7", input)),
-            Overlay::Filter(input) => Self::Dialog(Dialog::asks("Show only events with these words", input)),
+            Overlay::Palette(palette) => {
+                Self::Dialog(Dialog::from_palette(palette, input.story.machine_vtable()))
+            }
+            Overlay::Open(dialog) => Self::Dialog(Dialog::from_open_dialog(dialog)),
+            Overlay::Save(dialog) => Self::Dialog(Dialog::from_save_dialog(dialog)),
+            Overlay::Propose(field) => {
+                Self::Dialog(Dialog::with_text_field("Propose a value, for example x=7", field))
+            }
+            Overlay::Filter(field) => Self::Dialog(Dialog::with_text_field(
+                "Show only events with these words",
+                field,
+            )),
         }
     }
 }
 
-/// A note.
+/// A note that explains the scene or asks the user a question.
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -268,15 +281,17 @@ pub struct Note {
 }
 
 impl<W: Playable> App<W> {
-    /// Returns the [`stage`](Self::stage) and all other facts that the page draws, for its JSON.
-    pub fn facts(&self, first: Option<u64>) -> impl Serialize + use<W> {
+    /// Returns the [`stage`](Self::stage) and all other data that the web page draws, ready to be
+    /// serialized as JSON. `first_column` is the first log index to show.
+    pub fn facts(&self, first_column: Option<u64>) -> impl Serialize + use<W> {
         let frame = self.frame();
         let input = frame.pane_input;
-        let slide = frame.slide.map(|slide| PageSlide::of(slide, &frame));
-        let stage = self.stage(first);
-        let mut picture = PageClusterDiagram::of(&input, frame.faults(), stage.first);
+        let slide = frame.slide.map(|slide| PageSlide::new(slide, &frame));
+        let stage = self.stage(first_column);
+
+        let mut picture = PageClusterDiagram::new(&input, frame.faults(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
-            picture.hide_counts(&input);
+            picture.hide_copy_counts(&input);
         }
 
         PageFrameData {
@@ -284,172 +299,236 @@ impl<W: Playable> App<W> {
             groups: input.groups(),
             doing: self.activity_info(),
             picture,
-            outcomes: PageStory::of(&frame),
-            verbs: verbs::of(&self.scene(), self.may_undo()),
+            outcomes: PageStory::from_frame(&frame),
+            verbs: verbs::build_action_buttons(&self.scene(), self.may_undo()),
             slide,
             search: frame
                 .search
-                .map(|search| dialog::PageSearch::of(search, self.lists_commands())),
+                .map(|search| dialog::PageSearch::new(search, self.lists_commands())),
         }
     }
 
-    /// Returns the current screen as data. `first` is the first log column. By default, the newest
-    /// entries are included.
-    pub fn stage(&self, first: Option<u64>) -> Stage {
+    /// Returns the current screen as data. `first_column` is the first log index to show. By
+    /// default, the newest entries are shown.
+    pub fn stage(&self, first_column: Option<u64>) -> Stage {
         let frame = self.frame();
-        let mut stage = Stage::of(&frame.pane_input, frame.lost, self.runs(), first);
-        if let Some((why, arrival)) = stage.why.as_mut().zip(frame.arrival) {
-            let lines = arrival.lines(frame.pane_input.story.names());
-            why.values = lines.into_iter().map(|(line, _)| line).collect();
-            why.otherwise.clear();
+        let mut stage = Stage::new(&frame.pane_input, frame.lost, self.runs(), first_column);
+
+        // An explained message shows the steps of Figure 2 instead of the values of a rule.
+        if let Some(explanation) = &mut stage.why
+            && let Some(arrival) = frame.arrival
+        {
+            let steps = arrival.lines(frame.pane_input.story.names());
+            explanation.values = steps.into_iter().map(|(text, _)| text).collect();
+            explanation.otherwise.clear();
         }
+
+        // `Stage::new` has no access to the application, so complete the note here.
         if let Some(note) = &mut stage.note {
             note.is_first_step = self.has_first_steps();
             note.waits |= note.is_first_step;
             note.next_turn = self.next_turn();
         }
-        if let (Some(Open::Help(dialog)), Mode::Help, Some(search)) =
-            (&mut stage.open, self.mode(), frame.search)
+
+        // A search in the help replaces the list of keys.
+        if let Some(Open::Help(dialog)) = &mut stage.open
+            && matches!(self.mode(), Mode::Help)
+            && let Some(search) = frame.search
         {
             dialog.title = format!("Help: {}", search.input.value());
-            dialog.choices = if self.lists_commands() {
-                let commands = self.help_rows(&[]).into_iter();
-                commands.map(|hint| (hint.keys, hint.what)).collect()
-            } else {
-                let results = search.results.iter().cloned();
-                results.map(|result| (result.title, result.text)).collect()
-            };
+            dialog.choices = self.list_help_search_choices(search);
         }
-        course::simplify(&mut stage, &frame.pane_input);
+
+        course::adapt_stage_to_course(&mut stage, &frame.pane_input);
         stage
+    }
+
+    /// Returns the name and the description of each command or search result that the help lists.
+    fn list_help_search_choices(&self, search: &SearchSession) -> Vec<(String, String)> {
+        if self.lists_commands() {
+            let commands = self.help_rows(&[]).into_iter();
+            commands.map(|hint| (hint.keys, hint.what)).collect()
+        } else {
+            let results = search.results.iter().cloned();
+            results.map(|result| (result.title, result.text)).collect()
+        }
     }
 }
 
 impl Stage {
-    /// Converts the input of the panes. `lost` are the recently lost messages. `runs` is true if time runs. `first`
-    /// is the first log column that the user wants to see.
-    fn of(input: &PaneInput<'_>, lost: &[LostMessage], runs: bool, first: Option<u64>) -> Self {
+    /// Builds the stage from the same input that the terminal's panes are drawn from.
+    /// `requested_column` is the first log index that the user wants to see.
+    fn new(
+        input: &PaneInput<'_>,
+        lost_messages: &[LostMessage],
+        is_time_running: bool,
+        requested_column: Option<u64>,
+    ) -> Self {
         let cluster = input.snapshot;
-        let newest = first_column(cluster);
-        let first = first.map_or(newest, |first| first.clamp(1, newest));
+        let view = input.view;
+        let names = input.story.names();
 
-        // The entries that decided are always among the columns.
-        let marked = input
-            .decision_annotations()
-            .and_then(|decision_annotations| decision_annotations.marks.iter().map(|mark| mark.index).min());
-        let first = marked.map_or(first, |marked| first.min(marked.number()));
-        let model = cluster.reference();
-        let here = input.journey.here(input.story.len());
-        let (story, place) = sentence::around(input.story, here);
-        let selected = input.view.selected(cluster).and_then(|id| cluster.node(id));
+        let first_column = choose_first_column(input, requested_column);
+        let reference_server = cluster.reference();
+        let selected_server = view.selected(cluster).and_then(|id| cluster.node(id));
+        let current_line = input.journey.here(input.story.len());
+        let (events, current_event) = sentence::collect_nearby_events(input.story, current_line);
+        let longest_timeout = cluster.settings.election_timeout.max();
+
+        let messages = cluster
+            .messages
+            .iter()
+            .map(|message| Parcel::from_message(message, names, is_time_running))
+            .collect();
+
+        // While the user edits a partition, the page previews the draft.
+        let partition = match &view.overlay {
+            Some(Overlay::Partition(draft)) => draft.groups.clone(),
+            Some(_) | None => cluster.partition.clone(),
+        };
+
+        // The page has buttons instead of keys, so a toast can have another wording for it.
+        let toast = view.toast.as_ref().map(|toast| {
+            let text = toast.for_buttons.as_ref().unwrap_or(&toast.text);
+            (text.clone(), toast.is_error)
+        });
+
         Self {
             now: cluster.now.into(),
             end: input.journey.past.map_or(cluster.now, |past| past.end).into(),
-            runs,
-            speed: speed(input.view.speed),
-            rate: input.view.speed_now(cluster).ratio(cluster),
-            title: input.view.title.clone(),
-            servers: cluster
-                .nodes
-                .iter()
-                .map(|node| {
-                    Server::of(
-                        node,
-                        cluster,
-                        input.story.names(),
-                        first,
-                        input.view.shows_values(),
-                    )
-                })
-                .collect(),
-            model: model.map(|node| node.id),
-            copies: model.map_or_else(Vec::new, |model| copies(model, cluster, first)),
-            first,
-            messages: cluster
-                .messages
-                .iter()
-                .map(|message| Parcel::of(message, input.story.names(), runs))
-                .collect(),
-            lost: message::lost(lost, cluster),
-            partition: match &input.view.overlay {
-                Some(Overlay::Partition(draft)) => draft.groups.clone(),
-                Some(_) | None => cluster.partition.clone(),
-            },
-            cut: cut(cluster),
-            story,
-            here: place,
-            why: sentence::why(input, here),
-            open: input
-                .view
+            runs: is_time_running,
+            speed: format_speed(view.speed),
+            rate: view.speed_now(cluster).ratio(cluster),
+            title: view.title.clone(),
+            servers: build_servers(cluster, names, first_column, view.shows_values()),
+            model: reference_server.map(|node| node.id),
+            copies: count_copies_per_entry(reference_server, cluster, first_column),
+            first: first_column,
+            messages,
+            lost: message::collect_recently_lost(lost_messages, cluster),
+            partition,
+            cut: list_individually_cut_links(cluster),
+            story: events,
+            here: current_event,
+            why: sentence::find_explanation(input, current_line),
+            open: view
                 .overlay
                 .as_ref()
-                .map(|overlay| Open::of(overlay, input)),
-            keys: keys(input),
+                .map(|overlay| Open::from_overlay(overlay, input)),
+            keys: list_overlay_keys(input),
             other_branch: input.journey.other_branch().map(|branch| branch.to_string()),
-            marks: sentence::marks(input.story),
-            note: note(input),
+            marks: sentence::collect_timeline_marks(input.story),
+            note: build_current_note(input),
             broken_rules: AnyRule::broken_in(cluster.settings.rules)
                 .map(|rule| rule.word().to_owned())
                 .collect(),
-            hides_notes: input.view.notes.hidden && !input.view.notes.steps.is_empty(),
-            selected: selected.map(|node| (node.id, answers(node, input, "“Answer” shows it"))),
-            toast: input.view.toast.as_ref().map(|toast| {
-                (
-                    toast.for_buttons.as_ref().unwrap_or(&toast.text).clone(),
-                    toast.is_error,
-                )
-            }),
+            hides_notes: view.notes.hidden && !view.notes.steps.is_empty(),
+            selected: selected_server.map(|node| (node.id, answers(node, input, "“Answer” shows it"))),
+            toast,
             violation: input
                 .violation()
                 .map(|banner| (banner.property.clone(), input.detail_of(banner))),
-            requests: input.view.shown_requests().iter().map(Request::of).collect(),
-            members: cluster.configuration().map(Members::of),
-            extensions: extensions(cluster),
-            longest_timeout: u64::try_from(cluster.settings.election_timeout.max().as_millis())
-                .unwrap_or(u64::MAX),
-            shows_fields: input.view.shows_fields,
-            welcome: input.view.welcomes.then_some(PURPOSE),
-            task: input.view.assignment.as_deref().cloned(),
+            requests: view
+                .shown_requests()
+                .iter()
+                .map(Request::from_client_bar)
+                .collect(),
+            members: cluster.configuration().map(Members::from_configuration),
+            extensions: list_enabled_extensions(cluster),
+            longest_timeout: u64::try_from(longest_timeout.as_millis()).unwrap_or(u64::MAX),
+            shows_fields: view.shows_fields,
+            welcome: view.welcomes.then_some(PURPOSE),
+            task: view.assignment.as_deref().cloned(),
             course: None,
         }
     }
 }
 
-fn extensions(cluster: &ClusterView) -> Vec<&'static str> {
-    let on = cluster.settings.protections;
-    let all = [
-        (on.pre_vote, "PreVote"),
-        (on.check_quorum, "CheckQuorum"),
-        (on.lease, "leases"),
-        (is_plain_figure_2(cluster.settings.rules), "plain Figure 2"),
-    ];
-    all.into_iter()
-        .filter_map(|(is_on, name)| is_on.then_some(name))
+/// Converts all servers of a cluster, with their logs from the index `first_column` on.
+fn build_servers(
+    cluster: &ClusterView,
+    names: &ServerNames,
+    first_column: u64,
+    shows_values: bool,
+) -> Vec<Server> {
+    cluster
+        .nodes
+        .iter()
+        .map(|node| Server::from_node(node, cluster, names, first_column, shows_values))
         .collect()
 }
 
-/// The keys for what is open. A dialog with a text field has buttons of its own.
-fn keys(input: &PaneInput<'_>) -> Vec<(String, String)> {
-    let is_typed = |overlay: &Overlay| overlay.input().is_some();
-    if input.view.overlay.as_ref().is_none_or(is_typed) {
+fn list_enabled_extensions(cluster: &ClusterView) -> Vec<&'static str> {
+    let protections = cluster.settings.protections;
+    let extensions = [
+        (protections.pre_vote, "PreVote"),
+        (protections.check_quorum, "CheckQuorum"),
+        (protections.lease, "leases"),
+        (is_plain_figure_2(cluster.settings.rules), "plain Figure 2"),
+    ];
+    extensions
+        .into_iter()
+        .filter_map(|(is_enabled, name)| is_enabled.then_some(name))
+        .collect()
+}
+
+/// Lists the keys of the open overlay, each with its effect.
+fn list_overlay_keys(input: &PaneInput<'_>) -> Vec<(String, String)> {
+    let Some(overlay) = &input.view.overlay else {
+        return Vec::new();
+    };
+
+    // The page gives a dialog with a text field its own buttons.
+    let has_text_field = overlay.input().is_some();
+    if has_text_field {
         return Vec::new();
     }
-    let hints = keymap::bar(input, u16::MAX).into_iter();
-    hints.map(|hint| (hint.keys, hint.what)).collect()
+
+    let unlimited_width = u16::MAX;
+    let hints = keymap::bar(input, unlimited_width);
+    hints.into_iter().map(|hint| (hint.keys, hint.what)).collect()
 }
 
-/// Returns the first of the newest log columns.
-fn first_column(cluster: &ClusterView) -> u64 {
-    let ends = cluster.nodes.iter().map(|node| node.log.last_index().number());
-    ends.max().unwrap_or(0).saturating_sub(COLUMNS).saturating_add(1)
+/// Returns the first log index to show. That is the requested one if possible. Without a request,
+/// the newest entries are shown.
+fn choose_first_column(input: &PaneInput<'_>, requested_column: Option<u64>) -> u64 {
+    let newest_start = first_column_showing_newest_entries(input.snapshot);
+    let mut first_column = match requested_column {
+        Some(column) => column.clamp(1, newest_start),
+        None => newest_start,
+    };
+
+    // While time is stopped at a decision, scroll back to the entries that it depends on.
+    if let Some(decision) = input.decision_annotations() {
+        for mark in &decision.marks {
+            first_column = first_column.min(mark.index.number());
+        }
+    }
+    first_column
 }
 
-/// Returns the last log column that is included if `first` is the first one.
-fn last_column(first: u64) -> u64 {
-    first.saturating_add(COLUMNS - 1)
+/// Returns the lowest log index from which the columns still reach the end of the longest log.
+fn first_column_showing_newest_entries(cluster: &ClusterView) -> u64 {
+    let last_indices = cluster.nodes.iter().map(|node| node.log.last_index().number());
+    let highest_index = last_indices.max().unwrap_or(0);
+    highest_index.saturating_sub(MAX_LOG_COLUMNS).saturating_add(1)
 }
 
-fn speed(speed: Speed) -> String {
+/// Returns the last log index that is shown if the columns start at `first_column`.
+fn last_visible_column(first_column: u64) -> u64 {
+    first_column.saturating_add(MAX_LOG_COLUMNS - 1)
+}
+
+/// Returns the indices of the entries in `node`'s log that are shown if the columns start at
+/// `first_column`.
+fn visible_log_indices(node: &NodeView, first_column: u64) -> RangeInclusive<u64> {
+    let first_index = first_column.max(node.log.first_index().number());
+    let last_index = last_visible_column(first_column).min(node.log.last_index().number());
+    first_index..=last_index
+}
+
+/// Returns e.g. `auto`, `max`, `2` or `1/40`.
+fn format_speed(speed: Speed) -> String {
     match speed {
         Speed::Auto => "auto".to_owned(),
         Speed::Max => "max".to_owned(),
@@ -464,29 +543,44 @@ fn speed(speed: Speed) -> String {
     }
 }
 
-/// Returns the voters that have each entry on disk, for all entries from `first` on.
-fn copies(model: &NodeView, cluster: &ClusterView, first: u64) -> Vec<(u64, Count)> {
-    let last = last_column(first).min(model.log.last_index().number());
-    let first = first.max(model.log.first_index().number());
-    (first..=last)
+/// Returns the index of each visible entry in the reference server's log, with the number of voters
+/// that have the entry on disk.
+fn count_copies_per_entry(
+    reference_server: Option<&NodeView>,
+    cluster: &ClusterView,
+    first_column: u64,
+) -> Vec<(u64, Count)> {
+    let Some(node) = reference_server else {
+        return Vec::new();
+    };
+
+    visible_log_indices(node, first_column)
         .map(|index| {
-            let holders = cluster.holders(model, LogIndex::new(index));
-            (index, Count::of(&holders, model, cluster))
+            let holders = cluster.holders(node, LogIndex::new(index));
+            (index, Count::of(&holders, node, cluster))
         })
         .collect()
 }
 
-/// Returns the links that are cut individually. Links between the groups of a partition are left
-/// out.
-fn cut(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
-    let group = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
-    let is_within = |link: &&(NodeId, NodeId)| group(link.0) == group(link.1);
-    cluster.cut.iter().filter(is_within).copied().collect()
+/// Returns the cut links as sender and receiver, except those between the groups of a partition.
+fn list_individually_cut_links(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
+    let group_index = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
+    cluster
+        .cut
+        .iter()
+        .copied()
+        .filter(|&(from, to)| group_index(from) == group_index(to))
+        .collect()
 }
 
-fn note(input: &PaneInput<'_>) -> Option<Note> {
+/// Returns `None` if there is no current note, or if the user has hidden the notes.
+fn build_current_note(input: &PaneInput<'_>) -> Option<Note> {
     let notes = &input.view.notes;
-    let step = notes.steps.get(notes.current).filter(|_| !notes.hidden)?;
+    if notes.hidden {
+        return None;
+    }
+
+    let step = notes.steps.get(notes.current)?;
     Some(Note {
         text: step.shown(notes.is_answered).to_owned(),
         number: notes.current + 1,
@@ -495,9 +589,10 @@ fn note(input: &PaneInput<'_>) -> Option<Note> {
         hides_majority: notes.ask(),
         hides_commits: notes.hide_answer(),
         waits: step.until.is_some(),
+        is_large: input.view.presents,
+        // `App::stage` fills these in.
         next_turn: None,
         is_first_step: false,
-        is_large: input.view.presents,
     })
 }
 

@@ -10,16 +10,16 @@ use raft_play_files::save::text::read_text;
 use raft_play_system::process::memory_of;
 use serde::{Deserialize, Serialize};
 
-/// Version of the file. Both programs must have the same.
+/// Version of the file format. The lecture and `raft-play notes` must use the same one.
 const VERSION: u32 = 1;
 
 /// Maximum size of the file, in bytes.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// The content of the file.
+/// The contents of the notes file, which the lecture writes and `raft-play notes` reads.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shared {
-    /// Version of the file.
+    /// Version of the file format.
     pub version: u32,
     /// ID of the process that runs the lecture.
     pub process: u32,
@@ -29,7 +29,7 @@ pub struct Shared {
     pub notes: SpeakerNotes,
 }
 
-/// State of the lecture, as this command knows it.
+/// The result of looking for a running lecture with [`find`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
     /// No lecture is running.
@@ -40,64 +40,71 @@ pub enum Found {
     Lecture(Box<Shared>),
 }
 
-fn path() -> Option<PathBuf> {
+fn notes_file_path() -> Option<PathBuf> {
     Some(save::last_path()?.with_file_name("lecture.json"))
 }
 
-/// Returns the time of the system, in milliseconds since 1970.
+/// Returns the system time, in milliseconds since 1970.
 #[expect(
     clippy::disallowed_methods,
     reason = "two processes share only the time of the system"
 )]
 pub fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Passes the notes on to `raft-play notes`.
+/// Writes the speaker notes to the file that `raft-play notes` reads.
 ///
 /// # Errors
 ///
 /// Returns a message for the user if the file can't be written.
-pub(crate) fn publish(notes: &SpeakerNotes) -> Result<(), String> {
-    let failed = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
-    let path = path().ok_or_else(|| failed("set XDG_STATE_HOME or HOME".to_owned()))?;
-    let shared = Shared {
+pub(crate) fn publish_notes(notes: &SpeakerNotes) -> Result<(), String> {
+    let format_error = |reason: String| format!("`raft-play notes` can't follow this lecture: {reason}");
+    let path = notes_file_path().ok_or_else(|| format_error("set XDG_STATE_HOME or HOME".to_owned()))?;
+
+    let contents = Shared {
         version: VERSION,
         process: std::process::id(),
         written_ms: now_ms(),
         notes: notes.clone(),
     };
-    let text = serde_json::to_string(&shared).map_err(|error| failed(error.to_string()))?;
-    save::place::put_unsynced(&path, &text).map_err(|error| failed(format!("{}: {error}", path.display())))
+    let json = serde_json::to_string(&contents).map_err(|error| format_error(error.to_string()))?;
+    save::place::put_unsynced(&path, &json)
+        .map_err(|error| format_error(format!("{}: {error}", path.display())))
 }
 
-/// Ends the lecture for `raft-play notes`. Leaves the file if another lecture has replaced it.
+/// Deletes the notes file, which tells `raft-play notes` that this lecture is over. Leaves the file
+/// alone if another lecture has replaced it.
 pub fn withdraw() {
-    if let Some(path) = path()
-        && matches!(find(), Found::Lecture(shared) if shared.process == std::process::id())
+    if let Some(path) = notes_file_path()
+        && let Found::Lecture(lecture) = find()
+        && lecture.process == std::process::id()
     {
-        // If the file stays, the process ID in it shows that the lecture is over.
+        // Ignore errors. Readers also see that the lecture is over when its process has ended.
         let _ = fs::remove_file(path);
     }
 }
 
-/// Reads the notes of the lecture that runs in another terminal.
+/// Looks for a running lecture, usually in another terminal, and reads its speaker notes.
 pub fn find() -> Found {
-    let Some(path) = path().filter(|path| path.exists()) else {
+    let Some(path) = notes_file_path().filter(|path| path.exists()) else {
         return Found::Nothing;
     };
-    let shared = match read_text(&path, BYTES_MAX) {
-        Ok(text) => serde_json::from_str::<Shared>(&text).map_err(|error| error.to_string()),
-        // The lecture may have ended since the last line.
+
+    let parsed = match read_text(&path, BYTES_MAX) {
+        Ok(json) => serde_json::from_str::<Shared>(&json).map_err(|error| error.to_string()),
+        // The lecture may have ended, and deleted the file, since the check above.
         Err(_) if !path.exists() => return Found::Nothing,
         Err(error) => Err(error.to_string()),
     };
-    match shared {
-        Ok(shared) if shared.version != VERSION => Found::Problem(
+
+    match parsed {
+        Ok(lecture) if lecture.version != VERSION => Found::Problem(
             "The lecture runs with another version of raft-play. Use the same for both.".to_owned(),
         ),
-        Ok(shared) if is_running(shared.process) => Found::Lecture(Box::new(shared)),
+        Ok(lecture) if is_process_running(lecture.process) => Found::Lecture(Box::new(lecture)),
+        // The file is left over from a lecture that has ended.
         Ok(_) => Found::Nothing,
         Err(reason) => Found::Problem(format!(
             "{}: {reason}. Press PgDn in the lecture to write it again.",
@@ -106,6 +113,7 @@ pub fn find() -> Found {
     }
 }
 
-fn is_running(process: u32) -> bool {
-    memory_of(process).is_some()
+fn is_process_running(process_id: u32) -> bool {
+    // Only a running process has a memory usage.
+    memory_of(process_id).is_some()
 }

@@ -29,14 +29,14 @@ use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 use crate::state::action::Size;
 
 /// True while the terminal is in raw mode and shows the program's screen.
-static IS_TAKEN: AtomicBool = AtomicBool::new(false);
+static IS_SET_UP: AtomicBool = AtomicBool::new(false);
 
 /// Who handles the mouse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mouse {
-    /// The program.
+    /// The program receives mouse events.
     Captured,
-    /// The terminal, which selects text with it.
+    /// The mouse is left to the terminal, so that the user can select text.
     Left,
 }
 
@@ -62,24 +62,29 @@ pub fn missing() -> Option<Missing> {
 
 /// Returns the width of the terminal, or `None` if standard output is not a terminal.
 pub fn columns() -> Option<u16> {
-    let size = stdout().is_terminal().then(crossterm::terminal::size)?;
-    size.ok().map(|(columns, _)| columns)
+    if !stdout().is_terminal() {
+        return None;
+    }
+    let (columns, _rows) = crossterm::terminal::size().ok()?;
+    Some(columns)
 }
+
+/// ratatui's `Terminal`. It remembers the last frame, and writes only the cells that have changed.
+type Renderer = Terminal<CrosstermBackend<Stdout>>;
 
 /// The terminal, in raw mode and with the alternate screen.
 pub struct Screen {
     /// Must not be dropped with the screen. Its destructor writes to the terminal, and panics if
     /// the terminal is closed.
-    terminal: ManuallyDrop<Terminal<CrosstermBackend<Stdout>>>,
-    /// True if the terminal reports no size. The size is then assumed to be [`USUAL`].
+    renderer: ManuallyDrop<Renderer>,
+    /// True if the terminal reports no size. The size is then assumed to be [`FALLBACK_SIZE`].
     has_no_size: bool,
     mouse: Mouse,
-    /// The last frame.
-    shown: Buffer,
+    last_frame: Buffer,
 }
 
 /// The assumed size of terminals that report none, such as some serial consoles and recorders.
-const USUAL: Size = Size {
+const FALLBACK_SIZE: Size = Size {
     width: 80,
     height: 24,
 };
@@ -96,28 +101,25 @@ impl Screen {
     ///
     /// Returns the error of the operating system. The terminal is restored then.
     pub fn take(mouse: Mouse) -> io::Result<Self> {
-        take(mouse).inspect_err(|_| give_back())?;
-        let (terminal, has_no_size) = fresh().inspect_err(|_| give_back())?;
+        set_up_terminal(mouse).inspect_err(|_| give_back())?;
+        let (renderer, has_no_size) = create_renderer().inspect_err(|_| give_back())?;
+
         Ok(Self {
-            terminal: ManuallyDrop::new(terminal),
+            renderer: ManuallyDrop::new(renderer),
             has_no_size,
             mouse,
-            shown: Buffer::default(),
+            last_frame: Buffer::default(),
         })
     }
 
-    /// Returns the size of the terminal.
+    /// Returns the size of the terminal, or 80×24 if it reports none.
     ///
     /// # Errors
     ///
     /// Returns the error of the operating system.
     pub fn size(&self) -> io::Result<Size> {
-        let size = self.terminal.size()?;
-        Ok(Size {
-            width: size.width,
-            height: size.height,
-        }
-        .or_usual())
+        let ratatui::layout::Size { width, height } = self.renderer.size()?;
+        Ok(Size { width, height }.or_usual())
     }
 
     /// Draws a frame. Terminals with synchronized updates show it at once, without flickering.
@@ -126,31 +128,38 @@ impl Screen {
     ///
     /// Returns the error of the operating system.
     pub fn draw(&mut self, render: impl FnOnce(&mut Frame<'_>)) -> io::Result<()> {
-        if is_sizeless(self.terminal.size()?) != self.has_no_size {
-            self.begin_again()?;
+        // The viewport depends on whether the terminal reports a size, and that can change.
+        let has_no_size = is_empty_size(self.renderer.size()?);
+        if has_no_size != self.has_no_size {
+            self.reset_renderer()?;
         }
+
         execute!(stdout(), BeginSynchronizedUpdate)?;
-        self.shown.clone_from(self.terminal.draw(render)?.buffer);
+        let completed_frame = self.renderer.draw(render)?;
+        self.last_frame.clone_from(completed_frame.buffer);
         execute!(stdout(), EndSynchronizedUpdate)
     }
 
-    /// Draws the last frame again, with `line` in the last row.
+    /// Draws the last frame again, with `status_line` in reverse video over its bottom row.
     ///
     /// # Errors
     ///
     /// Returns the error of the operating system.
-    pub fn draw_over(&mut self, line: &str) -> io::Result<()> {
-        let shown = &self.shown;
-        self.terminal.draw(|frame| {
+    pub fn draw_over(&mut self, status_line: &str) -> io::Result<()> {
+        let last_frame = &self.last_frame;
+        self.renderer.draw(|frame| {
+            // After a resize the last frame doesn't fit, so the rest of the screen stays blank.
             let buffer = frame.buffer_mut();
-            if buffer.area == shown.area {
-                buffer.clone_from(shown);
+            if buffer.area == last_frame.area {
+                buffer.clone_from(last_frame);
             }
-            let Some(last) = buffer.area.rows().next_back() else {
+
+            let Some(bottom_row) = buffer.area.rows().next_back() else {
                 return;
             };
-            let line = format!(" {line:<width$}", width = usize::from(last.width));
-            buffer.set_stringn(last.x, last.y, line, usize::from(last.width), Modifier::REVERSED);
+            let width = usize::from(bottom_row.width);
+            let padded_line = format!(" {status_line:<width$}");
+            buffer.set_stringn(bottom_row.x, bottom_row.y, padded_line, width, Modifier::REVERSED);
         })?;
         Ok(())
     }
@@ -166,17 +175,18 @@ impl Screen {
     /// Returns the error of the operating system.
     pub fn take_again(&mut self) -> io::Result<()> {
         give_back();
-        take(self.mouse)?;
-        self.begin_again()
+        set_up_terminal(self.mouse)?;
+        self.reset_renderer()
     }
 
-    /// Replaces the `Terminal`, so that the next frame is painted in full.
-    fn begin_again(&mut self) -> io::Result<()> {
-        let (terminal, has_no_size) = fresh()?;
-        let before = std::mem::replace(&mut self.terminal, ManuallyDrop::new(terminal));
+    /// Replaces the renderer, so that the next frame is painted in full.
+    fn reset_renderer(&mut self) -> io::Result<()> {
+        let (renderer, has_no_size) = create_renderer()?;
+        let old_renderer = std::mem::replace(&mut self.renderer, ManuallyDrop::new(renderer));
+
         // The destructor shows the cursor, and the next frame hides it again. It can't panic,
         // because the terminal has just reported its size.
-        drop(ManuallyDrop::into_inner(before));
+        drop(ManuallyDrop::into_inner(old_renderer));
         self.has_no_size = has_no_size;
         Ok(())
     }
@@ -188,7 +198,7 @@ impl Screen {
     /// Returns the error of the operating system.
     pub fn repaint(&mut self) -> io::Result<()> {
         execute!(stdout(), Clear(ClearType::All))?;
-        self.begin_again()
+        self.reset_renderer()
     }
 
     /// Restores the terminal and suspends the program until the shell resumes it. Does nothing on
@@ -199,9 +209,12 @@ impl Screen {
     /// Returns the error of the operating system.
     pub fn sleep(&mut self) -> io::Result<()> {
         let Some(suspend) = SUSPEND else { return Ok(()) };
+
         give_back();
         // Ignore errors: the program must be suspended in any case.
         let _ = writeln!(stdout(), "raft-play is suspended. Type fg to continue");
+
+        // This call returns when the shell resumes the program.
         suspend()?;
         self.take_again()
     }
@@ -213,20 +226,21 @@ impl Drop for Screen {
     }
 }
 
-/// Returns a `Terminal` that assumes an empty screen, and whether the terminal reports no size.
-fn fresh() -> io::Result<(Terminal<CrosstermBackend<Stdout>>, bool)> {
+/// Returns a renderer that assumes an empty screen, and whether the terminal reports no size.
+fn create_renderer() -> io::Result<(Renderer, bool)> {
     let backend = CrosstermBackend::new(stdout());
-    let has_no_size = is_sizeless(backend.size()?);
+    let has_no_size = is_empty_size(backend.size()?);
     let viewport = if has_no_size {
-        Viewport::Fixed(Rect::new(0, 0, USUAL.width, USUAL.height))
+        Viewport::Fixed(Rect::new(0, 0, FALLBACK_SIZE.width, FALLBACK_SIZE.height))
     } else {
         Viewport::Fullscreen
     };
-    let terminal = Terminal::with_options(backend, TerminalOptions { viewport })?;
-    Ok((terminal, has_no_size))
+
+    let renderer = Terminal::with_options(backend, TerminalOptions { viewport })?;
+    Ok((renderer, has_no_size))
 }
 
-fn is_sizeless(size: ratatui::layout::Size) -> bool {
+fn is_empty_size(size: ratatui::layout::Size) -> bool {
     size.width == 0 || size.height == 0
 }
 
@@ -235,7 +249,7 @@ impl Size {
     #[must_use]
     pub fn or_usual(self) -> Self {
         if self.width == 0 || self.height == 0 {
-            USUAL
+            FALLBACK_SIZE
         } else {
             self
         }
@@ -249,11 +263,15 @@ pub fn is_gone(error: &io::Error) -> bool {
     error.raw_os_error() == Some(EIO) || error.kind() == io::ErrorKind::BrokenPipe
 }
 
-fn take(mouse: Mouse) -> io::Result<()> {
-    IS_TAKEN.store(true, Ordering::SeqCst);
+/// Enters raw mode and the alternate screen, and enables focus, paste and mouse events.
+fn set_up_terminal(mouse: Mouse) -> io::Result<()> {
+    // Set the flag first, so that `give_back` also undoes a setup that fails halfway.
+    IS_SET_UP.store(true, Ordering::SeqCst);
+
     // `NO_COLOR` has already selected the theme. If crossterm obeyed it too, it would replace the
     // colours of an explicitly selected theme with resets, which also clear bold and reverse.
     style::force_color_output(true);
+
     enable_raw_mode()?;
     execute!(
         stdout(),
@@ -261,7 +279,8 @@ fn take(mouse: Mouse) -> io::Result<()> {
         Clear(ClearType::All),
         cursor::Hide
     )?;
-    // Old consoles of Windows refuse these modes, and the screen works without them.
+
+    // Old Windows consoles reject these modes, and the screen works without them.
     let _ = execute!(stdout(), EnableFocusChange, EnableBracketedPaste);
     if mouse == Mouse::Captured {
         let _ = execute!(stdout(), EnableMouseCapture);
@@ -273,9 +292,11 @@ fn take(mouse: Mouse) -> io::Result<()> {
 ///
 /// Ignores errors, so that the remaining steps are still executed.
 pub fn give_back() {
-    if !IS_TAKEN.swap(false, Ordering::SeqCst) {
+    let was_set_up = IS_SET_UP.swap(false, Ordering::SeqCst);
+    if !was_set_up {
         return;
     }
+
     let mut out = stdout();
     let _ = execute!(out, EndSynchronizedUpdate, DisableMouseCapture);
     let _ = execute!(out, DisableFocusChange, DisableBracketedPaste);
@@ -286,14 +307,16 @@ pub fn give_back() {
 /// Installs a panic hook that restores the terminal before the message is printed. Panics of
 /// servers print nothing, because the simulator reports them as failures of the server.
 pub fn guard_panics() {
-    let speak = panic::take_hook();
+    let previous_hook = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
-        let is_node = thread::current()
+        let is_server_thread = thread::current()
             .name()
             .is_some_and(|name| name.starts_with("node-"));
-        if !record_panic_if_caught(panic) && !is_node {
+        let is_caught_by_simulator = record_panic_if_caught(panic);
+
+        if !is_caught_by_simulator && !is_server_thread {
             give_back();
-            speak(panic);
+            previous_hook(panic);
         }
     }));
 }

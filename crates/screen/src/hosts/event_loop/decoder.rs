@@ -1,10 +1,11 @@
-//! Turns the bytes of a Unix terminal into events, however they are divided into reads.
+//! Decodes the input bytes of a Unix terminal into events, however they are split across reads.
 //!
-//! crossterm's own reader decides by the end of a read. So it takes an arrow in two reads for `Esc`,
-//! `[` and `C`, and the last of them cuts the leader's power.
+//! crossterm's reader assumes that an escape sequence ends with the read. If `→` arrives in two
+//! reads, it reports `Esc`, `[` and `C`, and `C` cuts the leader's power.
 //!
-//! `Esc` waits 100 ms for the rest of a sequence. If the rest comes within a second after that, it still
-//! makes one key, and never a row of letters.
+//! This decoder waits 100 ms for the rest of a sequence before it reports `Esc`. If the rest
+//! arrives within a second after that, it is still decoded as one key, and never as separate
+//! letters.
 
 use std::io::{self, ErrorKind, Read};
 use std::thread;
@@ -19,27 +20,35 @@ const PASTE_END: &[u8] = b"\x1b[201~";
 const CTRL_C: u8 = 0x03;
 const BELL: u8 = 0x07;
 
-/// How long a byte that can be a whole key waits for the rest of a sequence.
+/// How long to wait for the rest of a sequence if the bytes so far could also be a typed key.
 const KEY_WAIT: Duration = Duration::from_millis(100);
 /// How long the rest of a sequence can take on a bad connection.
 const SEQUENCE_WAIT: Duration = Duration::from_secs(1);
-/// How long a burst of text after a paste without an end counts as its rest.
+/// After a paste was cut off, how long a burst of text still counts as its continuation.
 const PASTE_WAIT: Duration = Duration::from_secs(30);
 /// The time between two reads if another program has left the terminal non-blocking.
-const RETRY: Duration = Duration::from_millis(10);
+const READ_RETRY_DELAY: Duration = Duration::from_millis(10);
 
-/// The events of standard input.
+/// Reads standard input and decodes it into events.
 pub(super) struct InputEventReader {
     reads: Receiver<io::Result<Vec<u8>>>,
     decoder: EscapeDecoder,
 }
 
 impl InputEventReader {
-    /// Starts a thread that reads, because a read has no time limit.
+    /// Starts a thread that reads standard input, because a direct read can't time out.
     pub(super) fn start() -> io::Result<Self> {
         let (sender, reads) = bounded(16);
-        let pass_on = move || while sender.send(read()).is_ok() {};
-        thread::Builder::new().name("stdin".to_owned()).spawn(pass_on)?;
+        let forward_reads = move || {
+            loop {
+                let chunk = read_stdin_chunk();
+                // Sending fails once the reader has been dropped.
+                let Ok(()) = sender.send(chunk) else { return };
+            }
+        };
+        thread::Builder::new()
+            .name("stdin".to_owned())
+            .spawn(forward_reads)?;
 
         let decoder = EscapeDecoder::default();
         Ok(Self { reads, decoder })
@@ -47,34 +56,36 @@ impl InputEventReader {
 
     /// Waits for input, and returns the events that it completes.
     pub(super) fn next_events(&mut self) -> io::Result<Vec<Event>> {
-        let read = match self.decoder.patience() {
-            Some(patience) => self.reads.recv_timeout(patience),
+        let received = match self.decoder.timeout() {
+            Some(timeout) => self.reads.recv_timeout(timeout),
             None => self.reads.recv().map_err(RecvTimeoutError::from),
         };
 
-        match read {
+        match received {
             Ok(bytes) => Ok(self.decoder.feed(&bytes?, Instant::now())),
-            Err(RecvTimeoutError::Timeout) => Ok(self.decoder.give_up(Instant::now())),
+            Err(RecvTimeoutError::Timeout) => Ok(self.decoder.flush_incomplete_input(Instant::now())),
             Err(RecvTimeoutError::Disconnected) => Err(ErrorKind::UnexpectedEof.into()),
         }
     }
 }
 
-fn read() -> io::Result<Vec<u8>> {
+/// Blocks until standard input has some bytes, and returns them. The end of input is an error.
+fn read_stdin_chunk() -> io::Result<Vec<u8>> {
     let mut buffer = [0; 4096];
     loop {
         match io::stdin().read(&mut buffer) {
             Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
             Ok(length) => return Ok(buffer[..length].to_vec()),
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(error) if error.kind() == ErrorKind::WouldBlock => thread::sleep(RETRY),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => thread::sleep(READ_RETRY_DELAY),
             Err(error) => return Err(error),
         }
     }
 }
 
-/// True if one read has more text than a key sends.
-fn is_burst(bytes: &[u8]) -> bool {
+/// True if one read looks like part of a paste: it has more text than one key sends, or it starts
+/// with the marker that ends a paste.
+fn is_text_burst(bytes: &[u8]) -> bool {
     match bytes {
         [ESCAPE, ..] => bytes.starts_with(PASTE_END),
         [CTRL_C, ..] => false,
@@ -82,118 +93,175 @@ fn is_burst(bytes: &[u8]) -> bool {
     }
 }
 
-/// Returns the bytes after a report of the terminal, such as the colour that an earlier program has asked for.
-fn after_report(bytes: &[u8]) -> Option<&[u8]> {
-    let [ESCAPE, b']' | b'P' | b'_', text @ ..] = bytes else {
+/// If `bytes` starts with a complete report from the terminal, returns the bytes after it.
+///
+/// A report answers a query, possibly from an earlier program. For example, `ESC ]11;rgb:ff/cc/00
+/// BEL` reports the background colour.
+fn strip_terminal_report(bytes: &[u8]) -> Option<&[u8]> {
+    // These bytes start an OSC, DCS or APC string.
+    let [ESCAPE, b']' | b'P' | b'_', body @ ..] = bytes else {
         return None;
     };
-    match &text[text.iter().position(u8::is_ascii_control)?..] {
-        [BELL, after @ ..] | [ESCAPE, b'\\', after @ ..] => Some(after),
+
+    // The first control character must be the terminator: BEL or `ESC \`.
+    let text_length = body.iter().position(u8::is_ascii_control)?;
+    match &body[text_length..] {
+        [BELL, rest @ ..] | [ESCAPE, b'\\', rest @ ..] => Some(rest),
         _ => None,
     }
 }
 
 #[derive(Default)]
 struct EscapeDecoder {
-    /// The beginning of an event.
+    /// The bytes of an event that is not complete yet.
     pending: Vec<u8>,
-    /// The time at which an escape byte was taken for `Esc`. The rest of a sequence can still follow it.
-    escaped_at: Option<Instant>,
-    /// True if `pending` begins with that byte.
-    is_late: bool,
-    /// The time at which a paste was cut off, unless a key has come since.
-    cut_at: Option<Instant>,
+    /// When a lone escape byte timed out and was emitted as `Esc`. The rest of a sequence can still
+    /// follow it.
+    escape_emitted_at: Option<Instant>,
+    /// True if `pending` starts with an escape byte that was already emitted as `Esc`.
+    is_escape_emitted: bool,
+    /// When a paste ended without its end marker. The next read resets this.
+    paste_cut_off_at: Option<Instant>,
 }
 
 impl EscapeDecoder {
+    /// Decodes the bytes of one read, and returns the events that they complete.
     fn feed(&mut self, bytes: &[u8], now: Instant) -> Vec<Event> {
         let mut events = Vec::new();
+
+        // A paste whose end marker never arrives must not swallow Ctrl-C.
         if self.is_pasting() && bytes.iter().all(|byte| *byte == CTRL_C) {
-            events.extend(self.give_up(now));
+            events.extend(self.flush_incomplete_input(now));
         }
 
-        // On a bad connection, the rest of a paste can still come. It must not act as keys.
-        if self.cut_at.take().is_some_and(|at| now - at < PASTE_WAIT) && is_burst(bytes) {
-            self.pending.extend(PASTE_START);
-        }
+        self.resume_cut_off_paste(bytes, now);
+        self.resume_late_sequence(bytes, now);
 
-        let has_escaped = self.escaped_at.take().is_some_and(|at| now - at < SEQUENCE_WAIT);
-        if has_escaped && matches!(bytes.first(), Some(b'[' | b'O')) {
-            self.pending.push(ESCAPE);
-            self.is_late = true;
-        }
-
-        let mut rest = bytes;
-        while let [byte, ref after @ ..] = *rest {
-            if let Some(after) = after_report(rest).filter(|_| !self.is_pasting()) {
-                rest = after;
+        let mut remaining = bytes;
+        while let Some((&byte, after_byte)) = remaining.split_first() {
+            if !self.is_pasting()
+                && let Some(after_report) = strip_terminal_report(remaining)
+            {
+                remaining = after_report;
                 continue;
             }
-            rest = after;
+            remaining = after_byte;
 
-            // No sequence contains a control character, so this one is a key of its own.
-            if byte < b' ' && !self.is_pasting() {
-                events.extend(self.take_as_keys());
+            // No sequence has a control character in its middle, so this byte starts a new event.
+            let is_control_character = byte < b' ';
+            if is_control_character && !self.is_pasting() {
+                events.extend(self.take_pending_as_keys());
             }
 
             self.pending.push(byte);
-            events.extend(self.take_event());
+            if let Some(event) = self.take_complete_event() {
+                events.push(event);
+            }
         }
         events
     }
 
-    /// Returns how long the pending bytes wait for more. `None` means for ever.
-    fn patience(&self) -> Option<Duration> {
+    /// Reopens a paste that was cut off, if `bytes` looks like its continuation. On a bad
+    /// connection the rest of a paste can arrive late, and it must not act as keys.
+    fn resume_cut_off_paste(&mut self, bytes: &[u8], now: Instant) {
+        let Some(cut_off_at) = self.paste_cut_off_at.take() else {
+            return;
+        };
+
+        if now - cut_off_at < PASTE_WAIT && is_text_burst(bytes) {
+            self.pending.extend(PASTE_START);
+        }
+    }
+
+    /// Puts back an escape byte that was already emitted as `Esc`, if `bytes` looks like the rest
+    /// of its sequence.
+    fn resume_late_sequence(&mut self, bytes: &[u8], now: Instant) {
+        let Some(emitted_at) = self.escape_emitted_at.take() else {
+            return;
+        };
+
+        let continues_sequence = matches!(bytes.first(), Some(b'[' | b'O'));
+        if now - emitted_at < SEQUENCE_WAIT && continues_sequence {
+            self.pending.push(ESCAPE);
+            self.is_escape_emitted = true;
+        }
+    }
+
+    /// Returns how long to wait for the rest of the pending event, or `None` if nothing is pending.
+    fn timeout(&self) -> Option<Duration> {
         if self.pending.is_empty() {
             return None;
         }
 
-        let can_be_typed = self.pending == [ESCAPE] || (self.is_late && self.pending.len() == 2);
-        Some(if can_be_typed { KEY_WAIT } else { SEQUENCE_WAIT })
+        // The user may have typed `Esc`, or `[` or `O` soon after it. Those keys must not lag.
+        let is_lone_escape = self.pending == [ESCAPE];
+        let is_one_byte_after_escape = self.is_escape_emitted && self.pending.len() == 2;
+        if is_lone_escape || is_one_byte_after_escape {
+            Some(KEY_WAIT)
+        } else {
+            Some(SEQUENCE_WAIT)
+        }
     }
 
-    fn give_up(&mut self, now: Instant) -> Vec<Event> {
+    /// Stops waiting for the rest of the pending event. Returns the text pasted so far, or the keys
+    /// that the user may have typed.
+    fn flush_incomplete_input(&mut self, now: Instant) -> Vec<Event> {
         if let Some(text) = self.pending.strip_prefix(PASTE_START) {
             let paste = Event::Paste(String::from_utf8_lossy(text).into_owned());
             *self = Self {
-                cut_at: Some(now),
+                paste_cut_off_at: Some(now),
                 ..Self::default()
             };
             return vec![paste];
         }
 
-        self.escaped_at = (self.pending == [ESCAPE]).then_some(now);
-        self.take_as_keys()
+        let is_lone_escape = self.pending == [ESCAPE];
+        self.escape_emitted_at = is_lone_escape.then_some(now);
+        self.take_pending_as_keys()
     }
 
     fn is_pasting(&self) -> bool {
         self.pending.starts_with(PASTE_START)
     }
 
-    /// Returns the event that the pending bytes complete. An unknown sequence is dropped.
-    fn take_event(&mut self) -> Option<Event> {
-        let parsed = terminput::Event::parse_from(&self.pending).transpose();
-        let parsed = parsed.filter(|_| self.pending != [ESCAPE])?;
+    /// If the pending bytes are a complete event, consumes them and returns it. An unknown sequence
+    /// is consumed and dropped.
+    fn take_complete_event(&mut self) -> Option<Event> {
+        // A lone escape byte may be the start of a sequence.
+        if self.pending == [ESCAPE] {
+            return None;
+        }
 
-        self.pending.clear();
-        self.is_late = false;
-        terminput_crossterm::to_crossterm(parsed.ok()?).ok()
+        let event = match terminput::Event::parse_from(&self.pending) {
+            // The sequence is incomplete, so keep its bytes.
+            Ok(None) => return None,
+            Ok(Some(event)) => terminput_crossterm::to_crossterm(event).ok(),
+            Err(_) => None,
+        };
+        self.clear_pending();
+        event
     }
 
-    /// Returns the keys that the user can have typed. A longer fragment comes from the terminal, and is dropped.
-    fn take_as_keys(&mut self) -> Vec<Event> {
+    /// Consumes the pending bytes, and returns them as keys if the user may have typed them. A
+    /// longer fragment of a sequence comes from the terminal, and is dropped.
+    fn take_pending_as_keys(&mut self) -> Vec<Event> {
         let mut keys = match *self.pending {
             [ESCAPE] => vec![KeyCode::Esc],
             [ESCAPE, second @ (b'[' | b'O')] => vec![KeyCode::Esc, KeyCode::Char(second.into())],
             _ => Vec::new(),
         };
-        if self.is_late {
+        // Don't report the same `Esc` twice.
+        if self.is_escape_emitted {
             keys.retain(|key| *key != KeyCode::Esc);
         }
 
-        self.pending.clear();
-        self.is_late = false;
+        self.clear_pending();
         keys.into_iter().map(|key| Event::Key(key.into())).collect()
+    }
+
+    fn clear_pending(&mut self) {
+        self.pending.clear();
+        self.is_escape_emitted = false;
     }
 }
 
@@ -203,14 +271,14 @@ mod tests {
 
     use super::*;
 
-    const SOON: Duration = Duration::from_millis(20);
-    const LATE: Duration = Duration::from_millis(400);
+    const SHORT_GAP: Duration = Duration::from_millis(20);
+    const LONG_GAP: Duration = Duration::from_millis(400);
 
-    fn key(code: KeyCode) -> Event {
+    fn key_event(code: KeyCode) -> Event {
         Event::Key(code.into())
     }
 
-    fn mouse(kind: MouseEventKind) -> Event {
+    fn mouse_event(kind: MouseEventKind) -> Event {
         Event::Mouse(MouseEvent {
             kind,
             column: 11,
@@ -219,71 +287,90 @@ mod tests {
         })
     }
 
-    /// Each kind of input that the terminal is asked for.
-    fn sequences() -> Vec<(&'static str, Event)> {
+    /// Returns a sample of each kind of input that the program enables, with its expected event.
+    fn sequences_with_events() -> Vec<(&'static str, Event)> {
         let control = |code| Event::Key(KeyEvent::new(code, KeyModifiers::CONTROL));
         let back_tab = KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT);
         vec![
-            ("\x1b[A", key(KeyCode::Up)),
-            ("\x1b[B", key(KeyCode::Down)),
-            ("\x1b[C", key(KeyCode::Right)),
-            ("\x1b[D", key(KeyCode::Left)),
-            ("\x1bOC", key(KeyCode::Right)),
+            ("\x1b[A", key_event(KeyCode::Up)),
+            ("\x1b[B", key_event(KeyCode::Down)),
+            ("\x1b[C", key_event(KeyCode::Right)),
+            ("\x1b[D", key_event(KeyCode::Left)),
+            ("\x1bOC", key_event(KeyCode::Right)),
             ("\x1b[1;5C", control(KeyCode::Right)),
-            ("\x1b[H", key(KeyCode::Home)),
-            ("\x1b[4~", key(KeyCode::End)),
-            ("\x1b[3~", key(KeyCode::Delete)),
-            ("\x1b[5~", key(KeyCode::PageUp)),
-            ("\x1b[6~", key(KeyCode::PageDown)),
-            ("\x1b[15~", key(KeyCode::F(5))),
-            ("\x1b[[E", key(KeyCode::F(5))),
+            ("\x1b[H", key_event(KeyCode::Home)),
+            ("\x1b[4~", key_event(KeyCode::End)),
+            ("\x1b[3~", key_event(KeyCode::Delete)),
+            ("\x1b[5~", key_event(KeyCode::PageUp)),
+            ("\x1b[6~", key_event(KeyCode::PageDown)),
+            ("\x1b[15~", key_event(KeyCode::F(5))),
+            ("\x1b[[E", key_event(KeyCode::F(5))),
             ("\x1b[Z", Event::Key(back_tab)),
             ("\x1b[I", Event::FocusGained),
             ("\x1b[O", Event::FocusLost),
-            ("\x1b[<0;12;5M", mouse(MouseEventKind::Down(MouseButton::Left))),
-            ("\x1b[<32;12;5M", mouse(MouseEventKind::Drag(MouseButton::Left))),
-            ("\x1b[<0;12;5m", mouse(MouseEventKind::Up(MouseButton::Left))),
-            ("\x1b[<64;12;5M", mouse(MouseEventKind::ScrollUp)),
-            ("\x1b[M ,%", mouse(MouseEventKind::Down(MouseButton::Left))),
+            (
+                "\x1b[<0;12;5M",
+                mouse_event(MouseEventKind::Down(MouseButton::Left)),
+            ),
+            (
+                "\x1b[<32;12;5M",
+                mouse_event(MouseEventKind::Drag(MouseButton::Left)),
+            ),
+            (
+                "\x1b[<0;12;5m",
+                mouse_event(MouseEventKind::Up(MouseButton::Left)),
+            ),
+            ("\x1b[<64;12;5M", mouse_event(MouseEventKind::ScrollUp)),
+            ("\x1b[M ,%", mouse_event(MouseEventKind::Down(MouseButton::Left))),
             (
                 "\x1b[200~C\r\x1b[Cя\x1b[201~",
                 Event::Paste("C\r\x1b[Cя".to_owned()),
             ),
-            ("я", key(KeyCode::Char('я'))),
+            ("я", key_event(KeyCode::Char('я'))),
             ("\x03", control(KeyCode::Char('c'))),
-            ("\r", key(KeyCode::Enter)),
+            ("\r", key_event(KeyCode::Enter)),
         ]
     }
 
     /// Returns the events of reads that are `gap` apart, and followed by silence.
-    fn decoded<'a>(reads: impl IntoIterator<Item = &'a [u8]>, gap: Duration) -> Vec<Event> {
-        let (mut decoder, mut now, mut events) = (EscapeDecoder::default(), Instant::now(), Vec::new());
+    fn decode_reads<'a>(reads: impl IntoIterator<Item = &'a [u8]>, gap: Duration) -> Vec<Event> {
+        let mut decoder = EscapeDecoder::default();
+        let mut now = Instant::now();
+        let mut events = Vec::new();
+
         for read in reads {
             events.extend(decoder.feed(read, now));
-            if let Some(patience) = decoder.patience().filter(|patience| *patience < gap) {
-                events.extend(decoder.give_up(now + patience));
+            if let Some(timeout) = decoder.timeout()
+                && timeout < gap
+            {
+                events.extend(decoder.flush_incomplete_input(now + timeout));
             }
             now += gap;
         }
 
-        events.extend(decoder.give_up(now));
+        events.extend(decoder.flush_incomplete_input(now));
         events
     }
 
     #[test]
-    fn a_key_in_pieces_is_one_key() {
-        for (sequence, event) in sequences() {
-            let (bytes, expected) = (sequence.as_bytes(), [event]);
-            assert_eq!(decoded(bytes.chunks(1), SOON), expected, "{sequence:?}");
+    fn decodes_sequence_split_across_reads_as_one_event() {
+        for (sequence, event) in sequences_with_events() {
+            let bytes = sequence.as_bytes();
+            let expected = [event];
+            assert_eq!(decode_reads(bytes.chunks(1), SHORT_GAP), expected, "{sequence:?}");
 
             for cut in 1..bytes.len() {
                 let reads = [&bytes[..cut], &bytes[cut..]];
-                assert_eq!(decoded(reads, SOON), expected, "{sequence:?} cut at {cut}");
-
-                // `Esc` can't wait that long, but no byte of the rest becomes a key.
-                let escapes = usize::from(reads[0] == [ESCAPE]);
                 assert_eq!(
-                    decoded(reads, LATE)[escapes..],
+                    decode_reads(reads, SHORT_GAP),
+                    expected,
+                    "{sequence:?} cut at {cut}"
+                );
+
+                // A lone escape byte times out as `Esc`, but no byte of the rest becomes a key.
+                let extra_escape_count = usize::from(reads[0] == [ESCAPE]);
+                assert_eq!(
+                    decode_reads(reads, LONG_GAP)[extra_escape_count..],
                     expected,
                     "{sequence:?} cut at {cut}"
                 );
@@ -292,49 +379,61 @@ mod tests {
     }
 
     #[test]
-    fn two_keys_in_one_read_are_two() {
-        let escape = ("\x1b", key(KeyCode::Esc));
-        let all = || sequences().into_iter().chain([escape.clone()]);
+    fn decodes_two_keys_in_one_read_separately() {
+        let mut samples = sequences_with_events();
+        samples.push(("\x1b", key_event(KeyCode::Esc)));
 
-        // After `Esc`, a letter is a key with `Alt`. Only the event loop knows if that has a meaning.
-        for ((first, one), (second, other)) in
-            all().flat_map(|one| all().map(move |other| (one.clone(), other)))
-        {
-            let read = format!("{first}{second}");
-            if read != "\x1bя" {
-                assert_eq!(decoded([read.as_bytes()], SOON), [one, other], "{read:?}");
+        for (first_sequence, first_event) in &samples {
+            for (second_sequence, second_event) in &samples {
+                let read = format!("{first_sequence}{second_sequence}");
+
+                // `Esc` and a letter decode as one key with `Alt`. Only the event loop knows
+                // whether to split it.
+                if read == "\x1bя" {
+                    continue;
+                }
+
+                let expected = [first_event.clone(), second_event.clone()];
+                assert_eq!(decode_reads([read.as_bytes()], SHORT_GAP), expected, "{read:?}");
             }
         }
     }
 
     #[test]
-    fn a_paste_without_its_end_neither_swallows_keys_nor_becomes_them() {
+    fn unterminated_paste_neither_swallows_keys_nor_becomes_keys() {
         let paste = |text: &str| Event::Paste(text.to_owned());
-        let after = |rest: &str, gap| decoded([b"\x1b[200~ab", rest.as_bytes(), b"n"], gap);
+        let decode_after_open_paste =
+            |rest: &str, gap| decode_reads([b"\x1b[200~ab", rest.as_bytes(), b"n"], gap);
         let silence = 2 * SEQUENCE_WAIT;
 
         let interrupt = Event::Key(KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL));
         for (rest, gap, event) in [
-            ("\x03", SOON, interrupt),
-            ("q", silence, key(KeyCode::Char('q'))),
-            ("\x1b[A", silence, key(KeyCode::Up)),
+            ("\x03", SHORT_GAP, interrupt),
+            ("q", silence, key_event(KeyCode::Char('q'))),
+            ("\x1b[A", silence, key_event(KeyCode::Up)),
             ("c\x1b[201~", silence, paste("c")),
             ("crash", silence, paste("crash")),
         ] {
-            assert_eq!(after(rest, gap), [paste("ab"), event, key(KeyCode::Char('n'))]);
+            assert_eq!(
+                decode_after_open_paste(rest, gap),
+                [paste("ab"), event, key_event(KeyCode::Char('n'))]
+            );
         }
     }
 
     #[test]
-    fn a_report_of_the_terminal_is_no_key() {
+    fn skips_terminal_reports() {
         for report in ["\x1b]11;rgb:ff/cc/00\x07n", "\x1bP>|foot\x1b\\n"] {
-            assert_eq!(decoded([report.as_bytes()], SOON), [key(KeyCode::Char('n'))]);
+            assert_eq!(
+                decode_reads([report.as_bytes()], SHORT_GAP),
+                [key_event(KeyCode::Char('n'))]
+            );
         }
     }
 
     #[test]
-    fn a_bracket_that_is_typed_after_escape_is_a_key() {
-        let expected = [KeyCode::Esc, KeyCode::Char('['), KeyCode::Char('n')].map(key);
-        assert_eq!(decoded(b"\x1b[n".chunks(1), LATE), expected);
+    fn decodes_bracket_typed_after_escape_as_key() {
+        let expected = [KeyCode::Esc, KeyCode::Char('['), KeyCode::Char('n')].map(key_event);
+        assert_eq!(decode_reads(b"\x1b[n".chunks(1), LONG_GAP), expected);
     }
 }

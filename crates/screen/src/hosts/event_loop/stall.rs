@@ -1,37 +1,58 @@
-//! Lets the user end a program whose loop hangs, for example in the `apply` of their own state machine.
+//! Lets the user end the program if the event loop hangs, e.g. in the `apply` of a custom state
+//! machine.
 //!
-//! In raw mode, Ctrl-C is a key and no signal. One press is not enough, because a loop that is only slow
-//! would still save the user's work.
+//! In raw mode, Ctrl-C arrives as a key instead of a signal, so a hung loop never sees it. One
+//! press must not force an exit, because a loop that is only slow would still save the user's work.
 
 use std::time::Instant;
 
 use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 
-use super::SIGNAL_GRACE;
+use super::SIGNAL_GRACE_PERIOD;
 
-/// Counts the events that are sent to the loop.
+/// Detects a hung event loop by counting the events that it takes from its channel.
 #[derive(Default)]
 pub(super) struct StallDetector {
-    sent: usize,
-    /// The first Ctrl-C since the loop last took an event: its time, and the number of events taken by then.
-    first_press: Option<(Instant, usize)>,
+    sent_count: usize,
+    /// The first Ctrl-C since the loop last took an event.
+    first_press: Option<CtrlCPress>,
+}
+
+#[derive(Clone, Copy)]
+struct CtrlCPress {
+    time: Instant,
+    /// The number of events that the loop had taken by then.
+    taken_count: usize,
 }
 
 impl StallDetector {
-    /// True for a second Ctrl-C, if the loop has taken no event for some time since the first. `waiting` is
-    /// the number of earlier events that it has not taken.
-    pub(super) fn is_given_up_by(&mut self, event: &Event, waiting: usize) -> bool {
-        let taken = self.sent - waiting;
-        self.sent += 1;
+    /// Records an event that is about to be sent to the loop. `queued_count` is the number of
+    /// earlier events that are still in the channel.
+    ///
+    /// Returns true if the program must exit by force. That takes a repeated Ctrl-C, at least
+    /// [`SIGNAL_GRACE_PERIOD`] after the first, with no event taken by the loop in between.
+    pub(super) fn record_event(&mut self, event: &Event, queued_count: usize) -> bool {
+        let taken_count = self.sent_count - queued_count;
+        self.sent_count += 1;
 
         let is_ctrl_c =
-            |key: KeyEvent| (key.code, key.modifiers) == (KeyCode::Char('c'), KeyModifiers::CONTROL);
+            |key: KeyEvent| key.code == KeyCode::Char('c') && key.modifiers == KeyModifiers::CONTROL;
         if !event.as_key_press_event().is_some_and(is_ctrl_c) {
             return false;
         }
 
-        self.first_press.take_if(|(_, earlier)| *earlier != taken);
-        let (first, _) = self.first_press.get_or_insert_with(|| (Instant::now(), taken));
-        first.elapsed() >= SIGNAL_GRACE
+        match self.first_press {
+            Some(first_press) if first_press.taken_count == taken_count => {
+                first_press.time.elapsed() >= SIGNAL_GRACE_PERIOD
+            }
+            // This is the first press, or the loop has made progress since the last one.
+            Some(_) | None => {
+                self.first_press = Some(CtrlCPress {
+                    time: Instant::now(),
+                    taken_count,
+                });
+                false
+            }
+        }
     }
 }

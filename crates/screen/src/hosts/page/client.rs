@@ -24,11 +24,16 @@ pub struct Request {
 }
 
 impl Request {
-    pub(super) fn of(bar: &ClientBar) -> Self {
+    pub(super) fn from_client_bar(bar: &ClientBar) -> Self {
+        let latest_attempt_time = match bar.tries.last() {
+            Some(&(time, _)) => time,
+            None => bar.called,
+        };
+
         Self {
             sent: request::sent(bar),
             to: request::receiver(bar),
-            at: bar.tries.last().map_or(bar.called, |&(at, _)| at).into(),
+            at: latest_attempt_time.into(),
             state: match bar.end {
                 BarEnd::Waiting => "waiting",
                 BarEnd::Answered { .. } => "answered",

@@ -1,9 +1,11 @@
 //! The course, for a web page that draws it.
 
 use raft_consensus::types::LogIndex;
+use raft_simulator::playground::NodeView;
 use serde::Serialize;
 
-use super::Stage;
+use super::{Cell, Server, Stage};
+use crate::describe::beginner::IntroducedVocabulary;
 use crate::state::course::Panel;
 use crate::state::view::PaneInput;
 
@@ -14,42 +16,75 @@ pub struct Course {
     /// The text and the buttons.
     #[serde(flatten)]
     pub panel: Panel,
-    /// The role and the activity of each of [`Stage::servers`], in introduced words. Both can be empty.
+    /// The role and the activity of each of [`Stage::servers`], using only words that the course
+    /// has introduced. Both can be empty.
     pub captions: Vec<(&'static str, String)>,
 }
 
 /// If the course is open, adds it to the stage and removes what it has not introduced.
-pub(super) fn simplify(stage: &mut Stage, input: &PaneInput<'_>) {
-    let (Some(panel), cluster) = (input.view.course.as_deref(), input.snapshot) else {
+pub(super) fn adapt_stage_to_course(stage: &mut Stage, input: &PaneInput<'_>) {
+    let Some(panel) = input.view.course.as_deref() else {
         return;
     };
-    let knows = &panel.knows;
-    for (parcel, message) in stage.messages.iter_mut().zip(&cluster.messages) {
-        parcel.sent = input.departure(message).into();
-    }
-    let mut is_shown = cluster
-        .messages
-        .iter()
-        .map(|message| knows.shows(message, cluster));
-    stage.messages.retain(|_| is_shown.next() == Some(true));
-    stage
-        .lost
-        .retain(|lost| knows.has("heartbeat") || lost.entries > 0);
+    let cluster = input.snapshot;
+    let vocabulary = &panel.knows;
+
+    simplify_messages(stage, input, vocabulary);
     for (server, node) in stage.servers.iter_mut().zip(&cluster.nodes) {
-        server.values = knows.values(node);
-        let counted = server.pending.as_mut().map(|pending| &mut pending.entry);
-        for cell in server.log.iter_mut().chain(counted) {
-            if let Some(entry) = node.log.entry(LogIndex::new(cell.index)) {
-                cell.value = knows.entry(&entry.payload);
-            }
-        }
+        simplify_values_and_entries(server, node, vocabulary);
     }
-    (stage.note, stage.violation, stage.why, stage.here) = (None, None, None, None);
+
+    // These texts are not limited to the course's vocabulary, so hide them.
+    stage.note = None;
+    stage.violation = None;
+    stage.why = None;
+    stage.here = None;
     stage.story.clear();
     stage.broken_rules.clear();
-    let caption = |node| (knows.role(node, cluster), input.activity(node, knows));
+
+    let captions = cluster
+        .nodes
+        .iter()
+        .map(|node| (vocabulary.role(node, cluster), input.activity(node, vocabulary)))
+        .collect();
     stage.course = Some(Course {
         panel: panel.clone(),
-        captions: cluster.nodes.iter().map(caption).collect(),
+        captions,
     });
+}
+
+/// Removes routine messages until the course has introduced heartbeats, and sets the departure
+/// times that the course animates.
+fn simplify_messages(stage: &mut Stage, input: &PaneInput<'_>, vocabulary: &IntroducedVocabulary) {
+    let cluster = input.snapshot;
+
+    // The stage has one parcel for each of the cluster's messages, in the same order.
+    let parcels = std::mem::take(&mut stage.messages);
+    for (mut parcel, message) in parcels.into_iter().zip(&cluster.messages) {
+        if vocabulary.shows(message, cluster) {
+            parcel.sent = input.departure(message).into();
+            stage.messages.push(parcel);
+        }
+    }
+
+    if !vocabulary.has("heartbeat") {
+        stage.lost.retain(|parcel| parcel.entries > 0);
+    }
+}
+
+/// Describes a server's values and log entries with the words that the course has introduced.
+fn simplify_values_and_entries(server: &mut Server, node: &NodeView, vocabulary: &IntroducedVocabulary) {
+    server.values = vocabulary.values(node);
+
+    let simplify_cell = |cell: &mut Cell| {
+        if let Some(entry) = node.log.entry(LogIndex::new(cell.index)) {
+            cell.value = vocabulary.entry(&entry.payload);
+        }
+    };
+    for cell in &mut server.log {
+        simplify_cell(cell);
+    }
+    if let Some(pending) = &mut server.pending {
+        simplify_cell(&mut pending.entry);
+    }
 }

@@ -42,25 +42,30 @@ pub struct Dialog {
 #[derive(Serialize)]
 pub(super) struct PageSearch {
     input: String,
-    /// `None` if the dialog's own choices are the answer.
+    /// The search results. `None` if the dialog lists commands as its choices instead.
     found: Option<Vec<SearchResult>>,
     notice: Option<String>,
     chosen: usize,
 }
 
 impl PageSearch {
-    pub(super) fn of(search: &SearchSession, lists_commands: bool) -> Self {
+    pub(super) fn new(search: &SearchSession, lists_commands: bool) -> Self {
+        let results = if lists_commands {
+            None
+        } else {
+            Some(search.results.clone())
+        };
         Self {
             input: search.input.value().to_owned(),
-            found: (!lists_commands).then(|| search.results.clone()),
+            found: results,
             notice: search.notice.clone(),
             chosen: search.chosen,
         }
     }
 }
 
-/// Returns the heading above a scene.
-fn group(row: &OpenRow) -> &'static str {
+/// Returns the heading under which the Open dialog lists a row, e.g. `Tasks`.
+fn group_heading(row: &OpenRow) -> &'static str {
     match row.origin.as_str() {
         "included" => row.about().map_or("Scenes", |about| about.topic),
         "exercise" => "Tasks",
@@ -69,60 +74,77 @@ fn group(row: &OpenRow) -> &'static str {
     }
 }
 
+/// Returns the label and the description with which the Open dialog lists a row.
+fn format_open_row(row: &OpenRow) -> (String, String) {
+    if row.title.is_empty() {
+        return (row.name.clone(), row.origin.clone());
+    }
+
+    // The user's saves are listed by name, and all others by title.
+    if row.is_own() {
+        return (row.name.clone(), format!("{} · {}", row.title, row.origin));
+    }
+    let description = row.about().map_or("", |about| about.shows);
+    (row.title.clone(), description.to_owned())
+}
+
 impl Dialog {
-    /// Returns a dialog with a text field.
-    pub(super) fn asks(title: &str, input: &Input) -> Self {
+    /// Builds a dialog that has only a title and a text field.
+    pub(super) fn with_text_field(title: &str, field: &Input) -> Self {
         Self {
             title: title.to_owned(),
-            input: input.value().to_owned(),
+            input: field.value().to_owned(),
             ..Self::default()
         }
     }
 
-    pub(super) fn palette(palette: &Palette, vtable: &'static MachineVtable) -> Self {
-        let choices = palette.candidates.iter();
+    /// Builds the command palette, which lists the commands that match the typed text.
+    pub(super) fn from_palette(palette: &Palette, vtable: &'static MachineVtable) -> Self {
+        let choices = palette
+            .candidates
+            .iter()
+            .map(|candidate| (candidate.words.clone(), candidate.explanation.clone()))
+            .collect();
+
         Self {
-            choices: choices
-                .map(|row| (row.words.clone(), row.explanation.clone()))
-                .collect(),
+            choices,
             chosen: palette.highlighted(),
             details: instructions(palette, vtable).into_iter().collect(),
             error: palette.error.clone(),
-            ..Self::asks("All commands", &palette.input)
+            ..Self::with_text_field("All commands", &palette.input)
         }
     }
 
-    pub(super) fn open(open: &OpenDialog) -> Self {
-        let row = |row: &OpenRow| match row.title.as_str() {
-            "" => (row.name.clone(), row.origin.clone()),
-            title if row.is_own() => (row.name.clone(), format!("{title} · {}", row.origin)),
-            title => (
-                title.to_owned(),
-                row.about().map_or("", |about| about.shows).to_owned(),
-            ),
+    /// Builds the dialog that lists the scenes and saves that can be opened.
+    pub(super) fn from_open_dialog(dialog: &OpenDialog) -> Self {
+        let chosen = if dialog.rows.is_empty() {
+            None
+        } else {
+            Some(dialog.chosen)
         };
         Self {
-            choices: open.rows.iter().map(row).collect(),
-            groups: open.rows.iter().map(group).collect(),
-            chosen: (!open.rows.is_empty()).then_some(open.chosen),
-            details: open.preview.clone(),
-            ..Self::asks("Open a scene", &open.filter)
+            choices: dialog.rows.iter().map(format_open_row).collect(),
+            groups: dialog.rows.iter().map(group_heading).collect(),
+            chosen,
+            details: dialog.preview.clone(),
+            ..Self::with_text_field("Open a scene", &dialog.filter)
         }
     }
 
-    pub(super) fn save(save: &SaveDialog) -> Self {
-        let exists = save.overwrite.as_ref();
+    /// Builds the dialog that asks for the name of a save.
+    pub(super) fn from_save_dialog(dialog: &SaveDialog) -> Self {
+        let existing_file = dialog.overwrite.as_ref();
         Self {
             details: vec![
                 "It stays in this browser. With .ron at the end of the name, you get a file.".to_owned(),
             ],
-            error: exists.map(|file| format!("{file} exists. Press Enter again to replace it.")),
-            ..Self::asks("Save the cluster as", &save.name)
+            error: existing_file.map(|file| format!("{file} exists. Press Enter again to replace it.")),
+            ..Self::with_text_field("Save the cluster as", &dialog.name)
         }
     }
 
-    /// All keys of the main screen.
-    pub(super) fn help() -> Self {
+    /// Builds the dialog that lists all keys of the main screen.
+    pub(super) fn for_key_help() -> Self {
         Self {
             title: "Keys".to_owned(),
             choices: keymap::help()
@@ -133,51 +155,59 @@ impl Dialog {
         }
     }
 
-    /// The goals and questions of the task.
-    pub(super) fn task(progress: &TaskProgress) -> Self {
-        let row = |row: &ProgressRow| {
-            let sign = if row.is_done { glyph::CHECK } else { glyph::DOWN };
-            (format!("{sign} {}", row.text), row.detail.clone())
+    /// Builds the dialog that lists the goals and questions of a task, and checks off those done.
+    pub(super) fn from_task_progress(progress: &TaskProgress) -> Self {
+        let format_row = |row: &ProgressRow| {
+            let symbol = if row.is_done { glyph::CHECK } else { glyph::DOWN };
+            (format!("{symbol} {}", row.text), row.detail.clone())
         };
+
         Self {
             title: progress.title.clone(),
-            choices: progress.rows.iter().map(row).collect(),
+            choices: progress.rows.iter().map(format_row).collect(),
             ..Self::default()
         }
     }
 
-    /// The settings of the network and the timers.
-    pub(super) fn sliders(chosen: Slider, settings: &Settings) -> Self {
+    /// Builds the dialog with a slider for each setting of the network and the timers.
+    pub(super) fn from_settings(selected_slider: Slider, settings: &Settings) -> Self {
+        let mut choices = Vec::new();
+        let mut tracks = Vec::new();
+        for slider in Slider::ALL {
+            choices.push((slider.name().to_owned(), slider.text(settings)));
+
+            let position = slider.stop(settings);
+            let last_position = slider.stops().len() - 1;
+            tracks.push((position, last_position));
+        }
+
         Self {
             title: "Network and timers of all servers".to_owned(),
-            choices: Slider::ALL
-                .into_iter()
-                .map(|slider| (slider.name().to_owned(), slider.text(settings)))
-                .collect(),
-            chosen: Slider::ALL.iter().position(|slider| *slider == chosen),
-            tracks: Slider::ALL
-                .into_iter()
-                .map(|slider| (slider.stop(settings), slider.stops().len() - 1))
-                .collect(),
+            choices,
+            chosen: Slider::ALL.iter().position(|slider| *slider == selected_slider),
+            tracks,
             details: instability(settings).into_iter().collect(),
             ..Self::default()
         }
     }
 
-    pub(super) fn messages(hand: &MessageList, cluster: &ClusterView, names: &ServerNames) -> Self {
-        let rows = hand.rows(cluster);
-        let chosen = hand.chosen(&rows);
+    /// Builds the dialog that lists the messages in flight, or all events that can happen next.
+    pub(super) fn from_message_list(list: &MessageList, cluster: &ClusterView, names: &ServerNames) -> Self {
+        let rows = list.rows(cluster);
+        let selection = list.chosen(&rows);
+        let details = match selection {
+            Some((_, row)) => vec![messages::in_words(cluster, names, row)],
+            None => Vec::new(),
+        };
+
         Self {
             title: messages::title(cluster, rows.len()),
             choices: rows
                 .iter()
-                .map(|choice| messages::summary(cluster, names, *choice))
+                .map(|row| messages::summary(cluster, names, *row))
                 .collect(),
-            chosen: chosen.map(|(place, _)| place),
-            details: chosen
-                .map(|(_, choice)| messages::in_words(cluster, names, choice))
-                .into_iter()
-                .collect(),
+            chosen: selection.map(|(row_index, _)| row_index),
+            details,
             ..Self::default()
         }
     }

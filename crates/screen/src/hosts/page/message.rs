@@ -11,13 +11,13 @@ use raft_simulator::playground::{ClusterView, Loss, MessageId, MessageView, Wher
 use serde::Serialize;
 
 use super::Millis;
-use super::server::value;
+use super::server::format_payload;
 use crate::cluster::simulated::LostMessage;
 
 /// Maximum number of entries in the list of a message's fields.
-const LISTED: usize = 6;
+const MAX_LISTED_ENTRIES: usize = 6;
 /// How long a lost message stays visible after it has reached the obstacle.
-const SEEN: Duration = Duration::from_millis(60);
+const LOST_MESSAGE_LINGER_TIME: Duration = Duration::from_millis(60);
 
 /// The kind of a message. Each kind has its own symbol and name on the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -92,71 +92,98 @@ pub struct LostParcel {
     pub entries: usize,
     /// The time at which it was lost.
     pub at: Millis,
-    /// If the message was lost when it was sent, the time that its way would have taken, in
+    /// If the message was lost when it was sent, the time that its delivery would have taken, in
     /// milliseconds. The page animates it up to the obstacle.
     pub takes: Option<u64>,
-    /// The reason.
+    /// Why the message was lost: `cut`, `chance`, `down`, `address` or `user`.
     pub reason: &'static str,
 }
 
 impl Parcel {
-    pub(super) fn of(message: &MessageView, names: &ServerNames, runs: bool) -> Self {
+    pub(super) fn from_message(message: &MessageView, names: &ServerNames, is_time_running: bool) -> Self {
+        let envelope = &message.envelope;
+        let held_since = match message.whereabouts {
+            Whereabouts::OnTheWire => None,
+            Whereabouts::Held { since } => Some(since),
+            // The message waits at a frozen receiver.
+            Whereabouts::Arrived => Some(message.due),
+        };
+
+        // The user can only read the fields while time is paused.
+        let fields = if is_time_running {
+            Vec::new()
+        } else {
+            list_message_fields(envelope, names)
+        };
+
+        Self {
+            id: message.id,
+            from: envelope.from,
+            to: envelope.to,
+            kind: classify_message(&envelope.message),
+            term: envelope.term.number(),
+            entries: count_entries(&envelope.message),
+            sent: message.sent.into(),
+            arrives: message.due.into(),
+            held: held_since.map(Millis::from),
+            fields,
+        }
+    }
+}
+
+impl LostParcel {
+    fn from_lost_message(message: &LostMessage, travel_time: Duration) -> Self {
+        // A message that was lost when it was sent has yet to travel to the obstacle on the page.
+        let travel_millis = if message.was_in_flight {
+            None
+        } else {
+            Some(u64::try_from(travel_time.as_millis()).unwrap_or(u64::MAX))
+        };
+
         let envelope = &message.envelope;
         Self {
             id: message.id,
             from: envelope.from,
             to: envelope.to,
-            kind: kind(&envelope.message),
+            kind: classify_message(&envelope.message),
             term: envelope.term.number(),
-            entries: entries(&envelope.message),
-            sent: message.sent.into(),
-            arrives: message.due.into(),
-            held: match message.whereabouts {
-                Whereabouts::OnTheWire => None,
-                Whereabouts::Held { since } => Some(since.into()),
-                Whereabouts::Arrived => Some(message.due.into()),
-            },
-            fields: if runs { Vec::new() } else { fields(envelope, names) },
-        }
-    }
-}
-
-/// Returns the messages that were lost recently.
-pub(super) fn lost(lost: &[LostMessage], cluster: &ClusterView) -> Vec<LostParcel> {
-    let parcel = |lost: &LostMessage| {
-        let envelope = &lost.envelope;
-        let latency = cluster.link(envelope.from, envelope.to).latency;
-        let takes = (latency.min() + latency.max()) / 2;
-        let is_recent = cluster.now.since(lost.at) <= takes + SEEN;
-        is_recent.then(|| LostParcel {
-            id: lost.id,
-            from: envelope.from,
-            to: envelope.to,
-            kind: kind(&envelope.message),
-            term: envelope.term.number(),
-            entries: entries(&envelope.message),
-            at: lost.at.into(),
-            takes: (!lost.was_in_flight).then(|| u64::try_from(takes.as_millis()).unwrap_or(u64::MAX)),
-            reason: match lost.reason {
+            entries: count_entries(&envelope.message),
+            at: message.at.into(),
+            takes: travel_millis,
+            reason: match message.reason {
                 Loss::Cut => "cut",
                 Loss::Chance => "chance",
                 Loss::ReceiverDown => "down",
                 Loss::NoRoute | Loss::NobodyThere => "address",
                 Loss::ByHand => "user",
             },
-        })
-    };
-    lost.iter().filter_map(parcel).collect()
+        }
+    }
 }
 
-fn entries(message: &Message) -> usize {
+/// Returns the lost messages that the page still animates.
+pub(super) fn collect_recently_lost(lost_messages: &[LostMessage], cluster: &ClusterView) -> Vec<LostParcel> {
+    let mut parcels = Vec::new();
+    for message in lost_messages {
+        let latency = cluster.link(message.envelope.from, message.envelope.to).latency;
+        let average_travel_time = (latency.min() + latency.max()) / 2;
+
+        let time_since_loss = cluster.now.since(message.at);
+        if time_since_loss <= average_travel_time + LOST_MESSAGE_LINGER_TIME {
+            parcels.push(LostParcel::from_lost_message(message, average_travel_time));
+        }
+    }
+    parcels
+}
+
+fn count_entries(message: &Message) -> usize {
     match message {
         Message::AppendEntries(request) => request.entries.len(),
         _ => 0,
     }
 }
 
-fn kind(message: &Message) -> Kind {
+fn classify_message(message: &Message) -> Kind {
     match message {
         Message::RequestVote(_) | Message::RequestPreVote(_) => Kind::RequestVote,
         Message::RequestVoteResponse(RequestVoteResponse::Granted)
@@ -176,33 +203,27 @@ fn kind(message: &Message) -> Kind {
     }
 }
 
+/// The name and the formatted value of a field.
 type MessageField = (&'static str, String);
 
 /// Returns the fields of a message, with their names from Figures 2 and 13 of the paper.
-fn fields(envelope: &Envelope, names: &ServerNames) -> Vec<MessageField> {
+fn list_message_fields(envelope: &Envelope, names: &ServerNames) -> Vec<MessageField> {
     let sender = names.of(envelope.from);
     let mut fields = vec![("term", envelope.term.to_string())];
-    let last = |last: LogPosition| {
-        [
-            ("lastLogIndex", last.index.to_string()),
-            ("lastLogTerm", last.term.to_string()),
-        ]
-    };
+
     match &envelope.message {
         Message::RequestVote(request) => {
             fields.push(("candidateId", sender.to_string()));
-            fields.extend(last(request.last));
+            fields.extend(list_last_log_fields(request.last));
         }
         Message::RequestPreVote(request) => {
             fields.push(("PreVote for term", request.asked.to_string()));
             fields.push(("candidateId", sender.to_string()));
-            fields.extend(last(request.last));
+            fields.extend(list_last_log_fields(request.last));
         }
         Message::RequestVoteResponse(reply) => {
-            fields.push((
-                "voteGranted",
-                (*reply == RequestVoteResponse::Granted).to_string(),
-            ));
+            let is_granted = *reply == RequestVoteResponse::Granted;
+            fields.push(("voteGranted", is_granted.to_string()));
         }
         Message::RequestPreVoteResponse(reply) => {
             let is_granted = matches!(reply, RequestPreVoteResponse::Granted { .. });
@@ -212,7 +233,7 @@ fn fields(envelope: &Envelope, names: &ServerNames) -> Vec<MessageField> {
             ("leaderId", sender.to_string()),
             ("prevLogIndex", request.previous.index.to_string()),
             ("prevLogTerm", request.previous.term.to_string()),
-            ("entries[]", listed(&request.entries, names)),
+            ("entries[]", format_entry_list(&request.entries, names)),
             ("leaderCommit", request.commit.to_string()),
         ]),
         Message::AppendEntriesResponse(reply) => {
@@ -228,20 +249,20 @@ fn fields(envelope: &Envelope, names: &ServerNames) -> Vec<MessageField> {
                 AppendEntriesResponse::StaleTerm => {}
             }
         }
-        Message::InstallSnapshot(piece) => fields.extend([
+        Message::InstallSnapshot(chunk) => fields.extend([
             ("leaderId", sender.to_string()),
-            ("lastIncludedIndex", piece.last.index.to_string()),
-            ("lastIncludedTerm", piece.last.term.to_string()),
-            ("offset", piece.offset.to_string()),
-            ("data[]", format!("{} bytes", piece.data.len())),
-            ("done", (piece.end() == Some(piece.total)).to_string()),
+            ("lastIncludedIndex", chunk.last.index.to_string()),
+            ("lastIncludedTerm", chunk.last.term.to_string()),
+            ("offset", chunk.offset.to_string()),
+            ("data[]", format!("{} bytes", chunk.data.len())),
+            ("done", (chunk.end() == Some(chunk.total)).to_string()),
         ]),
         Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { bytes, .. }) => {
             fields.push(("received", format!("{bytes} bytes")));
         }
-        Message::TimeoutNow(request) => fields.extend(last(request.last)),
-        Message::Gossip(Gossip::Push(news) | Gossip::Reply(news)) => {
-            fields.push(("addresses", news.len().to_string()));
+        Message::TimeoutNow(request) => fields.extend(list_last_log_fields(request.last)),
+        Message::Gossip(Gossip::Push(addresses) | Gossip::Reply(addresses)) => {
+            fields.push(("addresses", addresses.len().to_string()));
         }
         Message::InstallSnapshotResponse(InstallSnapshotResponse::StaleTerm)
         | Message::Forward(_)
@@ -250,18 +271,28 @@ fn fields(envelope: &Envelope, names: &ServerNames) -> Vec<MessageField> {
     fields
 }
 
-/// Lists up to [`LISTED`] entries: `x=7 (term 2), x=8 (term 2)`.
-fn listed(entries: &Entries, names: &ServerNames) -> String {
+fn list_last_log_fields(last_position: LogPosition) -> [MessageField; 2] {
+    [
+        ("lastLogIndex", last_position.index.to_string()),
+        ("lastLogTerm", last_position.term.to_string()),
+    ]
+}
+
+/// Lists up to [`MAX_LISTED_ENTRIES`] entries, e.g. `x=7 (term 2), x=8 (term 2)`.
+fn format_entry_list(entries: &Entries, names: &ServerNames) -> String {
     if entries.is_empty() {
         return "none: a heartbeat".to_owned();
     }
-    let entry = |(_, entry): (_, &raft_consensus::types::Entry)| {
-        format!("{} (term {})", value(&entry.payload, names), entry.term)
-    };
-    let mut listed: Vec<String> = entries.iter().take(LISTED).map(entry).collect();
-    let left = entries.len().saturating_sub(LISTED);
-    if left > 0 {
-        listed.push(format!("and {left} more"));
+
+    let mut items: Vec<String> = entries
+        .iter()
+        .take(MAX_LISTED_ENTRIES)
+        .map(|(_, entry)| format!("{} (term {})", format_payload(&entry.payload, names), entry.term))
+        .collect();
+
+    let omitted_count = entries.len().saturating_sub(MAX_LISTED_ENTRIES);
+    if omitted_count > 0 {
+        items.push(format!("and {omitted_count} more"));
     }
-    listed.join(", ")
+    items.join(", ")
 }

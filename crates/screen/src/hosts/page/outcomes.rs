@@ -14,13 +14,18 @@ use crate::describe::why::{self, RowExplanation};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Overlay, PaneInput};
 
-/// Maximum number of rows that have begun, and of known later ones.
-const BEFORE: usize = 40;
-const AFTER: usize = 20;
-/// The number of rows that a usual panel shows without scrolling.
-const IN_VIEW: usize = 14;
-/// Maximum number of leaders on the time line.
-const LEADERS: usize = 60;
+/// Maximum number of rows that have begun by the current moment.
+const MAX_PAST_ROWS: usize = 40;
+/// Maximum number of known rows after the current moment.
+const MAX_FUTURE_ROWS: usize = 20;
+/// The number of rows that a typical panel shows without scrolling.
+const ROWS_IN_VIEW: usize = 14;
+/// Maximum number of election wins on the timeline.
+const MAX_ELECTION_WINS: usize = 60;
+/// The approximate number of characters that fit on a line of the panel.
+const LINE_LENGTH: usize = 40;
+/// A single event gets two lines, because its short form may be cut off.
+const SINGLE_EVENT_LENGTH: usize = 2 * LINE_LENGTH;
 
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -35,7 +40,7 @@ pub(super) struct PageStory {
     compared: Option<[Vec<PageStoryRow>; 2]>,
     /// The open explanation of a row.
     chain: Option<PageCauseChain>,
-    /// True if "Why?" explains the event at which time stands, and not a row.
+    /// True if "Why?" explains the event at which time is stopped, rather than a row.
     is_at_event: bool,
 }
 
@@ -50,7 +55,7 @@ struct PageCauseChain {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct PageCauseStep {
-    /// The position of its event in the trace.
+    /// The position of the step's event in the trace.
     id: u64,
     at: Millis,
     text: String,
@@ -59,18 +64,28 @@ struct PageCauseStep {
 }
 
 impl PageCauseChain {
-    fn of(explanation: &RowExplanation, story: &Story) -> Self {
-        let step = |step: &why::CauseStep| PageCauseStep {
-            id: story[step.line].ordinal,
-            at: story[step.line].at.into(),
-            text: step.text.clone(),
-            section: step.section.clone(),
-            is_action: story[step.line].weight == Weight::Act,
+    fn from_explanation(explanation: &RowExplanation, story: &Story) -> Self {
+        let title_forms = explanation
+            .titles
+            .iter()
+            .map(|title| vec![plain(title)])
+            .collect();
+        let title = choose_longest_fitting(title_forms, LINE_LENGTH);
+
+        let convert_step = |step: &why::CauseStep| {
+            let line = &story[step.line];
+            PageCauseStep {
+                id: line.ordinal,
+                at: line.at.into(),
+                text: step.text.clone(),
+                section: step.section.clone(),
+                is_action: line.weight == Weight::Act,
+            }
         };
-        let titles = explanation.titles.iter().map(|title| vec![plain(title)]);
+
         Self {
-            title: text_of(&choose(titles.collect(), false)),
-            steps: explanation.steps.iter().map(step).collect(),
+            title: text_of(&title),
+            steps: explanation.steps.iter().map(convert_step).collect(),
             verdict: explanation.verdict.clone(),
         }
     }
@@ -79,20 +94,21 @@ impl PageCauseChain {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct PageStoryRow {
-    /// The position of its first event in the trace.
+    /// The position of the row's first event in the trace.
     id: u64,
-    /// The number of rows before it that the same event has begun.
+    /// One event can begin several rows. This is the index of this row among them.
     part: usize,
-    /// The position of the event that explains it.
+    /// The position of the event that explains the row.
     decided_by: u64,
     sentence: StyledSentence,
-    /// Why it is stuck, or has gone wrong.
+    /// Why the process that the row describes is stuck, or has gone wrong.
     reason: Option<String>,
+    /// `action`, `violation`, `turn` or `step`.
     weight: &'static str,
     is_future: bool,
-    /// True if the explained event belongs to it.
+    /// True if the event that is being explained belongs to this row.
     is_explained: bool,
-    /// True if the other branch of a comparison has it, too.
+    /// True if the other branch of a comparison has this row too.
     is_shared: bool,
     /// Each running server with its term, and whether it leads.
     lifelines: Vec<(NodeId, Term, bool)>,
@@ -100,179 +116,247 @@ struct PageStoryRow {
 }
 
 impl PageStory {
-    pub(super) fn of(frame: &FrameInput<'_>) -> Self {
+    pub(super) fn from_frame(frame: &FrameInput<'_>) -> Self {
         let input = &frame.pane_input;
         let story = input.story;
+
+        // The course has a Story only in its levels.
         if let Some(panel) = &input.view.course {
-            return panel
-                .level
-                .as_ref()
-                .map_or_else(Self::default, |score| Self::of_level(input, score.prepared));
+            return match &panel.level {
+                Some(level) => Self::for_course_level(input, level.prepared),
+                None => Self::default(),
+            };
         }
 
-        let passed = input.journey.passed(story.len());
+        let past_line_count = input.journey.passed(story.len());
         let rows = if story.filter().is_some() {
-            let begun = story.shown_before(passed);
-            let lines = story.shown(begun.saturating_sub(BEFORE)..begun + AFTER);
-            lines
-                .map(|line| PageStoryRow::of_event(input, line, passed))
-                .collect()
+            build_filtered_event_rows(input, past_line_count)
         } else {
-            let rows = shown(frame, passed).into_iter();
-            let chosen = frame.explanation.map(|own| own.row).or(story.chosen_row());
-            let row = |place| {
-                let row = PageStoryRow::of_outcome(story, place, passed, input.view.explained());
-                PageStoryRow {
-                    reason: why::reason(story, place, passed, &input.outlook())
-                        .filter(|_| !input.view.notes.ask()),
-                    is_explained: chosen.map_or(row.is_explained, |chosen| chosen == place),
-                    ..row
-                }
-            };
-            rows.map(row).collect()
+            build_outcome_rows(frame, past_line_count)
         };
 
         Self {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
-            wins: wins(story),
+            wins: collect_election_wins(story),
             is_at_event: input.subject().is_none(),
             chain: frame
                 .explanation
-                .map(|explanation| PageCauseChain::of(explanation, story)),
-            compared: frame.compared.and_then(|compared| compared_rows(input, compared)),
+                .map(|explanation| PageCauseChain::from_explanation(explanation, story)),
+            compared: frame
+                .compared
+                .and_then(|branches| build_comparison_rows(input, branches)),
         }
     }
 
-    /// Returns the learner's moves and their outcomes, after `prepared` lines.
-    fn of_level(input: &PaneInput<'_>, prepared: usize) -> Self {
-        let passed = input.story.len();
-        let rows = input.story.rows().all().iter().enumerate();
-        let shown = rows
-            .filter(|(_, row)| row.first >= prepared)
-            .filter_map(|(place, row)| {
-                let whole = || PageStoryRow::of_outcome(input.story, place, passed, None);
-                let is_commit = matches!(input.story.meaning(row.first).event, StoryEvent::Committed(_));
-                match row.after(passed) {
-                    // In Figure 8, the entry is older than the level, so its commit has no other row.
-                    RowContent::Event(..) if is_commit && row.weight() == Weight::Turn => {
-                        Some(PageStoryRow {
-                            sentence: row.sentences(passed).pop()?,
-                            ..whole()
-                        })
+    /// Builds a Story of the learner's moves and their outcomes. The first `setup_line_count` lines
+    /// only set the level up, so their rows are left out.
+    fn for_course_level(input: &PaneInput<'_>, setup_line_count: usize) -> Self {
+        let story = input.story;
+        let line_count = story.len();
+
+        let mut rows = Vec::new();
+        for (row_index, row) in story.rows().all().iter().enumerate() {
+            if row.first < setup_line_count {
+                continue;
+            }
+
+            let build_row = || PageStoryRow::from_story_row(story, row_index, line_count, None);
+            let is_commit = matches!(story.meaning(row.first).event, StoryEvent::Committed(_));
+            match row.after(line_count) {
+                // In Figure 8, the entry is older than the level, so its commit has no other row.
+                RowContent::Event(..) if is_commit && row.weight() == Weight::Turn => {
+                    let shortest_sentence = row.sentences(line_count).pop();
+                    if let Some(sentence) = shortest_sentence {
+                        rows.push(PageStoryRow {
+                            sentence,
+                            ..build_row()
+                        });
                     }
-                    // Other single events use words that the course does not explain.
-                    RowContent::Event(..) | RowContent::Violation(_) => None,
-                    _ => Some(whole()),
                 }
-            });
+                // Other single events use words that the course does not explain.
+                RowContent::Event(..) | RowContent::Violation(_) => {}
+                _ => rows.push(build_row()),
+            }
+        }
+
         Self {
-            rows: shown.collect(),
+            rows,
             ..Self::default()
         }
     }
 }
 
-/// Returns the rows around the shown moment. At the present, the less important ones give way.
-fn shown(frame: &FrameInput<'_>, passed: usize) -> Vec<usize> {
-    let input = &frame.pane_input;
-    let rows = input.story.rows();
-    let count = rows.all().len();
-    if passed < input.story.len() || input.view.explained().is_some() {
-        // An open row stays, however long ago its chosen step is.
-        let begun = frame
-            .explanation
-            .map_or_else(|| input.story.history().begun(passed), |own| own.row + 1);
-        return (begun.saturating_sub(BEFORE)..count.min(begun + AFTER)).collect();
-    }
+/// Builds a row for each event around the current moment that matches the Story's filter.
+fn build_filtered_event_rows(input: &PaneInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
+    let past_match_count = input.story.shown_before(past_line_count);
+    let start = past_match_count.saturating_sub(MAX_PAST_ROWS);
+    let end = past_match_count + MAX_FUTURE_ROWS;
 
-    // The panel scrolls, so it keeps more essential rows than it shows. The last row says what goes on.
-    let Some(last) = count.checked_sub(1) else {
-        return Vec::new();
-    };
-    let most = rows.most_important(0..last, BEFORE);
-    let essential = most.into_iter().filter(|row| rows.is_essential(*row)).count();
-    [
-        rows.most_important(0..last, essential.max(IN_VIEW - 1)),
-        vec![last],
-    ]
-    .concat()
+    input
+        .story
+        .shown(start..end)
+        .map(|line_index| PageStoryRow::from_event(input, line_index, past_line_count))
+        .collect()
 }
 
-fn compared_rows(input: &PaneInput<'_>, compared: &[ComparedBranch; 2]) -> Option<[Vec<PageStoryRow>; 2]> {
+/// Builds the rows of the unfiltered Story, in which a row can summarize many events.
+fn build_outcome_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<PageStoryRow> {
+    let input = &frame.pane_input;
+    let story = input.story;
+    let selected_row = match frame.explanation {
+        Some(explanation) => Some(explanation.row),
+        None => story.chosen_row(),
+    };
+
+    let mut rows = Vec::new();
+    for row_index in select_visible_rows(frame, past_line_count) {
+        let mut row = PageStoryRow::from_story_row(story, row_index, past_line_count, input.view.explained());
+
+        // A reason could give away the answer to a note's question.
+        if !input.view.notes.ask() {
+            row.reason = why::reason(story, row_index, past_line_count, &input.outlook());
+        }
+        if let Some(selected_row) = selected_row {
+            row.is_explained = row_index == selected_row;
+        }
+        rows.push(row);
+    }
+    rows
+}
+
+/// Returns the indices of the Story rows to show, oldest first.
+fn select_visible_rows(frame: &FrameInput<'_>, past_line_count: usize) -> Vec<usize> {
+    let input = &frame.pane_input;
+    let rows = input.story.rows();
+    let row_count = rows.all().len();
+
+    // In the past, or during an explanation, show all rows around the current moment.
+    let is_in_past = past_line_count < input.story.len();
+    if is_in_past || input.view.explained().is_some() {
+        let past_row_count = match frame.explanation {
+            // The explained row stays visible, however long ago its selected step happened.
+            Some(explanation) => explanation.row + 1,
+            None => input.story.history().begun(past_line_count),
+        };
+        let start = past_row_count.saturating_sub(MAX_PAST_ROWS);
+        let end = row_count.min(past_row_count + MAX_FUTURE_ROWS);
+        return (start..end).collect();
+    }
+
+    // In the present, fill the panel with the most important rows. It scrolls, so essential rows
+    // are kept even if they overflow it.
+    let Some(last_row) = row_count.checked_sub(1) else {
+        return Vec::new();
+    };
+    let candidates = rows.most_important(0..last_row, MAX_PAST_ROWS);
+    let essential_count = candidates
+        .into_iter()
+        .filter(|row| rows.is_essential(*row))
+        .count();
+    let mut visible_rows = rows.most_important(0..last_row, essential_count.max(ROWS_IN_VIEW - 1));
+
+    // The last row is always shown, because it says what is happening now.
+    visible_rows.push(last_row);
+    visible_rows
+}
+
+/// Builds the rows of both branches. Returns `None` unless the comparison is open.
+fn build_comparison_rows(
+    input: &PaneInput<'_>,
+    branches: &[ComparedBranch; 2],
+) -> Option<[Vec<PageStoryRow>; 2]> {
     let Some(Overlay::Compare(comparison)) = &input.view.overlay else {
         return None;
     };
-    Some([0, 1].map(|side| {
-        let own = &compared[side];
-        let row = |place| PageStoryRow {
-            is_shared: own.shares(place, &compared[1 - side]),
-            ..PageStoryRow::of_outcome(&own.story, place, own.story.len(), None)
-        };
-        own.shown(comparison.parted_at(), BEFORE)
+
+    let build_rows = |branch: &ComparedBranch, other_branch: &ComparedBranch| {
+        let row_indices = branch.shown(comparison.parted_at(), MAX_PAST_ROWS);
+        row_indices
             .into_iter()
-            .map(row)
+            .map(|row_index| PageStoryRow {
+                is_shared: branch.shares(row_index, other_branch),
+                ..PageStoryRow::from_story_row(&branch.story, row_index, branch.story.len(), None)
+            })
             .collect()
-    }))
+    };
+
+    let [left, right] = branches;
+    Some([build_rows(left, right), build_rows(right, left)])
 }
 
 impl PageStoryRow {
-    fn of_outcome(story: &Story, place: usize, passed: usize, explained: Option<usize>) -> Self {
+    /// Converts a row as it was after `past_line_count` lines of the story. `explained_line` is the
+    /// line that is being explained, if any.
+    fn from_story_row(
+        story: &Story,
+        row_index: usize,
+        past_line_count: usize,
+        explained_line: Option<usize>,
+    ) -> Self {
         let history = story.history();
-        let row = &story.rows().all()[place];
-        let is_future = row.first >= passed;
+        let row = &story.rows().all()[row_index];
 
-        let deciding = row.deciding_line(if is_future { story.len() } else { passed });
-        let is_its = |line: usize| line == deciding || history.row_of_line(line) == Some(place);
-        let is_single = matches!(row.latest(), RowContent::Actions(_) | RowContent::Event(..));
+        // A row that has not begun yet is shown with its final outcome.
+        let is_future = row.first >= past_line_count;
+        let deciding_line = row.deciding_line(if is_future { story.len() } else { past_line_count });
+        let belongs_to_row =
+            |line: usize| line == deciding_line || history.row_of_line(line) == Some(row_index);
+
+        let is_single_event = matches!(row.latest(), RowContent::Actions(_) | RowContent::Event(..));
+        let max_length = if is_single_event {
+            SINGLE_EVENT_LENGTH
+        } else {
+            LINE_LENGTH
+        };
+
         Self {
             id: row.head.ordinal,
-            part: place - history.begun(row.first),
-            decided_by: story[deciding].ordinal,
-            sentence: choose(row.sentences_in_list(passed), is_single),
+            part: row_index - history.begun(row.first),
+            decided_by: story[deciding_line].ordinal,
+            sentence: choose_longest_fitting(row.sentences_in_list(past_line_count), max_length),
             reason: None,
-            weight: weight(row.weight(), &row.head),
+            weight: weight_name(row.weight(), &row.head),
             is_future,
-            is_explained: explained.is_some_and(is_its),
+            is_explained: explained_line.is_some_and(belongs_to_row),
             is_shared: false,
-            lifelines: running(history.lifelines(place, passed)),
-            signs: RowLifelineSigns::of(history, place, passed),
+            lifelines: list_running_servers(history.lifelines(row_index, past_line_count)),
+            signs: RowLifelineSigns::of(history, row_index, past_line_count),
         }
     }
 
-    fn of_event(input: &PaneInput<'_>, index: usize, passed: usize) -> Self {
-        let line = &input.story[index];
-        let facts = input.story.meaning(index);
+    /// Builds a row for the single event at `line_index` in the story.
+    fn from_event(input: &PaneInput<'_>, line_index: usize, past_line_count: usize) -> Self {
+        let line = &input.story[line_index];
+        let facts = input.story.meaning(line_index);
         Self {
             id: line.ordinal,
             decided_by: line.ordinal,
-            sentence: choose(of_event(line, facts), true),
+            sentence: choose_longest_fitting(of_event(line, facts), SINGLE_EVENT_LENGTH),
             reason: None,
-            weight: weight(line.weight, line),
+            weight: weight_name(line.weight, line),
             part: 0,
             is_shared: false,
-            is_future: index >= passed,
-            is_explained: input.view.explained() == Some(index),
-            lifelines: running(&facts.lifelines),
+            is_future: line_index >= past_line_count,
+            is_explained: input.view.explained() == Some(line_index),
+            lifelines: list_running_servers(&facts.lifelines),
             signs: RowLifelineSigns::of_event(line.node),
         }
     }
 }
 
-/// Returns the longest form that needs about one line of the panel.
-fn choose(mut forms: Vec<StyledSentence>, is_single: bool) -> StyledSentence {
-    const LINE: usize = 40;
-
-    // The short form of a single event can be cut off, so it gets two lines.
-    let letters = if is_single { 2 * LINE } else { LINE };
-    let fits = |form: &StyledSentence| text_of(form).chars().count() <= letters;
+/// Returns the longest form of a sentence that has up to `max_length` characters, or else the
+/// shortest form. `forms` must be ordered longest first.
+fn choose_longest_fitting(mut forms: Vec<StyledSentence>, max_length: usize) -> StyledSentence {
+    let fits = |form: &StyledSentence| text_of(form).chars().count() <= max_length;
     match forms.iter().position(fits) {
-        Some(place) => forms.swap_remove(place),
+        Some(index) => forms.swap_remove(index),
         None => forms.pop().unwrap_or_default(),
     }
 }
 
-fn weight(weight: Weight, line: &StoryLine) -> &'static str {
+/// Returns the name by which the page knows the importance of a row that begins with `line`.
+fn weight_name(weight: Weight, line: &StoryLine) -> &'static str {
     match weight {
         Weight::Act => "action",
         _ if line.mark == Some(Mark::Violation) => "violation",
@@ -281,26 +365,33 @@ fn weight(weight: Weight, line: &StoryLine) -> &'static str {
     }
 }
 
-fn running(lifelines: &[LifelineServerState]) -> Vec<(NodeId, Term, bool)> {
-    let up = lifelines.iter().filter(|line| line.role != LifelineRole::Down);
-    up.map(|line| (line.id, line.term, line.role == LifelineRole::Leader))
+/// Returns the ID and the term of each server that is not down, and whether it is a leader.
+fn list_running_servers(servers: &[LifelineServerState]) -> Vec<(NodeId, Term, bool)> {
+    servers
+        .iter()
+        .filter(|server| server.role != LifelineRole::Down)
+        .map(|server| (server.id, server.term, server.role == LifelineRole::Leader))
         .collect()
 }
 
-fn wins(story: &Story) -> Vec<(Millis, Term)> {
-    let win = |(index, line): (usize, &StoryLine)| {
-        let winner = line.node.filter(|_| line.mark == Some(Mark::Leader))?;
-        let lifelines = &story.meaning(index).lifelines;
-        let own = lifelines.iter().find(|own| own.id == winner)?;
-        Some((line.at.into(), own.term))
-    };
-    let mut wins: Vec<_> = story
-        .iter()
-        .enumerate()
-        .rev()
-        .filter_map(win)
-        .take(LEADERS)
-        .collect();
+/// Returns the time and the term of the last [`MAX_ELECTION_WINS`] won elections, oldest first.
+fn collect_election_wins(story: &Story) -> Vec<(Millis, Term)> {
+    let mut wins = Vec::new();
+    for (line_index, line) in story.iter().enumerate().rev() {
+        if line.mark != Some(Mark::Leader) {
+            continue;
+        }
+
+        // The line names the winner, and the winner's lifeline has the term.
+        let servers = &story.meaning(line_index).lifelines;
+        if let Some(winner) = servers.iter().find(|server| Some(server.id) == line.node) {
+            wins.push((line.at.into(), winner.term));
+        }
+        if wins.len() == MAX_ELECTION_WINS {
+            break;
+        }
+    }
+
     wins.reverse();
     wins
 }

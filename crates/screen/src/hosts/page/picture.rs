@@ -1,13 +1,16 @@
-//! The words in a page's picture. They leave out what the course has not introduced, and what would
-//! answer the question of a note.
+//! The texts and flags of the page's cluster diagram. They leave out anything that the course has
+//! not introduced, or that would give away the answer to a note's question.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_consensus::types::{LogIndex, NodeId, Payload, Term};
+use raft_consensus::types::{Entry, LogIndex, NodeId, Payload, Term};
+use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::story::{RequestStatus, SentenceTone, StyledSentence, piece, plain};
-use raft_simulator::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
+use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, MessageId, NodeView, RoleView};
 use serde::Serialize;
 
+use super::last_visible_column;
+use crate::describe::beginner::IntroducedVocabulary;
 use crate::describe::decision::DecisionAnnotations;
 use crate::describe::election::{self, CandidateVote};
 use crate::describe::faults::FaultLabel;
@@ -24,14 +27,15 @@ pub(super) struct PageClusterDiagram {
     headline: StyledSentence,
     /// In the order of their IDs.
     servers: Vec<PageServer>,
+    /// The groups of the partition. Without one, all servers are one group.
     islands: Vec<PagePartitionGroup>,
-    /// What each message of the stage carries. Empty for a heartbeat and its answer.
+    /// The label of each message of the stage. Empty for a heartbeat and its response.
     labels: Vec<String>,
-    /// The messages that get no label, because of an election.
+    /// The messages that get no label, to leave room for the labels of an election.
     yielding: BTreeSet<MessageId>,
     /// The messages that are not drawn, because they would hide the ones that matter.
     hidden: BTreeSet<MessageId>,
-    /// For each large island, the only server whose links are drawn.
+    /// For each large group, the only server whose links are drawn.
     focused: Vec<NodeId>,
     /// The votes for the servers that campaign, or for two leaders of one term.
     votes: Vec<CandidateVote>,
@@ -44,7 +48,7 @@ pub(super) struct PageClusterDiagram {
     is_safe: bool,
     /// The server that the user has selected. Following the leader does not count.
     inspected: Option<NodeId>,
-    /// The marks, while time stands at a decision.
+    /// The annotations of the decision at which time is stopped, if any.
     deciding: Option<DecisionAnnotations>,
     /// False while the client has nothing to show yet.
     shows_client: bool,
@@ -52,7 +56,7 @@ pub(super) struct PageClusterDiagram {
     is_board: bool,
     /// Always false. It is a part of the released JSON.
     is_figure: bool,
-    /// The words for the visible entries about members and sessions, by `index-term`.
+    /// The labels of the visible entries about members and sessions, keyed by `index-term`.
     entries: BTreeMap<String, String>,
     /// The number of entries before the first column that the user has typed.
     unwritten: u64,
@@ -60,7 +64,7 @@ pub(super) struct PageClusterDiagram {
     typed: u64,
     /// True until time first runs or the user first acts.
     is_untouched: bool,
-    /// The lecturer's names for the servers, by their usual ones.
+    /// The custom names of the servers, keyed by their default names, such as `S1`.
     names: BTreeMap<String, String>,
 }
 
@@ -70,23 +74,23 @@ pub(super) struct PageClusterDiagram {
 struct PageServer {
     id: NodeId,
     standing: ServerStatus,
-    /// The word for it in several lengths, longest first.
+    /// The name of the status in several lengths, longest first.
     words: Vec<&'static str>,
-    /// The same two as the server itself knows them. The page draws these.
+    /// The status and its names according to the server itself. The page draws these.
     role: PageRole,
-    /// A fact about its role that the server does not know.
+    /// A fact about the server's role that the server does not know.
     role_verdict: Option<HiddenFactRemark>,
-    /// All that the server does not know.
+    /// All facts about the server that it does not know.
     verdicts: Vec<HiddenFactRemark>,
     has_term: bool,
     has_timer: bool,
-    /// `None` if it has none, or if it is hidden.
+    /// The commit index. `None` if the server has none, or if it is hidden.
     commit: Option<LogIndex>,
     is_saving: bool,
-    /// What it waits for or has decided, in several lengths.
+    /// What the server is waiting for or has decided, in several lengths.
     remark: Vec<String>,
     tally: Option<PageQuorumTally>,
-    /// What it has applied, if that matters.
+    /// The values that the server has applied. Empty if they don't matter.
     values: String,
 }
 
@@ -99,21 +103,24 @@ struct PageRole {
     words: Vec<&'static str>,
 }
 
-/// The votes or the copies that a server counts.
+/// The description of the votes that a candidate counts, or of the copies that a leader counts.
+#[derive(Default)]
 struct VoteOrCopyCount {
-    /// In several lengths.
+    /// The text in several lengths, longest first.
     remark: Vec<String>,
     tally: Option<PageQuorumTally>,
-    /// The real number, if the server knows another one.
+    /// The real number, if it differs from the one that the server knows.
     verdict: Option<HiddenFactRemark>,
 }
 
-/// The votes or copies that a server counts.
+/// The numbers behind a [`VoteOrCopyCount`].
 #[derive(Serialize)]
 struct PageQuorumTally {
+    /// The number of votes or copies.
     has: usize,
+    /// The number of voters.
     of: usize,
-    /// `None` if the picture must not tell.
+    /// The size of a majority. `None` if the picture must not reveal it.
     needs: Option<usize>,
 }
 
@@ -128,379 +135,570 @@ struct PagePartitionGroup {
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct PageRequestCard {
-    /// The term of its entry.
+    /// The term of the request's log entry.
     term: Option<Term>,
     is_committed: bool,
     is_lost: bool,
-    /// Its fate in several lengths, if its answer does not say that.
+    /// What became of the request, in several lengths. Empty if its answer already says that.
     fate: Vec<String>,
-    /// Why its answer is wrong.
+    /// Why the answer is wrong, if it is.
     mistake: Option<String>,
     /// The fate or the mistake, as the page writes it outside the card.
     verdict: Option<HiddenFactRemark>,
 }
 
 impl PageClusterDiagram {
-    /// Leaves out the copies that the leaders count.
-    pub(super) fn hide_counts(&mut self, input: &PaneInput<'_>) {
+    /// Removes the leaders' remarks and tallies, which say how many copies an entry has.
+    pub(super) fn hide_copy_counts(&mut self, input: &PaneInput<'_>) {
         let leaders = input.snapshot.leaders();
-        let leads = |server: &&mut PageServer| leaders.iter().any(|leader| leader.id == server.id);
-        for server in self.servers.iter_mut().filter(leads) {
-            server.remark.clear();
-            server.tally = None;
+        for server in &mut self.servers {
+            if leaders.iter().any(|leader| leader.id == server.id) {
+                server.remark.clear();
+                server.tally = None;
+            }
         }
     }
 
-    pub(super) fn of(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first: u64) -> Self {
+    /// Builds the diagram. `first_column` is the first visible log index.
+    pub(super) fn new(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first_column: u64) -> Self {
         let cluster = input.snapshot;
-        let knows = input.view.vocabulary();
-        let is_quiz = knows.is_some_and(|knows| knows.has_only_terms);
+        let vocabulary = input.view.vocabulary();
+        let is_in_course = vocabulary.is_some();
 
         let groups = input.groups();
-        let yielding = groups
+        let unlabelled_messages = groups
             .iter()
             .flat_map(|group| input.yielding(&group.servers))
             .collect();
-        let page_partition_groups = groups.into_iter().map(|group| PagePartitionGroup {
-            titles: group.titles(),
-            servers: group.servers.into_iter().collect(),
-        });
-        let messages = cluster.messages.iter();
-        let shown = messages.filter(|message| knows.is_none_or(|knows| knows.shows(message, cluster)));
-        let labels = shown.map(|message| {
-            if input.is_dot(message) {
-                String::new()
-            } else {
-                input.carried(message)
-            }
-        });
-        let rival_votes = input.votes_for_rivals();
-        let names = input.story.names();
-        let cards = input
-            .view
-            .shown_requests()
-            .iter()
-            .map(|bar| PageRequestCard::of(bar, input));
+        let islands = groups
+            .into_iter()
+            .map(|group| PagePartitionGroup {
+                titles: group.titles(),
+                servers: group.servers.into_iter().collect(),
+            })
+            .collect();
+
+        // If a term has two leaders, show who elected them instead of the votes for candidates.
+        let mut votes = input.votes_for_rivals();
+        if votes.is_empty() {
+            votes = election::votes(cluster);
+        }
+
+        let has_commits = match vocabulary {
+            Some(vocabulary) => vocabulary.has("committed"),
+            None => !input.view.notes.hide_answer(),
+        };
 
         Self {
-            headline: headline(input),
+            headline: build_headline(input),
             servers: cluster
                 .nodes
                 .iter()
-                .map(|node| PageServer::of(node, input))
+                .map(|node| PageServer::from_node(node, input))
                 .collect(),
-            islands: page_partition_groups.collect(),
-            labels: labels.collect(),
-            yielding,
+            islands,
+            labels: label_messages(input),
+            yielding: unlabelled_messages,
             hidden: input.hidden_messages(),
             focused: input.focused_servers(),
-            votes: if rival_votes.is_empty() {
-                election::votes(cluster)
-            } else {
-                rival_votes
-            },
-            client: (input.has_client() && !is_quiz).then(|| cards.collect()),
-            // The course tells its faults in its own words.
-            faults: if knows.is_some() { Vec::new() } else { faults },
+            votes,
+            client: build_request_cards(input),
+            // The course describes its faults in its own words.
+            faults: if is_in_course { Vec::new() } else { faults },
             has_logs: input.has_logs(),
-            has_commits: knows.map_or(!input.view.notes.hide_answer(), |knows| knows.has("committed")),
+            has_commits,
             is_safe: cluster.broken.is_empty(),
             inspected: input.inspected().map(|node| node.id),
             deciding: input.decision_annotations(),
-            shows_client: knows.is_some() || !input.view.requests.is_empty(),
+            shows_client: is_in_course || !input.view.requests.is_empty(),
             is_board: input.is_board(),
             is_figure: false,
-            entries: entries(input, first),
+            entries: label_special_entries(input, first_column),
             unwritten: input.unwritten(),
             typed: input.typed(),
             is_untouched: input.is_untouched(),
-            names: cluster
-                .nodes
-                .iter()
-                .map(|node| (node.id.to_string(), names.of(node.id).to_string()))
-                .chain(
-                    names
-                        .custom_names()
-                        .map(|(id, name)| (id.to_string(), name.to_owned())),
-                )
-                .filter(|(usual, own)| usual != own)
-                .collect(),
+            names: map_default_to_custom_names(cluster, input.story.names()),
         }
     }
 }
 
-/// The stage has the released notation for these entries, except in the course.
-fn entries(input: &PaneInput<'_>, first: u64) -> BTreeMap<String, String> {
-    /// The large cells of a slide would cut a longer text.
-    const LETTERS_ON_SLIDE: usize = 10;
-
-    let mut words = BTreeMap::new();
-    if input.view.course.is_some() {
-        return words;
-    }
-
-    for log in input.snapshot.nodes.iter().map(|node| &node.log) {
-        for index in (first..=super::last_column(first)).map(LogIndex::new) {
-            if let Some(entry) = log.entry(index)
-                && !matches!(entry.payload, Payload::Noop | Payload::Command(_))
-            {
-                let text = content::in_log(log, index, entry, input.story);
-                let is_too_long = input.view.presents && text.chars().count() > LETTERS_ON_SLIDE;
-                let text = match entry.payload {
-                    Payload::Configuration(_) if is_too_long => "members".to_owned(),
-                    Payload::OpenSession { .. } if is_too_long => "session".to_owned(),
-                    _ => text,
-                };
-                words.insert(format!("{index}-{}", entry.term), text);
-            }
-        }
-    }
-    words
-}
-
-fn headline(input: &PaneInput<'_>) -> StyledSentence {
+/// Returns a label for each message of the stage, in the same order.
+fn label_messages(input: &PaneInput<'_>) -> Vec<String> {
     let cluster = input.snapshot;
-    let harm = match &input.view.course {
-        Some(panel) => panel.harm().map(str::to_owned),
-        None => input.violation().map(|banner| match input.harm() {
-            Some(harm) => format!("{harm}."),
-            None => format!("Violated: {}.", banner.property),
-        }),
-    };
-    if let Some(harm) = harm {
-        return vec![piece(harm, SentenceTone::Bad)];
+    let vocabulary = input.view.vocabulary();
+
+    let mut labels = Vec::new();
+    for message in &cluster.messages {
+        // The stage leaves out the messages that the course hides.
+        if vocabulary.is_some_and(|vocabulary| !vocabulary.shows(message, cluster)) {
+            continue;
+        }
+
+        let label = if input.is_dot(message) {
+            String::new()
+        } else {
+            input.carried(message)
+        };
+        labels.push(label);
+    }
+    labels
+}
+
+/// Builds a card for each request of the stage. Returns `None` if the picture has no client.
+fn build_request_cards(input: &PaneInput<'_>) -> Option<Vec<PageRequestCard>> {
+    let is_quiz = input
+        .view
+        .vocabulary()
+        .is_some_and(|vocabulary| vocabulary.has_only_terms);
+    if !input.has_client() || is_quiz {
+        return None;
     }
 
+    let requests = input.view.shown_requests();
+    Some(
+        requests
+            .iter()
+            .map(|bar| PageRequestCard::from_client_bar(bar, input))
+            .collect(),
+    )
+}
+
+/// Maps default names, such as `S1`, to the names on the screen, for all servers where they differ.
+fn map_default_to_custom_names(cluster: &ClusterView, names: &ServerNames) -> BTreeMap<String, String> {
+    // A server can be in the cluster without having a listed name, and the other way round.
+    let cluster_names = cluster
+        .nodes
+        .iter()
+        .map(|node| (node.id.to_string(), names.of(node.id).to_string()));
+    let listed_names = names
+        .custom_names()
+        .map(|(id, name)| (id.to_string(), name.to_owned()));
+
+    cluster_names
+        .chain(listed_names)
+        .filter(|(default_name, custom_name)| default_name != custom_name)
+        .collect()
+}
+
+/// Labels the visible entries that are neither plain commands nor no-ops. Each key has an entry's
+/// index and term, e.g. `5-2`.
+///
+/// The stage has these entries in the released notation. In the course it already has them in
+/// words, so the result is empty.
+fn label_special_entries(input: &PaneInput<'_>, first_column: u64) -> BTreeMap<String, String> {
+    /// The large cells of a slide would cut off a longer label.
+    const MAX_LENGTH_ON_SLIDE: usize = 10;
+
+    let mut labels = BTreeMap::new();
+    if input.view.course.is_some() {
+        return labels;
+    }
+
+    for node in &input.snapshot.nodes {
+        for index in (first_column..=last_visible_column(first_column)).map(LogIndex::new) {
+            let Some(entry) = node.log.entry(index) else {
+                continue;
+            };
+            if matches!(entry.payload, Payload::Noop | Payload::Command(_)) {
+                continue;
+            }
+
+            let full_label = content::in_log(&node.log, index, entry, input.story);
+            let is_too_long = input.view.presents && full_label.chars().count() > MAX_LENGTH_ON_SLIDE;
+            let label = match entry.payload {
+                Payload::Configuration(_) if is_too_long => "members".to_owned(),
+                Payload::OpenSession { .. } if is_too_long => "session".to_owned(),
+                _ => full_label,
+            };
+            labels.insert(format!("{index}-{}", entry.term), label);
+        }
+    }
+    labels
+}
+
+/// Builds the sentence above the diagram. It reports a violation if there is one, and otherwise
+/// describes the cluster as far as the course or a note's question allows.
+fn build_headline(input: &PaneInput<'_>) -> StyledSentence {
+    if let Some(violation) = describe_violation(input) {
+        return vec![piece(violation, SentenceTone::Bad)];
+    }
+
+    let cluster = input.snapshot;
     let names = input.story.names();
     let text = match input.view.vocabulary() {
-        Some(knows) if knows.has("leader") && cluster.nodes.len() > 1 => {
-            situation::leadership(cluster, names, knows.has("term"))
+        Some(vocabulary) if vocabulary.has("leader") && cluster.nodes.len() > 1 => {
+            situation::leadership(cluster, names, vocabulary.has("term"))
         }
         Some(_) => format!("{}.", situation::servers(cluster.nodes.len())),
+        // The full headline could give away the answer.
         None if input.view.notes.ask() => situation::leadership(cluster, names, true),
+        // The first headline is the longest.
         None => return input.headlines().swap_remove(0),
     };
     vec![plain(text)]
 }
 
+/// Describes the current safety violation, preferably by its harm to clients, e.g.
+/// `A client has got a wrong answer.`
+fn describe_violation(input: &PaneInput<'_>) -> Option<String> {
+    if let Some(panel) = &input.view.course {
+        return panel.harm().map(str::to_owned);
+    }
+
+    let violation = input.violation()?;
+    match input.harm() {
+        Some(harm) => Some(format!("{harm}.")),
+        None => Some(format!("Violated: {}.", violation.property)),
+    }
+}
+
 impl PageServer {
-    fn of(node: &NodeView, input: &PaneInput<'_>) -> Self {
-        let texts = input.face(node);
-        let view = input.view;
-        let vote_or_copy_count = count(node, input).unwrap_or_else(|| VoteOrCopyCount {
-            remark: remark(node, input),
-            tally: None,
-            verdict: None,
+    fn from_node(node: &NodeView, input: &PaneInput<'_>) -> Self {
+        let card = input.face(node);
+
+        // A count of votes or copies takes precedence over any other activity.
+        let count = describe_votes_or_copies(node, input).unwrap_or_else(|| VoteOrCopyCount {
+            remark: describe_activity(node, input),
+            ..VoteOrCopyCount::default()
         });
         let mut verdicts = input.verdicts(node);
-        verdicts.extend(vote_or_copy_count.verdict);
-        let (status, words) = match ServerStatus::of(node, input.snapshot) {
-            _ if view.course.is_some() => (texts.status, texts.words.clone()),
-            status => (status, status.words().to_vec()),
-        };
+        if let Some(verdict) = count.verdict {
+            verdicts.push(verdict);
+        }
 
-        // In the playground, the logs say enough until the user reads.
-        let has_workload = input.snapshot.settings.load.is_some();
-        let is_read = !has_workload && view.requests.iter().any(|bar| bar.way.is_some());
-        let values = match view.vocabulary() {
-            Some(knows) => knows.values(node),
-            None if view.shows_values() && (is_read || view.title.is_some()) => content::values(node),
-            None => String::new(),
+        // The course shows only the card's simplified status, and never the real one.
+        let (status, status_names) = if input.view.course.is_some() {
+            (card.status, card.words.clone())
+        } else {
+            let status = ServerStatus::of(node, input.snapshot);
+            (status, status.words().to_vec())
         };
 
         Self {
             id: node.id,
             standing: status,
-            words,
+            words: status_names,
             role: PageRole {
-                is_changing: texts.is_changing,
-                standing: texts.status,
-                words: texts.words,
+                is_changing: card.is_changing,
+                standing: card.status,
+                words: card.words,
             },
             role_verdict: input.verdict_on_role(node),
             verdicts,
-            has_term: texts.term.is_some(),
-            has_timer: texts.time_left.is_some(),
+            has_term: card.term.is_some(),
+            has_timer: card.time_left.is_some(),
             commit: input.commit(node),
             is_saving: server::is_saving(node, input.snapshot),
-            remark: vote_or_copy_count.remark,
-            tally: vote_or_copy_count.tally,
-            values,
+            remark: count.remark,
+            tally: count.tally,
+            values: format_values_if_relevant(node, input),
         }
     }
 }
 
-/// Describes the votes or the copies that a server waits for.
-fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
-    let (view, cluster) = (input.view, input.snapshot);
-    let tells_majority = match &view.course {
-        Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
-        None => !view.notes.ask(),
-    };
-    let forms = |count: Count, subjects: [String; 2], objection: Option<String>| {
-        let needed = (!count.is_joint()).then(|| count.goal());
-        let end = objection.or(needed).filter(|_| tells_majority);
-        let end = end.map(|end| format!(", {end}")).unwrap_or_default();
+/// Returns the values that a server has applied, e.g. `x=1 y=2`, or an empty string if the picture
+/// leaves them out.
+fn format_values_if_relevant(node: &NodeView, input: &PaneInput<'_>) -> String {
+    let view = input.view;
+    if let Some(vocabulary) = view.vocabulary() {
+        return vocabulary.values(node);
+    }
 
-        let [long, short] = subjects;
-        let mut texts = vec![format!("{long}{end}"), format!("{short}{end}"), short];
-        // A bare `1/3` tells a beginner nothing.
-        texts.extend(view.course.is_none().then(|| count.brief()));
+    // A scene shows the values. In the playground, the logs say enough until the user sends a read.
+    let is_scene = view.title.is_some();
+    let has_workload = input.snapshot.settings.load.is_some();
+    let is_read = |request: &ClientBar| request.way.is_some();
+    let has_user_read = !has_workload && view.requests.iter().any(is_read);
 
-        let tally = (!count.is_joint() && view.course.is_none()).then(|| PageQuorumTally {
-            has: count.has(),
-            of: count.voters(),
-            needs: tells_majority.then(|| count.needs()),
+    if view.shows_values() && (has_user_read || is_scene) {
+        content::values(node)
+    } else {
+        String::new()
+    }
+}
+
+/// Describes the votes that a candidate has, or the copies that a leader is waiting for. Returns
+/// `None` if the server has no count to show.
+fn describe_votes_or_copies(node: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
+    if !node.is_up() {
+        return None;
+    }
+
+    match &node.role {
+        RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
+            describe_candidate_votes(node, granted.len(), input)
+        }
+        RoleView::Leader { .. } => describe_leader_copies(node, input),
+        RoleView::Follower { .. } => None,
+    }
+}
+
+/// Describes the votes of a candidate or pre-candidate, e.g. `2 votes: S1 S3, needs 3`. Returns
+/// `None` in the course, which describes votes as an activity.
+fn describe_candidate_votes(
+    node: &NodeView,
+    vote_count: usize,
+    input: &PaneInput<'_>,
+) -> Option<VoteOrCopyCount> {
+    let cluster = input.snapshot;
+    if input.view.course.is_some() {
+        return None;
+    }
+
+    // Among many candidates, those with another server's vote must stand out. The rest get no text.
+    if vote_count <= 1 && election::has_many_candidates(cluster) {
+        return Some(VoteOrCopyCount::default());
+    }
+
+    // A candidate's vote for itself counts only once it is on disk.
+    if vote_count == 0 && matches!(node.role, RoleView::Candidate { .. }) {
+        return Some(VoteOrCopyCount {
+            remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
+            ..VoteOrCopyCount::default()
         });
-        VoteOrCopyCount {
-            remark: texts,
+    }
+
+    let tally = election::VoteTally::of(node, cluster)?;
+    let votes = tally.count.with_noun("vote", "votes");
+    let phrases = match tally.names(input.story.names()) {
+        Some(voter_names) => [format!("{votes}: {voter_names}"), format!("✓ {voter_names}")],
+        None => [votes.clone(), votes],
+    };
+    Some(VoteOrCopyCount::new(tally.count, phrases, None, input))
+}
+
+/// Describes the copies of the entry that a leader is trying to commit, e.g.
+/// `knows of 2 copies of x=1, needs 3`. Returns `None` if there is no such entry to show.
+fn describe_leader_copies(leader: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
+    if !should_show_copies(leader, input) {
+        return None;
+    }
+
+    let cluster = input.snapshot;
+    let counted = prediction::counted(leader, cluster)?;
+    let is_entry_hidden = counted.index.number() <= input.unwritten();
+    if is_entry_hidden {
+        return None;
+    }
+    let entry = leader.log.entry(counted.index)?;
+    let known_copies = counted.known;
+
+    // A beginner counts the copies in the picture, so don't show a different number.
+    let vocabulary = input.view.vocabulary();
+    let is_in_course = vocabulary.is_some();
+    if is_in_course && count_logs_with_same_payload(entry, cluster) != known_copies.has() {
+        return None;
+    }
+
+    let entry_name = match vocabulary {
+        Some(vocabulary) => vocabulary.entry(&entry.payload),
+        None => counted.name(leader, entry, input.story),
+    };
+    let short_phrase = format_known_copies(known_copies, is_in_course);
+    let long_phrase = if known_copies.is_joint() {
+        format!("{entry_name}: {short_phrase}")
+    } else {
+        format!("{short_phrase} of {entry_name}")
+    };
+
+    // Counting copies doesn't commit an entry from an earlier term (§5.4.2).
+    let caveat = counted
+        .is_of_earlier_term
+        .then(|| format!("but of term {}", entry.term));
+    let mut description = VoteOrCopyCount::new(known_copies, [long_phrase, short_phrase], caveat, input);
+
+    let real_copies = prediction::copies(leader, counted.index, cluster);
+    if input.shows_verdicts() && real_copies != known_copies {
+        let real_phrase = real_copies.with_noun("copy", "copies");
+        description.verdict = Some(HiddenFactRemark::of_copies(&entry_name, &real_phrase));
+    }
+    Some(description)
+}
+
+/// True if the picture may show how many copies this leader has counted.
+fn should_show_copies(leader: &NodeView, input: &PaneInput<'_>) -> bool {
+    let view = input.view;
+
+    // If a term has two leaders, their voters matter more than their copies.
+    let has_rival_leaders = !input.votes_for_rivals().is_empty();
+    if has_rival_leaders || view.notes.hide_answer() || input.decision_annotations().is_some() {
+        return false;
+    }
+
+    let Some(vocabulary) = view.vocabulary() else {
+        return true;
+    };
+
+    // In the course, copies matter only once majorities are known, and only while a write waits.
+    let is_quiz = vocabulary.has_only_terms;
+    let waits_at_leader =
+        |bar: &ClientBar| bar.end == BarEnd::Waiting && request::receiver(bar) == Some(leader.id);
+    vocabulary.has("majority") && !is_quiz && view.requests.iter().any(waits_at_leader)
+}
+
+/// Counts the servers that have `entry`'s payload anywhere in their log.
+fn count_logs_with_same_payload(entry: &Entry, cluster: &ClusterView) -> usize {
+    cluster
+        .nodes
+        .iter()
+        .filter(|node| node.log.iter().any(|(_, other)| other.payload == entry.payload))
+        .count()
+}
+
+/// Returns e.g. `knows of 2 copies`, or `2 copies` in the course.
+fn format_known_copies(copies: Count, is_in_course: bool) -> String {
+    match copies.has() {
+        // "0 copies" would contradict the entry in the leader's log.
+        0 if is_in_course => "no saved copy".to_owned(),
+        0 => "no copy is confirmed yet".to_owned(),
+        _ if is_in_course => copies.with_noun("copy", "copies"),
+        // More disks can have the entry than the leader has heard of.
+        _ => format!("knows of {}", copies.with_noun("copy", "copies")),
+    }
+}
+
+impl VoteOrCopyCount {
+    /// Builds the remark and the tally from a long and a short phrase for `count`. The remark is
+    /// e.g. `2 votes: S1 S3, needs 3`, `✓ S1 S3, needs 3`, `✓ S1 S3` and `2/5`.
+    ///
+    /// A `caveat`, such as `but of term 2`, takes the place of `needs 3`.
+    fn new(count: Count, [long, short]: [String; 2], caveat: Option<String>, input: &PaneInput<'_>) -> Self {
+        let view = input.view;
+        let is_in_course = view.course.is_some();
+
+        // The size of a majority could give away the answer to an open question.
+        let may_reveal_majority = match &view.course {
+            Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
+            None => !view.notes.ask(),
+        };
+        let suffix = if !may_reveal_majority {
+            String::new()
+        } else if let Some(caveat) = caveat {
+            format!(", {caveat}")
+        } else if count.is_joint() {
+            String::new()
+        } else {
+            format!(", {}", count.goal())
+        };
+
+        let mut remark = vec![format!("{long}{suffix}"), format!("{short}{suffix}"), short];
+        // A bare `1/3` tells a beginner nothing.
+        if !is_in_course {
+            remark.push(count.brief());
+        }
+
+        let tally = if count.is_joint() || is_in_course {
+            None
+        } else {
+            Some(PageQuorumTally {
+                has: count.has(),
+                of: count.voters(),
+                needs: may_reveal_majority.then(|| count.needs()),
+            })
+        };
+        Self {
+            remark,
             tally,
             verdict: None,
         }
-    };
-
-    match &node.role {
-        _ if !node.is_up() => None,
-        // Its voters matter more than its copies.
-        RoleView::Leader { .. } if !input.votes_for_rivals().is_empty() => None,
-        // Among many candidates, the ones with another server's vote must stand out.
-        RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }
-            if granted.len() <= 1 && view.course.is_none() && election::has_many_candidates(cluster) =>
-        {
-            Some(VoteOrCopyCount {
-                remark: Vec::new(),
-                tally: None,
-                verdict: None,
-            })
-        }
-        RoleView::Candidate { granted, .. } if view.course.is_none() && granted.is_empty() => {
-            Some(VoteOrCopyCount {
-                remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
-                tally: None,
-                verdict: None,
-            })
-        }
-        RoleView::Candidate { .. } | RoleView::PreCandidate { .. } if view.course.is_none() => {
-            let tally = election::VoteTally::of(node, cluster)?;
-            let votes = tally.count.with_noun("vote", "votes");
-            let subjects = match tally.names(input.story.names()) {
-                Some(names) => [format!("{votes}: {names}"), format!("✓ {names}")],
-                None => [votes.clone(), votes],
-            };
-            Some(forms(tally.count, subjects, None))
-        }
-        RoleView::Leader { .. } if !view.notes.hide_answer() && input.decision_annotations().is_none() => {
-            let knows = view.vocabulary();
-            let is_early = knows.is_some_and(|knows| !knows.has("majority") || knows.has_only_terms);
-            // In the course, copies matter only for a write that waits.
-            let waits_here =
-                |bar: &ClientBar| bar.end == BarEnd::Waiting && request::receiver(bar) == Some(node.id);
-            let matters = knows.is_none() || view.requests.iter().any(waits_here);
-            let counted = prediction::counted(node, cluster)
-                .filter(|own| matters && !is_early && own.index.number() > input.unwritten())?;
-            let entry = node.log.entry(counted.index)?;
-            let name = knows.map_or_else(
-                || counted.name(node, entry, input.story),
-                |knows| knows.entry(&entry.payload),
-            );
-
-            // A beginner counts the copies in the picture, not those that the leader has heard of.
-            let has_copy = |other: &&NodeView| other.log.iter().any(|(_, own)| own.payload == entry.payload);
-            if knows.is_some() && cluster.nodes.iter().filter(has_copy).count() != counted.known.has() {
-                return None;
-            }
-
-            // "0 copies" would contradict the entry in the leader's log.
-            let copies = match counted.known.has() {
-                0 if knows.is_some() => "no saved copy".to_owned(),
-                0 => "no copy is confirmed yet".to_owned(),
-                _ if knows.is_some() => counted.known.with_noun("copy", "copies"),
-                // More disks can have the entry than the leader has heard of.
-                _ => format!("knows of {}", counted.known.with_noun("copy", "copies")),
-            };
-            let long = if counted.known.is_joint() {
-                format!("{name}: {copies}")
-            } else {
-                format!("{copies} of {name}")
-            };
-            let objection = counted
-                .is_of_earlier_term
-                .then(|| format!("but of term {}", entry.term));
-            let real = prediction::copies(node, counted.index, cluster);
-            let differs = input.shows_verdicts() && real != counted.known;
-            Some(VoteOrCopyCount {
-                verdict: differs
-                    .then(|| HiddenFactRemark::of_copies(&name, &real.with_noun("copy", "copies"))),
-                ..forms(counted.known, [long, copies], objection)
-            })
-        }
-        _ => None,
     }
 }
 
-/// Describes anything else that a server does, in several lengths.
-fn remark(node: &NodeView, input: &PaneInput<'_>) -> Vec<String> {
+/// Describes what a server without a count of votes or copies is doing, in several lengths, e.g.
+/// `voted for S1` and `for S1`. The list is empty if there is nothing to say.
+fn describe_activity(node: &NodeView, input: &PaneInput<'_>) -> Vec<String> {
+    if let Some(vocabulary) = input.view.vocabulary() {
+        return describe_activity_in_course(node, vocabulary, input);
+    }
+
+    // One of two leaders of a term names its voters.
+    if let Some(elector_texts) = input.electors(node) {
+        return elector_texts;
+    }
+
     let cluster = input.snapshot;
-    if let Some(knows) = input.view.vocabulary() {
-        let activity = input.activity(node, knows);
-        return if activity.is_empty() {
-            Vec::new()
+    let names = input.story.names();
+    let is_saving = node.is_up() && server::is_saving(node, cluster);
+    if let Some(candidate_id) = server::deciding_vote(node, cluster) {
+        let candidate = names.of(candidate_id);
+        return if is_saving {
+            vec![
+                format!("voted for {candidate}, saving…"),
+                "saving vote…".to_owned(),
+            ]
         } else {
-            let short = activity
-                .split(':')
-                .next()
-                .unwrap_or_default()
-                .replace("voted ", "");
-            vec![activity, short]
+            vec![format!("voted for {candidate}"), format!("for {candidate}")]
         };
     }
 
-    if let Some(forms) = input.electors(node) {
-        return forms;
+    // A server that is down gets a remark only if it has failed.
+    let is_down = ServerStatus::of(node, cluster) == ServerStatus::Down;
+    if is_down && node.failure.is_none() {
+        return Vec::new();
     }
 
-    let is_saving = node.is_up() && server::is_saving(node, cluster);
-    let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > cluster.now);
-    let is_silent = ServerStatus::of(node, cluster) == ServerStatus::Down && node.failure.is_none();
-    let names = input.story.names();
     let activity = server::activity(node, cluster, names);
-    match server::deciding_vote(node, cluster).map(|id| names.of(id)) {
-        Some(vote) if is_saving => vec![format!("voted for {vote}, saving…"), "saving vote…".to_owned()],
-        Some(vote) => vec![format!("voted for {vote}"), format!("for {vote}")],
-        None if is_silent => Vec::new(),
-        None if !activity.is_empty() => activity,
-        None if is_saving => vec!["saving…".to_owned()],
-        None if has_lease => vec!["has a lease".to_owned(), "lease".to_owned()],
-        None => Vec::new(),
+    let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > cluster.now);
+    if !activity.is_empty() {
+        activity
+    } else if is_saving {
+        vec!["saving…".to_owned()]
+    } else if has_lease {
+        vec!["has a lease".to_owned(), "lease".to_owned()]
+    } else {
+        Vec::new()
     }
 }
 
+/// Returns a long and a short text for what a server is doing, e.g. `2 votes: S1 S3` and `2 votes`.
+/// The list is empty for an idle server.
+fn describe_activity_in_course(
+    node: &NodeView,
+    vocabulary: &IntroducedVocabulary,
+    input: &PaneInput<'_>,
+) -> Vec<String> {
+    let long_text = input.activity(node, vocabulary);
+    if long_text.is_empty() {
+        return Vec::new();
+    }
+
+    // For one of two leaders of a term, the text is e.g. `elected by S2`, which is not shortened.
+    let short_text = if input.electors(node).is_some() {
+        long_text.clone()
+    } else {
+        vocabulary.classify_activity(node, input.snapshot).to_short_text()
+    };
+    vec![long_text, short_text]
+}
+
 impl PageRequestCard {
-    fn of(bar: &ClientBar, input: &PaneInput<'_>) -> Self {
+    fn from_client_bar(bar: &ClientBar, input: &PaneInput<'_>) -> Self {
         let entry = input.write_of(bar).and_then(|write| write.entry.as_ref());
         let status = input.status_of(bar);
         Self {
             term: entry.map(|entry| entry.position.term),
             is_committed: status == Some(RequestStatus::Committed),
             is_lost: matches!(status, Some(RequestStatus::Doomed | RequestStatus::Lost)),
-            fate: fate(bar, status),
+            fate: describe_request_fate(bar, status),
             mistake: input.mistake(bar).map(str::to_owned),
             verdict: input.verdict_on_request(bar),
         }
     }
 }
 
-/// Describes the result of a request together with its answer, in several lengths.
-fn fate(bar: &ClientBar, status: Option<RequestStatus>) -> Vec<String> {
+/// Describes what became of a request in several lengths, e.g. `lost, no answer` and `lost`. The
+/// list is empty if that adds nothing to what the client knows.
+fn describe_request_fate(bar: &ClientBar, status: Option<RequestStatus>) -> Vec<String> {
     let Some(status) = status else {
         return Vec::new();
     };
+
     let word = status.word().text;
     match (&bar.end, status) {
         (BarEnd::Answered { .. }, RequestStatus::Lost) => {
             vec![format!("{}, but {word}", request::outcome(bar)), word]
         }
-        // Alone, this word would look like an answer.
+        // `committed` alone would look like an answer.
         (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Committed) => {
             vec![format!("{word}, no answer"), "no answer".to_owned()]
         }

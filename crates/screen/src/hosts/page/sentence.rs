@@ -11,13 +11,13 @@ use crate::state::view::{Overlay, PaneInput};
 
 /// Maximum length of a headline, in characters. It must be readable from the last row of a lecture
 /// hall.
-const HEADLINE: usize = 50;
+const MAX_HEADLINE_LENGTH: usize = 50;
 /// Maximum number of events before the current one.
-const BEFORE: usize = 40;
+const MAX_EVENTS_BEFORE: usize = 40;
 /// Maximum number of known events after the current one.
-const AFTER: usize = 10;
+const MAX_EVENTS_AFTER: usize = 10;
 /// Maximum number of marks on the timeline.
-const MARKS: usize = 60;
+const MAX_TIMELINE_MARKS: usize = 60;
 
 /// An event of the story.
 #[derive(Clone, Debug, Serialize)]
@@ -56,36 +56,56 @@ pub struct Reason {
     pub otherwise: String,
 }
 
-/// Returns the events around the current one, and the index of the current one among them.
-pub(super) fn around(story: &Story, here: Option<usize>) -> (Vec<Sentence>, Option<usize>) {
-    let passed = here.map_or(0, |here| here + 1);
-    let before = story.shown_before(passed);
-    let first = before.saturating_sub(BEFORE);
-    let lines = story.shown(first..before.saturating_add(AFTER));
-    let lines: Vec<Sentence> = lines.map(|line| sentence(&story[line])).collect();
-    (lines, (before - first).checked_sub(1))
+/// Returns the events around the story line `current_line`, and the index of the current event
+/// among them. Events that the filter hides are left out.
+pub(super) fn collect_nearby_events(
+    story: &Story,
+    current_line: Option<usize>,
+) -> (Vec<Sentence>, Option<usize>) {
+    let past_line_count = current_line.map_or(0, |line_index| line_index + 1);
+
+    // These positions count only the lines that the filter shows.
+    let past_end = story.shown_before(past_line_count);
+    let start = past_end.saturating_sub(MAX_EVENTS_BEFORE);
+    let end = past_end.saturating_add(MAX_EVENTS_AFTER);
+    let events = story
+        .shown(start..end)
+        .map(|line_index| Sentence::from_story_line(&story[line_index]))
+        .collect();
+
+    // The current event is the last one that has happened.
+    let past_event_count = past_end - start;
+    (events, past_event_count.checked_sub(1))
 }
 
-fn sentence(line: &StoryLine) -> Sentence {
-    let long = without_section(&line.long);
-    let is_short = long.chars().count() <= HEADLINE || line.short.ends_with('…');
-    let headline = if is_short { long } else { &line.short };
-    let more = if line.why.rule.is_empty() {
-        if is_short { "" } else { &line.long }
-    } else {
-        &line.why.rule
-    };
-    Sentence {
-        id: line.ordinal,
-        at: line.at.into(),
-        headline: headline.to_owned(),
-        more: more.to_owned(),
-        mark: line.mark.map_or(' ', sign),
-        is_turn: matches!(line.weight, Weight::Act | Weight::Turn),
+impl Sentence {
+    fn from_story_line(line: &StoryLine) -> Self {
+        // Prefer the long text if it fits, or if the short one is cut off.
+        let long_text = without_section(&line.long);
+        let uses_long_text = long_text.chars().count() <= MAX_HEADLINE_LENGTH || line.short.ends_with('…');
+        let headline = if uses_long_text { long_text } else { &line.short };
+
+        // The details give the rule, or else the long text unless the headline already has it.
+        let details = if !line.why.rule.is_empty() {
+            line.why.rule.clone()
+        } else if uses_long_text {
+            String::new()
+        } else {
+            line.long.clone()
+        };
+
+        Self {
+            id: line.ordinal,
+            at: line.at.into(),
+            headline: headline.to_owned(),
+            more: details,
+            mark: line.mark.map_or(' ', mark_symbol),
+            is_turn: matches!(line.weight, Weight::Act | Weight::Turn),
+        }
     }
 }
 
-fn sign(mark: Mark) -> char {
+fn mark_symbol(mark: Mark) -> char {
     match mark {
         Mark::Election => '◆',
         Mark::Leader => '★',
@@ -97,14 +117,17 @@ fn sign(mark: Mark) -> char {
 }
 
 /// Returns the explanation that the user asked for, or else that of the current event.
-pub(super) fn why(input: &PaneInput<'_>, here: Option<usize>) -> Option<Reason> {
-    let reason = |line: usize| input.story.get(line).map(reason);
+pub(super) fn find_explanation(input: &PaneInput<'_>, current_line: Option<usize>) -> Option<Reason> {
+    let explain_line = |line_index: usize| input.story.get(line_index).map(Reason::from_story_line);
+
     match &input.view.overlay {
-        Some(Overlay::Why(line)) => reason(*line),
+        // The user asked about an event.
+        Some(Overlay::Why(line_index)) => explain_line(*line_index),
+        // The user asked about a thing on the screen, so explain what caused it.
         Some(Overlay::Because(because)) => {
-            let cause = match because.cause {
-                Cause::Line(line) => reason(line).unwrap_or_default(),
-                Cause::Untold(ref sentence) => Reason {
+            let cause = match &because.cause {
+                Cause::Line(line_index) => explain_line(*line_index).unwrap_or_default(),
+                Cause::Untold(sentence) => Reason {
                     sentence: sentence.clone(),
                     ..Reason::default()
                 },
@@ -114,31 +137,36 @@ pub(super) fn why(input: &PaneInput<'_>, here: Option<usize>) -> Option<Reason> 
                 ..cause
             })
         }
-        Some(_) | None => here.and_then(reason),
+        Some(_) | None => current_line.and_then(explain_line),
     }
 }
 
-fn reason(line: &StoryLine) -> Reason {
-    let why = &line.why;
-    Reason {
-        id: Some(line.ordinal),
-        thing: String::new(),
-        sentence: line.long.clone(),
-        rule: why.rule.clone(),
-        section: why.section.clone(),
-        values: why.values.clone(),
-        otherwise: why.otherwise.clone(),
+impl Reason {
+    fn from_story_line(line: &StoryLine) -> Self {
+        let why = &line.why;
+        Self {
+            id: Some(line.ordinal),
+            thing: String::new(),
+            sentence: line.long.clone(),
+            rule: why.rule.clone(),
+            section: why.section.clone(),
+            values: why.values.clone(),
+            otherwise: why.otherwise.clone(),
+        }
     }
 }
 
-/// Returns the marks of the timeline. If there are more than [`MARKS`], only evenly spaced ones are
-/// returned.
-pub(super) fn marks(story: &[StoryLine]) -> Vec<(Millis, char, String)> {
-    let marked: Vec<(&StoryLine, Mark)> = story.iter().filter_map(|line| Some((line, line.mark?))).collect();
-    let every = marked.len().div_ceil(MARKS).max(1);
-    let newest_first = marked.iter().rev().step_by(every);
+/// Returns the time, the symbol and the headline of each mark on the timeline, oldest first. If
+/// there are more than [`MAX_TIMELINE_MARKS`], returns an evenly spaced sample.
+pub(super) fn collect_timeline_marks(story: &[StoryLine]) -> Vec<(Millis, char, String)> {
+    let marked_lines: Vec<(&StoryLine, Mark)> =
+        story.iter().filter_map(|line| Some((line, line.mark?))).collect();
+
+    // Sample from the end, so that the newest mark is always included.
+    let stride = marked_lines.len().div_ceil(MAX_TIMELINE_MARKS).max(1);
+    let newest_first = marked_lines.iter().rev().step_by(stride);
     let mut marks: Vec<_> = newest_first
-        .map(|(line, mark)| (line.at.into(), sign(*mark), line.short.clone()))
+        .map(|(line, mark)| (line.at.into(), mark_symbol(*mark), line.short.clone()))
         .collect();
     marks.reverse();
     marks

@@ -2,18 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload};
+use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
 
-use super::{Millis, last_column};
+use super::notation::format_configuration;
+use super::{Millis, visible_log_indices};
 use crate::describe::content;
 use crate::describe::prediction::{self, Count};
 
 /// Maximum length of a value in a cell, in characters.
-const LETTERS: usize = 24;
+const MAX_CELL_LENGTH: usize = 24;
 
 /// The role of a server. Each role has its own shape and name on the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -96,7 +97,7 @@ pub struct Members {
 }
 
 impl Members {
-    pub(super) fn of(configuration: &Configuration) -> Self {
+    pub(super) fn from_configuration(configuration: &Configuration) -> Self {
         Self {
             voters: configuration.voters.clone(),
             outgoing: configuration.outgoing.clone(),
@@ -119,7 +120,7 @@ pub struct Cell {
     pub is_committed: bool,
 }
 
-/// The entry whose copies a leader counts to commit its next one.
+/// The entry whose copies a leader is counting in order to advance its commit index.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Pending {
@@ -135,78 +136,88 @@ pub struct Pending {
 }
 
 impl Server {
-    pub(super) fn of(
+    /// Converts a server, with its log from the index `first_column` on.
+    pub(super) fn from_node(
         node: &NodeView,
         cluster: &ClusterView,
         names: &ServerNames,
-        first: u64,
+        first_column: u64,
         shows_values: bool,
     ) -> Self {
-        let count = |granted| Count::of(granted, node, cluster);
-        let (votes, peers) = match &node.role {
+        // Only candidates count votes.
+        let votes = match &node.role {
             RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
-                (Some(count(granted)), None)
+                Some(Count::of(granted, node, cluster))
             }
-            RoleView::Leader { peers, .. } => (None, Some(peers)),
-            RoleView::Follower { .. } => (None, None),
-        };
-        let of_peers = |index: fn(&raft_simulator::playground::PeerView) -> LogIndex| {
-            let peers = peers.into_iter().flatten();
-            peers
-                .map(|(id, peer)| (id.number(), index(peer).number()))
-                .collect()
+            RoleView::Leader { .. } | RoleView::Follower { .. } => None,
         };
         let saves_own_vote = matches!(
             &node.role,
             RoleView::Candidate { granted, .. } if !granted.contains(&node.id)
         );
-        let last = node.log.last_index().number();
-        let visible = first.max(node.log.first_index().number())..=last_column(first).min(last);
-        let timer = node
-            .timer
-            .filter(|_| peers.is_none() && cluster.place_in(node.id, node) == Place::Voter);
+
+        // Only leaders track their followers and hold a lease.
+        let mut next_index = BTreeMap::new();
+        let mut match_index = BTreeMap::new();
+        let mut active_lease_end = None;
+        if let RoleView::Leader { peers, lease_end, .. } = &node.role {
+            for (id, peer) in peers {
+                next_index.insert(id.number(), peer.next.number());
+                match_index.insert(id.number(), peer.matched.number());
+            }
+            active_lease_end = lease_end.filter(|end| *end > cluster.now);
+        }
+
+        let log = visible_log_indices(node, first_column)
+            .filter_map(|index| build_log_cell(node, LogIndex::new(index), cluster, names))
+            .collect();
+        let last_write_end = node.writes.iter().map(|&(_, end)| end).max();
+        let values = if shows_values {
+            content::values(node)
+        } else {
+            String::new()
+        };
+
         Self {
             id: node.id,
-            role: role(node, cluster),
+            role: classify_role(node, cluster),
             current_term: node.term.number(),
             voted_for: node.vote,
             votes,
             saves_own_vote,
-            timer: timer.map(|timer| {
-                let left = timer.deadline.nanos();
-                let whole = u64::try_from(timer.duration.as_nanos()).unwrap_or(u64::MAX);
-                let start = raft_consensus::types::VirtualTime::from_nanos(left.saturating_sub(whole));
-                (start.into(), timer.deadline.into())
-            }),
+            timer: election_timer_span(node, cluster),
             commit_index: node.commit.number(),
             last_applied: node.applied.number(),
             on_disk: node.durable.number(),
-            written: node.writes.iter().map(|&(_, done)| done).max().map(Millis::from),
+            written: last_write_end.map(Millis::from),
             snapshot: node.log.base().index.number(),
-            last_index: last,
-            log: visible
-                .filter_map(|index| cell(node, LogIndex::new(index), cluster, names))
-                .collect(),
-            next_index: of_peers(|peer| peer.next),
-            match_index: of_peers(|peer| peer.matched),
-            pending: pending(node, cluster, names),
-            lease_end: match node.role {
-                RoleView::Leader { lease_end, .. } => {
-                    lease_end.filter(|end| *end > cluster.now).map(Millis::from)
-                }
-                _ => None,
-            },
-            values: if shows_values {
-                content::values(node)
-            } else {
-                String::new()
-            },
-            members: cluster.configuration_of(node).map(Members::of),
+            last_index: node.log.last_index().number(),
+            log,
+            next_index,
+            match_index,
+            pending: find_pending_entry(node, cluster, names),
+            lease_end: active_lease_end.map(Millis::from),
+            values,
+            members: cluster.configuration_of(node).map(Members::from_configuration),
         }
     }
 }
 
-fn role(node: &NodeView, cluster: &ClusterView) -> Role {
+/// Returns when a server's election timer started and when it expires. Returns `None` for leaders
+/// and for servers that do not vote.
+fn election_timer_span(node: &NodeView, cluster: &ClusterView) -> Option<(Millis, Millis)> {
+    let timer = node.timer?;
+    let is_leader = matches!(node.role, RoleView::Leader { .. });
+    if is_leader || cluster.place_in(node.id, node) != Place::Voter {
+        return None;
+    }
+
+    let duration_nanos = u64::try_from(timer.duration.as_nanos()).unwrap_or(u64::MAX);
+    let start = VirtualTime::from_nanos(timer.deadline.nanos().saturating_sub(duration_nanos));
+    Some((start.into(), timer.deadline.into()))
+}
+
+fn classify_role(node: &NodeView, cluster: &ClusterView) -> Role {
     match (node.condition, &node.role) {
         (Condition::Down, _) => Role::Crashed,
         (Condition::Frozen, _) => Role::Frozen,
@@ -221,36 +232,48 @@ fn role(node: &NodeView, cluster: &ClusterView) -> Role {
     }
 }
 
-fn cell(node: &NodeView, index: LogIndex, cluster: &ClusterView, names: &ServerNames) -> Option<Cell> {
+/// Returns `None` if the server's log has no entry at `index`.
+fn build_log_cell(
+    node: &NodeView,
+    index: LogIndex,
+    cluster: &ClusterView,
+    names: &ServerNames,
+) -> Option<Cell> {
     let entry = node.log.entry(index)?;
     Some(Cell {
         index: index.number(),
         term: entry.term.number(),
-        value: value(&entry.payload, names),
+        value: format_payload(&entry.payload, names),
         is_committed: cluster.is_committed(node, index),
     })
 }
 
-/// Describes the content of an entry. The text is shortened.
-pub(super) fn value(payload: &Payload, names: &ServerNames) -> String {
-    let whole = match payload {
+/// Returns e.g. `x=1`, `no-op` or `{1-5}+6`. Cuts the text off after [`MAX_CELL_LENGTH`]
+/// characters.
+pub(super) fn format_payload(payload: &Payload, names: &ServerNames) -> String {
+    let full_text = match payload {
         Payload::Noop => return "no-op".to_owned(),
-        Payload::Configuration(configuration) => super::notation::members(configuration, names),
+        Payload::Configuration(configuration) => format_configuration(configuration, names),
         _ => payload.brief(KeyValue::describe),
     };
-    match whole.char_indices().nth(LETTERS) {
-        Some((end, _)) => format!("{}…", &whole[..end]),
-        None => whole,
+
+    match full_text.char_indices().nth(MAX_CELL_LENGTH) {
+        Some((cut_offset, _)) => format!("{}…", &full_text[..cut_offset]),
+        None => full_text,
     }
 }
 
-fn pending(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Option<Pending> {
-    if !matches!(node.role, RoleView::Leader { .. }) || node.condition == Condition::Down {
+/// Returns the entry whose copies a leader is counting. Returns `None` if there is none, or if the
+/// server is down or not a leader.
+fn find_pending_entry(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Option<Pending> {
+    let is_leader = matches!(node.role, RoleView::Leader { .. });
+    if !is_leader || node.condition == Condition::Down {
         return None;
     }
+
     let counted = prediction::counted(node, cluster)?;
     Some(Pending {
-        entry: cell(node, counted.index, cluster, names)?,
+        entry: build_log_cell(node, counted.index, cluster, names)?,
         acknowledged: counted.known,
         on_disk: Count::of(&cluster.holders(node, counted.index), node, cluster),
         is_of_earlier_term: counted.is_of_earlier_term,

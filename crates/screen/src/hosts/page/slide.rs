@@ -16,39 +16,45 @@ pub(super) struct PageSlide {
     title: Option<String>,
     /// The title of the whole lecture.
     lecture: String,
-    /// Its position, from 1, and the number of all slides.
+    /// The position of this slide, from 1, and the total number of slides.
     number: (usize, usize),
-    /// The numbers by which links name it and the last slide.
+    /// The numbers that links use for this slide and for the last slide.
     labels: [String; 2],
-    /// A hash of its text. Pictures make the text large, so the page asks for it only after a change. `None`
-    /// for the note of a scene, which has only a plain text.
+    /// A hash of the slide's HTML. Pictures make the HTML large, so the page fetches it only when
+    /// the hash changes. `None` for the note of a scene, which is plain text.
     version: Option<String>,
-    /// `hidden`, `ifRoom` or `shown`.
+    /// Whether to draw the cluster: `hidden`, `ifRoom` or `shown`.
     cluster: &'static str,
     is_cover: bool,
     /// True while the audience sees no controls.
     is_bare: bool,
-    /// True if the logs are its subject, and not the servers.
+    /// True if the slide is about the logs rather than the servers.
     is_about_logs: bool,
-    /// True while the Story could answer a question.
+    /// True while the Story could give away the answer to a question.
     hides_story: bool,
-    /// The number of choices among which the user can choose.
+    /// The number of answers that the user can choose from.
     choices: usize,
     #[serde(skip)]
     pub(super) hides_counts: bool,
 }
 
 impl PageSlide {
-    pub(super) fn of(slide: &ShownSlide, frame: &FrameInput<'_>) -> Self {
+    pub(super) fn new(slide: &ShownSlide, frame: &FrameInput<'_>) -> Self {
         let view = frame.pane_input.view;
         let visibility = backdrop_of(slide, view);
-        let version = || format!("{:x}", digest(&html::of_slide(slide, PictureExportMode::Counted)));
+        let version = if slide.is_note {
+            None
+        } else {
+            let html = html::of_slide(slide, PictureExportMode::Counted);
+            Some(format!("{:x}", digest(&html)))
+        };
+
         Self {
             title: slide.title.clone(),
             lecture: slide.lecture.clone(),
             number: slide.number,
             labels: [slide.label.clone(), slide.last_label.clone()],
-            version: (!slide.is_note).then(version),
+            version,
             cluster: match visibility {
                 ClusterVisibility::Hidden => "hidden",
                 ClusterVisibility::IfRoom => "ifRoom",

@@ -10,12 +10,11 @@ use raft_simulator::playground::{Command, Condition, HostKind, RoleView, Setting
 use super::*;
 use crate::testing::Keyboard;
 
-fn json(value: &impl Serialize) -> String {
+fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap()
 }
 
-/// Compares the stage with the state of the cluster.
-fn compare(stage: &Stage, cluster: &ClusterView) {
+fn assert_stage_matches_cluster(stage: &Stage, cluster: &ClusterView) {
     assert_eq!(stage.now, cluster.now.into());
     assert_eq!(stage.servers.len(), cluster.nodes.len());
     for (server, node) in stage.servers.iter().zip(&cluster.nodes) {
@@ -43,10 +42,11 @@ fn compare(stage: &Stage, cluster: &ClusterView) {
 }
 
 #[test]
-fn every_moment_of_a_run_is_shown_as_it_is() {
+fn stage_matches_cluster_at_every_frame_of_a_run() {
     let mut keyboard = Keyboard::new(5, 42);
     keyboard.press("Space").type_in(":speed 1/4").press("Enter");
-    let mut lost = 0;
+    let mut lost_count = 0;
+
     for frame in 0..400 {
         match frame {
             100 => keyboard.press("n"),
@@ -57,18 +57,20 @@ fn every_moment_of_a_run_is_shown_as_it_is() {
             _ => &mut keyboard,
         };
         keyboard.wait(33);
+
         let stage = keyboard.app.stage(None);
-        compare(&stage, keyboard.app.scene().snapshot);
-        lost += stage.lost.len();
-        let shown = stage.here.map(|here| stage.story[here].id);
-        let newest = keyboard.app.scene().story.last().map(|line| line.ordinal);
-        assert_eq!(shown, newest);
+        assert_stage_matches_cluster(&stage, keyboard.app.scene().snapshot);
+        lost_count += stage.lost.len();
+
+        let current_event = stage.here.map(|index| stage.story[index].id);
+        let newest_event = keyboard.app.scene().story.last().map(|line| line.ordinal);
+        assert_eq!(current_event, newest_event);
     }
-    assert!(lost > 0, "the crash and the partition lose messages");
+    assert!(lost_count > 0, "the crash and the partition lose messages");
 }
 
 #[test]
-fn the_same_moment_looks_the_same_when_it_is_visited_again() {
+fn stage_is_unchanged_after_going_back_and_returning() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.press("n Space").wait(300).press("Space");
     let before = keyboard.app.stage(None);
@@ -76,13 +78,13 @@ fn the_same_moment_looks_the_same_when_it_is_visited_again() {
     assert!(keyboard.app.stage(None).now < before.now);
     keyboard.press("End");
     let after = keyboard.app.stage(None);
-    let picture = |stage: &Stage| json(&(&stage.servers, &stage.messages, &stage.lost, &stage.marks));
+    let picture = |stage: &Stage| to_json(&(&stage.servers, &stage.messages, &stage.lost, &stage.marks));
     assert_eq!(picture(&after), picture(&before));
 }
 
 /// Figure 8 (c): the entry is on three disks, but is not committed (§5.4.2).
 #[test]
-fn disks_that_hold_an_entry_are_told_apart_from_acknowledged_copies() {
+fn stage_distinguishes_copies_on_disk_from_acknowledged_copies() {
     let keyboard = Keyboard::opens("figure-8");
     let stage = keyboard.app.stage(None);
     let leader = stage.servers.iter().find(|server| server.role == Role::Leader);
@@ -101,7 +103,7 @@ fn disks_that_hold_an_entry_are_told_apart_from_acknowledged_copies() {
 }
 
 #[test]
-fn a_dialog_shows_what_is_typed_and_what_can_be_chosen() {
+fn palette_dialog_shows_typed_text_and_matching_commands() {
     let mut keyboard = Keyboard::new(3, 1);
     assert!(keyboard.app.stage(None).open.is_none());
     keyboard.type_in(":crash");
@@ -115,7 +117,7 @@ fn a_dialog_shows_what_is_typed_and_what_can_be_chosen() {
 }
 
 #[test]
-fn what_lies_over_the_screen_names_its_keys() {
+fn each_overlay_lists_its_keys() {
     let mut keyboard = Keyboard::with_leader(3, 42);
     let mut open = |keys: &str| {
         let stage = keyboard.press(keys).app.stage(None);
@@ -125,7 +127,7 @@ fn what_lies_over_the_screen_names_its_keys() {
             "{:?}",
             stage.keys
         );
-        json(&stage.open)
+        to_json(&stage.open)
     };
     assert!(open("l").starts_with("{\"link\":{\"from\":"));
     assert!(open("x").starts_with("{\"linkFrom\":"));
@@ -156,18 +158,25 @@ fn two_branches_are_shown_at_the_same_time() {
 fn a_committed_entry_stays_committed_if_no_running_server_knows_it() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.press("n");
-    let value = leader_of(&keyboard).last_index;
+    let entry_index = find_leader(&keyboard).last_index;
     for _ in 0..100 {
-        if leader_of(&keyboard).commit_index < value {
+        if find_leader(&keyboard).commit_index < entry_index {
             keyboard.press("↓").wait(99);
         }
     }
+
     keyboard.press("c");
     let stage = keyboard.app.stage(None);
-    assert!(stage.servers.iter().all(|server| server.commit_index < value));
+    assert!(
+        stage
+            .servers
+            .iter()
+            .all(|server| server.commit_index < entry_index)
+    );
+
     let is_committed = |stage: &Stage| {
         let mut cells = stage.servers.iter().flat_map(|server| &server.log);
-        cells.any(|cell| cell.index == value && cell.is_committed)
+        cells.any(|cell| cell.index == entry_index && cell.is_committed)
     };
     assert!(is_committed(&stage));
     keyboard.press("u ↑ ↑");
@@ -178,28 +187,32 @@ fn a_committed_entry_stays_committed_if_no_running_server_knows_it() {
 #[test]
 fn an_entry_of_a_superseded_leader_is_not_drawn_as_committed() {
     let mut keyboard = Keyboard::opens("minority-leader");
-    let committed = |stage: &Stage| -> Vec<Vec<u64>> {
-        let of = |server: &Server| {
+    let committed_terms = |stage: &Stage| -> Vec<Vec<u64>> {
+        let terms_in_log = |server: &Server| {
             let cells = server.log.iter().filter(|cell| cell.is_committed);
             cells.map(|cell| cell.term).collect()
         };
-        stage.servers.iter().map(of).collect()
+        stage.servers.iter().map(terms_in_log).collect()
     };
-    let (old, new) = (vec![1, 1, 3, 3], vec![1, 1, 3, 3, 4]);
-    let expected = [&old, &old, &new, &new, &new].map(Clone::clone);
-    assert_eq!(committed(&keyboard.app.stage(None)), expected);
+
+    let minority = vec![1, 1, 3, 3];
+    let majority = vec![1, 1, 3, 3, 4];
+    let expected = [&minority, &minority, &majority, &majority, &majority].map(Clone::clone);
+    assert_eq!(committed_terms(&keyboard.app.stage(None)), expected);
+
     let stage = keyboard.press("3 c").app.stage(None);
-    assert_eq!(committed(&stage), expected);
+    assert_eq!(committed_terms(&stage), expected);
     let model = stage.servers.iter().find(|server| Some(server.id) == stage.model);
     assert_eq!(model.unwrap().log.last().unwrap().term, 4);
 }
 
 /// Returns a fault that keeps Raft's guarantees, or a command for any of five servers.
-fn any_event() -> impl Strategy<Value = Command> {
+fn any_command() -> impl Strategy<Value = Command> {
     let node = || (1..=5_u64).prop_map(NodeId::new);
-    let groups = (1..31_u8).prop_map(|members| {
-        let (one, other) = (1..=5_u64).partition::<Vec<_>, _>(|id| members >> (id - 1) & 1 == 0);
-        [one, other].map(|group| group.into_iter().map(NodeId::new).collect())
+    // Each bit of the mask puts one server into one of two groups. Neither group is empty.
+    let groups = (1..31_u8).prop_map(|mask| {
+        let (left, right) = (1..=5_u64).partition::<Vec<_>, _>(|id| mask >> (id - 1) & 1 == 0);
+        [left, right].map(|group| group.into_iter().map(NodeId::new).collect())
     });
     prop_oneof![
         6 => node().prop_map(|to| Command::Propose { to: Some(to), command: "x=1".to_owned() }),
@@ -214,13 +227,28 @@ fn any_event() -> impl Strategy<Value = Command> {
     ]
 }
 
+/// The index and term of each entry that any server has ever known to be committed.
+type CommittedEntries = BTreeSet<(LogIndex, Term)>;
+
+/// Counts the hard cases that the random runs have reached.
+#[derive(Default)]
+struct HardCaseCounts {
+    /// Moments at which no server knew any more that some entry is committed.
+    forgotten_commits: usize,
+    /// Uncommitted entries at an index where another entry is committed.
+    doomed_entries: usize,
+    /// Leaders that had an entry from an earlier term on a majority.
+    old_entries_on_majority: usize,
+}
+
 /// Compares what is drawn with the entries that any server ever knew to be committed. Every event of
 /// many random runs is compared.
 #[test]
 fn exactly_the_committed_entries_are_drawn_as_committed() {
-    let mut random = TestRunner::deterministic();
-    let events = proptest::collection::vec((1..300_u64, any_event()), 30);
-    let (mut only_known_before, mut doomed, mut of_earlier_terms) = (0, 0, 0);
+    let mut runner = TestRunner::deterministic();
+    let timed_commands = proptest::collection::vec((1..300_u64, any_command()), 30);
+    let mut hard_cases = HardCaseCounts::default();
+
     for seed in 0..24 {
         let options = WorldOptions {
             nodes: 5,
@@ -230,58 +258,26 @@ fn exactly_the_committed_entries_are_drawn_as_committed() {
             data_dir: None,
         };
         let mut world: World<KeyValue> = World::new(options).unwrap();
-        // Entries of earlier terms then reach a majority before the leader's own.
+        // Entries of earlier terms then reach a majority before the leader's first entry does.
         world.command(Command::Batch { entries: 1 }).unwrap();
-        let mut history = BTreeSet::new();
-        for (millis, event) in events.new_tree(&mut random).unwrap().current() {
+
+        let mut committed = CommittedEntries::new();
+        for (millis, command) in timed_commands.new_tree(&mut runner).unwrap().current() {
             // A command can be impossible now, for example the restart of a running server.
-            let _ = world.command(event);
+            let _ = world.command(command);
+
+            // Check the cluster after every event until the next command.
             let until = VirtualTime::from_nanos(world.now().nanos() + millis * 1_000_000);
             loop {
                 let cluster = world.snapshot();
-                let mut known = 0;
-                for node in &cluster.nodes {
-                    known = known.max(node.commit.number());
-                    let committed = (1..=node.commit.number()).map(LogIndex::new);
-                    history.extend(committed.map(|index| (index, node.log.term_at(index).unwrap())));
+                record_committed_entries(&cluster, &mut committed, &mut hard_cases);
+                assert_commits_are_drawn_correctly(&cluster, &committed, seed, &mut hard_cases);
+
+                if world.next_event_at().is_none_or(|next| next > until) {
+                    break;
                 }
-                only_known_before += usize::from(known < history.len() as u64);
-                let reference = cluster.reference().unwrap();
-                for (index, term) in &history {
-                    assert_eq!(reference.log.term_at(*index), Some(*term), "seed {seed}");
-                }
-                for node in &cluster.nodes {
-                    let server = Server::of(
-                        node,
-                        &cluster,
-                        raft_simulator::__private::ServerNames::usual(),
-                        1,
-                        true,
-                    );
-                    for cell in &server.log {
-                        let position = (LogIndex::new(cell.index), Term::new(cell.term));
-                        let is_committed = history.contains(&position);
-                        assert_eq!(
-                            cell.is_committed, is_committed,
-                            "seed {seed}, {}: {cell:?}",
-                            node.id
-                        );
-                        doomed += usize::from(!is_committed && cell.index <= history.len() as u64);
-                    }
-                    if let Some(pending) = server.pending {
-                        // Copies of an entry commit it only in the term of its leader (§5.4.2).
-                        let is_earlier = pending.entry.term < server.current_term;
-                        assert_eq!(pending.is_of_earlier_term, is_earlier, "seed {seed}, {}", node.id);
-                        assert_eq!(
-                            pending.acknowledged.is_enough(),
-                            is_earlier,
-                            "seed {seed}, {}",
-                            node.id
-                        );
-                        of_earlier_terms += usize::from(is_earlier);
-                    }
-                }
-                if world.next_event_at().is_none_or(|next| next > until) || !world.step() {
+                let has_stepped = world.step();
+                if !has_stepped {
                     break;
                 }
             }
@@ -289,30 +285,100 @@ fn exactly_the_committed_entries_are_drawn_as_committed() {
         }
         assert!(world.violations().is_empty(), "seed {seed}");
     }
+
     assert!(
-        only_known_before > 0,
+        hard_cases.forgotten_commits > 0,
         "some committed entries are known to no running server"
     );
-    assert!(doomed > 0, "some entries will be replaced by committed ones");
     assert!(
-        of_earlier_terms > 0,
+        hard_cases.doomed_entries > 0,
+        "some entries will be replaced by committed ones"
+    );
+    assert!(
+        hard_cases.old_entries_on_majority > 0,
         "some leaders have old entries on a majority"
     );
 }
 
-fn leader_of(keyboard: &Keyboard) -> Server {
+/// Adds all entries that any server currently knows to be committed.
+fn record_committed_entries(
+    cluster: &ClusterView,
+    committed: &mut CommittedEntries,
+    hard_cases: &mut HardCaseCounts,
+) {
+    let mut highest_commit_index = 0;
+    for node in &cluster.nodes {
+        highest_commit_index = highest_commit_index.max(node.commit.number());
+        for index in (1..=node.commit.number()).map(LogIndex::new) {
+            committed.insert((index, node.log.term_at(index).unwrap()));
+        }
+    }
+
+    if highest_commit_index < committed.len() as u64 {
+        hard_cases.forgotten_commits += 1;
+    }
+}
+
+/// Asserts that the reference log has all committed entries, that exactly those are drawn as
+/// committed, and that each leader's pending entry is described correctly.
+fn assert_commits_are_drawn_correctly(
+    cluster: &ClusterView,
+    committed: &CommittedEntries,
+    seed: u64,
+    hard_cases: &mut HardCaseCounts,
+) {
+    let reference = cluster.reference().unwrap();
+    for (index, term) in committed {
+        assert_eq!(reference.log.term_at(*index), Some(*term), "seed {seed}");
+    }
+
+    for node in &cluster.nodes {
+        let server = Server::from_node(node, cluster, ServerNames::usual(), 1, true);
+        for cell in &server.log {
+            let position = (LogIndex::new(cell.index), Term::new(cell.term));
+            let is_committed = committed.contains(&position);
+            assert_eq!(
+                cell.is_committed, is_committed,
+                "seed {seed}, {}: {cell:?}",
+                node.id
+            );
+
+            if !is_committed && cell.index <= committed.len() as u64 {
+                hard_cases.doomed_entries += 1;
+            }
+        }
+
+        if let Some(pending) = server.pending {
+            // Copies of an entry commit it only in the term of its leader (§5.4.2).
+            let is_earlier = pending.entry.term < server.current_term;
+            assert_eq!(pending.is_of_earlier_term, is_earlier, "seed {seed}, {}", node.id);
+            assert_eq!(
+                pending.acknowledged.is_enough(),
+                is_earlier,
+                "seed {seed}, {}",
+                node.id
+            );
+
+            if is_earlier {
+                hard_cases.old_entries_on_majority += 1;
+            }
+        }
+    }
+}
+
+fn find_leader(keyboard: &Keyboard) -> Server {
     let servers = keyboard.app.stage(None).servers;
     let mut leaders = servers.into_iter().filter(|server| server.role == Role::Leader);
     leaders.next().unwrap()
 }
 
 #[test]
-fn any_part_of_a_long_log_can_be_seen() {
+fn stage_scrolls_to_any_part_of_a_long_log() {
     let mut keyboard = Keyboard::with_leader(3, 42);
     for _ in 0..40 {
         keyboard.press("n");
     }
-    let last = leader_of(&keyboard).last_index;
+    let last = find_leader(&keyboard).last_index;
     assert!(last > 40);
     let columns = |first| {
         let stage = keyboard.app.stage(first);
@@ -324,15 +390,15 @@ fn any_part_of_a_long_log_can_be_seen() {
             longest.last().unwrap().index,
         )
     };
-    let newest = last + 1 - COLUMNS;
+    let newest = last + 1 - MAX_LOG_COLUMNS;
     assert_eq!(columns(None), (newest, newest, last));
-    assert_eq!(columns(Some(0)), (1, 1, COLUMNS));
-    assert_eq!(columns(Some(5)), (5, 5, COLUMNS + 4));
+    assert_eq!(columns(Some(0)), (1, 1, MAX_LOG_COLUMNS));
+    assert_eq!(columns(Some(5)), (5, 5, MAX_LOG_COLUMNS + 4));
     assert_eq!(columns(Some(last)), (newest, newest, last));
 }
 
 #[test]
-fn an_explanation_names_its_event() {
+fn explanation_refers_to_its_event_by_id() {
     let mut keyboard = Keyboard::with_leader(3, 42);
     for keys in ["Enter", "↑", "↑", "↓"] {
         let stage = keyboard.press(keys).app.stage(None);

@@ -1,4 +1,4 @@
-//! The row of verbs. The course has the same words.
+//! The page's row of action buttons. The course uses the same labels.
 
 use raft_play_files::lesson::CommandKind;
 use raft_simulator::playground::{Condition, RoleView};
@@ -11,12 +11,16 @@ use crate::state::view::PaneInput;
 pub(super) struct PageActionButton {
     #[serde(flatten)]
     button: Button,
-    /// The keys that carry it out, with spaces between them.
+    /// The keys that perform the action, separated by spaces.
     presses: &'static str,
-    /// Why it can do nothing now.
+    /// Why the button is disabled. `None` if it is enabled.
     refusal: Option<String>,
 }
 
+const UNDO_KEY: &str = "u";
+const NOTHING_TO_UNDO: &str = "There is nothing to undo.";
+
+/// The tools in the order of their buttons, each with the command that a task must permit for it.
 const TOOLS: [(Tool, CommandKind); 6] = [
     (Tool::Write, CommandKind::Propose),
     (Tool::Crash, CommandKind::Crash),
@@ -26,68 +30,100 @@ const TOOLS: [(Tool, CommandKind); 6] = [
     (Tool::Repair, CommandKind::Heal),
 ];
 
-pub(super) fn of(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageActionButton> {
+/// Builds a button for each tool, followed by the Undo button.
+pub(super) fn build_action_buttons(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageActionButton> {
     if let Some(panel) = &input.view.course {
-        return of_course(input, panel);
+        return build_course_buttons(input, panel);
     }
 
-    let verb = |(tool, kind): (Tool, CommandKind)| PageActionButton {
-        button: tool.button(),
-        // The key only proposes a partition, which the user of a terminal can still change.
-        presses: if tool == Tool::CutOff {
+    let mut buttons = Vec::new();
+    for (tool, command_kind) in TOOLS {
+        let button = tool.button();
+        // `p` only drafts a partition, which a terminal user can still edit. `Enter` applies it.
+        let presses = if tool == Tool::CutOff {
             "p Enter"
         } else {
-            tool.button().key
-        },
-        refusal: refusal(tool, kind, input),
-    };
-    let undo = PageActionButton {
-        button: Button::new("u", "Undo"),
-        presses: "u",
-        refusal: (!may_undo).then(|| "There is nothing to undo.".to_owned()),
-    };
-    TOOLS.into_iter().map(verb).chain([undo]).collect()
-}
-
-fn of_course(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
-    let cluster = input.snapshot;
-    let refusal = |button: &Button| {
-        let Some(tool) = button.key.chars().next().and_then(Tool::of_key) else {
-            return (panel.level.as_ref()?.moves == 0).then(|| "There is nothing to undo.".to_owned());
+            button.key
         };
-        if let Some(level) = &panel.level {
-            return level.refusals.get(&tool).cloned();
-        }
-        if !panel.choices.is_empty() {
-            return Some("Choose an answer first.".to_owned());
-        }
-        tool.refusal(input.view.selected(cluster)?, cluster)
-    };
+        buttons.push(PageActionButton {
+            button,
+            presses,
+            refusal: explain_disabled_tool(tool, command_kind, input),
+        });
+    }
 
-    let undo = panel.buttons.iter().filter(|button| button.key == "u");
-    let verb = |button: &Button| PageActionButton {
-        button: button.clone(),
-        presses: button.key,
-        refusal: refusal(button),
-    };
-    panel.tools.iter().chain(undo).map(verb).collect()
+    buttons.push(PageActionButton {
+        button: Button::new(UNDO_KEY, "Undo"),
+        presses: UNDO_KEY,
+        refusal: if may_undo {
+            None
+        } else {
+            Some(NOTHING_TO_UNDO.to_owned())
+        },
+    });
+    buttons
 }
 
-fn refusal(tool: Tool, kind: CommandKind, input: &PaneInput<'_>) -> Option<String> {
-    let (view, cluster) = (input.view, input.snapshot);
+/// Builds a button for each tool that the course offers, followed by Undo if it offers that.
+fn build_course_buttons(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
+    let undo_button = panel.buttons.iter().filter(|button| button.key == UNDO_KEY);
+    panel
+        .tools
+        .iter()
+        .chain(undo_button)
+        .map(|button| PageActionButton {
+            button: button.clone(),
+            presses: button.key,
+            refusal: explain_disabled_course_button(button, panel, input),
+        })
+        .collect()
+}
+
+/// Returns why a button of the course is disabled, e.g. `Choose an answer first.`, or `None` if it
+/// is enabled.
+fn explain_disabled_course_button(button: &Button, panel: &Panel, input: &PaneInput<'_>) -> Option<String> {
+    let Some(tool) = button.key.chars().next().and_then(Tool::of_key) else {
+        // The only button without a tool is Undo.
+        return match &panel.level {
+            Some(level) if level.moves == 0 => Some(NOTHING_TO_UNDO.to_owned()),
+            Some(_) | None => None,
+        };
+    };
+
+    if let Some(level) = &panel.level {
+        return level.refusals.get(&tool).cloned();
+    }
+    if !panel.choices.is_empty() {
+        return Some("Choose an answer first.".to_owned());
+    }
+
+    let cluster = input.snapshot;
+    let selected_server = input.view.selected(cluster)?;
+    tool.refusal(selected_server, cluster)
+}
+
+/// Returns why a tool is disabled outside the course, e.g. `S1 is down. Click another server.`, or
+/// `None` if it is enabled.
+fn explain_disabled_tool(tool: Tool, command_kind: CommandKind, input: &PaneInput<'_>) -> Option<String> {
+    let view = input.view;
+    let cluster = input.snapshot;
     let Some(node) = view.selected(cluster).and_then(|id| cluster.node(id)) else {
         return Some("There is no server.".to_owned());
     };
-    let may_thaw = tool == Tool::Restart && view.permits(CommandKind::Thaw);
-    let is_stopped = node.condition == Condition::Down;
-    let name = input.story.names().of(node.id);
 
-    Some(match tool {
-        _ if !view.permits(kind) && !may_thaw => "This task does not permit that.".to_owned(),
+    // The Restart button also thaws a frozen server.
+    let may_thaw = tool == Tool::Restart && view.permits(CommandKind::Thaw);
+    if !view.permits(command_kind) && !may_thaw {
+        return Some("This task does not permit that.".to_owned());
+    }
+
+    let is_down = node.condition == Condition::Down;
+    let name = input.story.names().of(node.id);
+    let reason = match tool {
         Tool::Write if cluster.leaders().is_empty() && input.receiver_without_leader().is_none() => {
             "Only a leader accepts writes, and there is no leader now.".to_owned()
         }
-        Tool::Crash | Tool::Timer if is_stopped => format!("{name} is down. Click another server."),
+        Tool::Crash | Tool::Timer if is_down => format!("{name} is down. Click another server."),
         Tool::Restart if view.stopped_last.is_none() => "All servers are running.".to_owned(),
         Tool::Timer if matches!(node.role, RoleView::Leader { .. }) => {
             format!("{name} leads, so it has no election timer. Click another server.")
@@ -95,5 +131,6 @@ fn refusal(tool: Tool, kind: CommandKind, input: &PaneInput<'_>) -> Option<Strin
         Tool::CutOff if cluster.nodes.len() < 2 => "There is no other server.".to_owned(),
         Tool::Repair if cluster.cut.is_empty() => "No link is cut.".to_owned(),
         _ => return None,
-    })
+    };
+    Some(reason)
 }

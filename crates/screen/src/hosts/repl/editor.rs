@@ -21,22 +21,27 @@ use crate::draw::text::width;
 use crate::hosts::terminal;
 use crate::state::prompt::PASTE_LIMIT;
 
-/// Number of lines that `↑` finds again.
+/// Number of earlier lines that the user can recall with `↑`.
 const HISTORY_LINES: usize = 1000;
 /// The values of `TERM` for which rustyline reads plain lines, and leaves the echo to the terminal.
 const PLAIN_TERMINALS: [&str; 3] = ["dumb", "cons25", "emacs"];
-/// The text between a line and its hint. It begins a comment, so a copy of both still works.
+/// Separates a line from its hint. It starts a comment, so the line still works if the user copies
+/// it together with the hint.
 const HINT_START: &str = "  # ";
 
 pub(super) struct LineEditor {
     editor: Editor<EditorHelper, FileHistory>,
     /// `None` if the lines can't be kept for later sessions.
-    history: Option<PathBuf>,
+    history_file: Option<PathBuf>,
 }
 
 impl LineEditor {
-    /// Creates an editor for the current thread. It sends its questions about a line to `inputs`.
-    pub(super) fn new(inputs: Sender<ReplInput>, history: Option<PathBuf>) -> rustyline::Result<Self> {
+    /// Creates an editor for the current thread. It requests completions and hints through
+    /// `inputs`.
+    pub(super) fn new(
+        inputs: Sender<ReplInput>,
+        mut history_file: Option<PathBuf>,
+    ) -> rustyline::Result<Self> {
         // Without bracketed paste, each pasted line gets its own prompt and its own answer.
         let config = Config::builder()
             .auto_add_history(true)
@@ -47,20 +52,25 @@ impl LineEditor {
         let mut editor = Editor::with_config(config)?;
         editor.set_helper(Some(EditorHelper { inputs }));
 
-        // A file that can't be read stays as it is.
-        let history =
-            history.filter(|path| create_if_missing(path).is_ok() && editor.load_history(path).is_ok());
+        if let Some(path) = &history_file {
+            let is_loaded = create_file_if_missing(path).is_ok() && editor.load_history(path).is_ok();
+            // Never write to a file that can't be read.
+            if !is_loaded {
+                history_file = None;
+            }
+        }
 
         accept_resize_signal(true);
-        Ok(Self { editor, history })
+        Ok(Self { editor, history_file })
     }
 
+    /// Shows the prompt and lets the user edit a line. Ctrl-C yields an empty line.
     pub(super) fn read_line(&mut self) -> ReplInput {
         let result = self.editor.readline(PROMPT);
 
-        // A signal can end the program at any time, so each line is stored at once. If that fails, so does the
-        // automatic save in the same folder, which warns the user.
-        if let Some(path) = &self.history {
+        // A signal can end the program at any time, so store each line at once. Errors can be
+        // ignored, because the automatic save in the same folder then fails too and warns the user.
+        if let Some(path) = &self.history_file {
             let _ = self.editor.append_history(path);
         }
 
@@ -80,21 +90,28 @@ impl LineEditor {
     }
 }
 
-/// Leaves the echo of typed characters to the editor, if it supports this terminal.
+/// Turns off the terminal's echo, so that only the editor shows typed characters. Does nothing on
+/// terminals that the editor doesn't support.
 ///
-/// The thread that restores the terminal must call this. On another one, it could happen after a quick exit has
-/// restored the terminal.
+/// Call this on the thread that restores the terminal. On another thread, it could run after a
+/// quick exit has already restored the terminal.
 pub(super) fn disable_terminal_echo() {
-    let kind = std::env::var("TERM").unwrap_or_default().to_lowercase();
-    if !PLAIN_TERMINALS.contains(&kind.as_str()) {
+    let terminal_type = std::env::var("TERM").unwrap_or_default().to_lowercase();
+    if !PLAIN_TERMINALS.contains(&terminal_type.as_str()) {
         hold_typed_input();
     }
 }
 
-/// rustyline would change the umask to create the file. That affects a save on another thread, too.
-fn create_if_missing(path: &Path) -> io::Result<()> {
-    path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    File::options().create(true).append(true).open(path).map(drop)
+/// Creates an empty file and its folders, unless the file exists.
+///
+/// If rustyline created the history file, it would change the process's umask. That would also
+/// affect a save on another thread.
+fn create_file_if_missing(path: &Path) -> io::Result<()> {
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder)?;
+    }
+    File::options().create(true).append(true).open(path)?;
+    Ok(())
 }
 
 /// Asks the application for completions and hints, because they depend on the cluster.
@@ -103,30 +120,35 @@ struct EditorHelper {
 }
 
 impl EditorHelper {
-    /// Returns the application's answer, or the default if the application has ended.
-    fn ask<T: Default>(&self, question: impl FnOnce(Sender<T>) -> ReplInput) -> T {
-        let (sender, answer) = bounded(1);
-        let _ = self.inputs.send(question(sender));
-        answer.recv().unwrap_or_default()
+    /// Sends a request to the application's thread and waits for the reply. Returns the default
+    /// value if the application has ended. `build_request` gets the channel for the reply.
+    fn query_app<T: Default>(&self, build_request: impl FnOnce(Sender<T>) -> ReplInput) -> T {
+        let (reply_sender, reply_receiver) = bounded(1);
+        let _ = self.inputs.send(build_request(reply_sender));
+        reply_receiver.recv().unwrap_or_default()
     }
 }
 
 impl Completer for EditorHelper {
     type Candidate = String;
 
+    /// Returns the offset at which the command starts, and the completions that can replace it.
     fn complete(
         &self,
         line: &str,
         cursor: usize,
         _: &Context<'_>,
     ) -> rustyline::Result<(usize, Vec<String>)> {
-        let typed = line[..cursor].trim_start_matches([' ', ':']);
-        let lines = self.ask(|answer| ReplInput::Tab(typed.to_owned(), answer));
-        Ok((cursor - typed.len(), lines))
+        let prefix = line[..cursor].trim_start_matches([' ', ':']);
+        let prefix_start = cursor - prefix.len();
+
+        let completions =
+            self.query_app(|reply_sender| ReplInput::CompletionRequest(prefix.to_owned(), reply_sender));
+        Ok((prefix_start, completions))
     }
 }
 
-/// The effect of a line. Unlike a plain string, `→` does not insert it.
+/// A hint that previews the effect of a line. Unlike a `String` hint, `→` does not insert it.
 struct EffectPreview(String);
 
 impl Hint for EffectPreview {
@@ -143,13 +165,15 @@ impl Hinter for EditorHelper {
     type Hint = EffectPreview;
 
     fn hint(&self, line: &str, _: usize, _: &Context<'_>) -> Option<EffectPreview> {
-        // Each hint draws the whole line again, which would make a long paste slow.
+        // Skip lines wider than the terminal. Each hint redraws the whole line, which would make a
+        // long paste slow.
         if width(line) > terminal::columns()? {
             return None;
         }
 
-        let typed = line.trim_start_matches([' ', ':']).trim_end();
-        let preview = self.ask(|answer| ReplInput::Typing(typed.to_owned(), answer))?;
+        let command = line.trim_start_matches([' ', ':']).trim_end();
+        let preview =
+            self.query_app(|reply_sender| ReplInput::PreviewRequest(command.to_owned(), reply_sender))?;
         Some(EffectPreview(format!("{HINT_START}{}", neutralised(&preview))))
     }
 }
