@@ -2,8 +2,9 @@
 //!
 //! Five nodes run at speed 1×, once without clients and once with clients. The benchmark then
 //! measures the memory, jumps to random moments, and frames of 200×50 cells, also with about 200
-//! messages on their way. It takes some minutes. Memory is measured only on Linux, and each case
-//! runs in its own process for this. With `-- lesson`, it measures only how long a lesson takes to open.
+//! messages in flight. It takes a few minutes. Memory is measured only on Linux, and each case runs
+//! in a separate process for that purpose. With `-- lesson`, it measures only how long a lesson
+//! takes to open.
 
 use std::fmt::Display;
 use std::process::Command as Process;
@@ -45,10 +46,14 @@ const CASES: [(&str, Option<&str>); 2] = [
 
 fn main() {
     let case_name = std::env::args().find_map(|argument| argument.strip_prefix("--case=").map(str::to_owned));
-    if let Some(case) = case_name.and_then(|case| CASES.iter().find(|(name, _)| *name == case)) {
-        return measure(case.1);
+    if let Some(case_name) = case_name
+        && let Some((_, workload)) = CASES.iter().find(|(name, _)| *name == case_name)
+    {
+        // This is one of the child processes that are started below.
+        return measure_case(*workload);
     }
-    measure_lesson();
+
+    measure_lesson_opening();
     if std::env::args().any(|argument| argument == "lesson") {
         return;
     }
@@ -61,43 +66,54 @@ fn main() {
     }
 }
 
-/// Opens lessons of 100 slides on one cluster, at the last slide. So all of each is rehearsed and played.
-fn measure_lesson() {
+/// Measures how long it takes to open a lesson of 100 slides that share one cluster.
+///
+/// Each lesson opens at its last slide, so that all its slides are rehearsed and played.
+fn measure_lesson_opening() {
     const BLOCKS: [&str; 4] = [
         "write x=1",
         "crash leader",
         "restart all\nwait 2s",
         "isolate leader\nuntil 2 leaders\nheal",
     ];
-    const OF_DECK: &str =
+    const DECK_SLIDE: &str =
         "---\n## A title\n\n- A **list**\n  - with `code`\n\n| a | table |\n|-|-|\n| 1 | 2 |";
 
     let folder = tempfile::tempdir().expect("a temporary folder can be created");
     let path = folder.path().join("long.md");
-    for (name, text, last) in [("a lecture", "A slide.", (1, 100)), ("a deck", OF_DECK, (100, 1))] {
+    for (name, text, last_slide) in [
+        ("a lecture", "A slide.", (1, 100)),
+        ("a deck", DECK_SLIDE, (100, 1)),
+    ] {
         let slide = |block| format!("```raft\n{block}\n```\n\n{text}\n\n");
         let slides: String = BLOCKS.iter().cycle().take(99).map(slide).collect();
         let lesson = format!("```raft\nnodes 5\nelect 1\n```\n\nFirst.\n\n{slides}");
         std::fs::write(&path, lesson).expect("it can be written");
 
-        let open = |_| {
+        let time_opening = |_| {
             let desk = blank_desk(Shelf::new(folder.path(), None), HostKind::Threads);
-            let opening = Opening::Lecture(path.display().to_string(), last);
+            let opening = Opening::Lecture(path.display().to_string(), last_slide);
 
             let started = Instant::now();
             App::showing(opening, (desk, None), None, Start::default()).expect("the lesson plays");
             started.elapsed()
         };
-        report_durations(&format!("{name} of 100 slides"), (0..20).map(open).collect());
+        report_durations(
+            &format!("{name} of 100 slides"),
+            (0..20).map(time_opening).collect(),
+        );
     }
 }
 
-fn measure(workload: Option<&str>) {
+/// Simulates an hour, and then measures memory, frames and jumps. `workload` is the command that
+/// starts the clients, if the case has any.
+fn measure_case(workload: Option<&str>) {
     let mut app = start_app();
-    let before = memory();
+    let initial_memory = read_resident_memory();
     if let Some(command) = workload {
         app.update(Action::Words(command.to_owned()));
     }
+
     let started = Instant::now();
     for _ in 0..TICKS {
         app.tick(TICK);
@@ -105,22 +121,26 @@ fn measure(workload: Option<&str>) {
     let elapsed = started.elapsed();
     let end = app.scene().snapshot.now;
     let lines = app.scene().story.len();
-    report(
+    print_result(
         "simulated",
         format!("{end} s in {:.1} s, {lines} lines", elapsed.as_secs_f64()),
     );
-    report_memory("memory", before);
+    report_memory("memory", initial_memory);
+
     measure_frames("frames at the end", &mut app);
     app.update(Action::Filter("commits".to_owned()));
     measure_frames("frames, story filtered", &mut app);
     app.update(Action::Filter(String::new()));
+
     measure_jumps(&mut app, end);
-    report_memory("memory after the jumps", before);
+    report_memory("memory after the jumps", initial_memory);
+
+    // Return to the present, and fill the network with messages.
     app.update(Action::End);
     app.update(Action::ToggleRun);
     app.update(Action::SetSpeed(NORMAL_SPEED));
-    let stop = workload.map(|_| "workload off");
-    for command in stop.into_iter().chain(MANY_MESSAGES) {
+    let stop_command = workload.map(|_| "workload off");
+    for command in stop_command.into_iter().chain(MANY_MESSAGES) {
         app.update(Action::Words(command.to_owned()));
         // The longer timeouts must be in use before the latency grows. Otherwise the cluster loses
         // its leader.
@@ -137,9 +157,10 @@ const NORMAL_SPEED: Speed = Speed::Times {
     denominator: 1,
 };
 
-/// Commands that lead to many messages on their way.
+/// Commands that put many messages in flight.
 const MANY_MESSAGES: [&str; 3] = ["timeout 4000..6000", "latency 800..900", "workload 15"];
 
+/// Measures jumps to scattered moments between the start of the run and `end`.
 fn measure_jumps(app: &mut App<Playground>, end: VirtualTime) {
     let mut durations = Vec::new();
     for jump in 1..=JUMPS {
@@ -162,49 +183,56 @@ fn measure_frames(name: &str, app: &mut App<Playground>) {
     let help = keymap::help();
     let backend = TestBackend::new(SIZE.width, SIZE.height);
     let mut terminal = Terminal::new(backend).expect("a terminal in memory does not fail");
-    let (mut drawing, mut simulating) = (Vec::new(), Vec::new());
+
+    let mut draw_times = Vec::new();
+    let mut tick_times = Vec::new();
     for _ in 0..FRAMES {
         let started = Instant::now();
         app.tick(Duration::from_millis(1));
-        simulating.push(started.elapsed());
+        tick_times.push(started.elapsed());
+
         let started = Instant::now();
         terminal
             .draw(|frame| app.draw(&help, frame))
             .expect("a terminal in memory does not fail");
-        drawing.push(started.elapsed());
+        draw_times.push(started.elapsed());
     }
-    report_durations(name, drawing);
-    report_durations("  simulating 1 ms before", simulating);
+
+    report_durations(name, draw_times);
+    report_durations("  simulating 1 ms before", tick_times);
 }
 
+/// Prints the median, the 99th percentile and the maximum of `durations`.
 fn report_durations(name: &str, mut durations: Vec<Duration>) {
     durations.sort_unstable();
-    let millis = |percent: usize| durations[(durations.len() - 1) * percent / 100].as_secs_f64() * 1e3;
+    let percentile_millis =
+        |percent: usize| durations[(durations.len() - 1) * percent / 100].as_secs_f64() * 1e3;
     let result = format!(
         "median {:.2} ms, p99 {:.2} ms, longest {:.2} ms",
-        millis(50),
-        millis(99),
-        millis(100)
+        percentile_millis(50),
+        percentile_millis(99),
+        percentile_millis(100)
     );
-    report(name, result);
+    print_result(name, result);
 }
 
-fn report(name: &str, result: impl Display) {
+fn print_result(name: &str, result: impl Display) {
     println!("  {name:<28}{result}");
 }
 
+/// Prints how much the resident memory has grown since it was `before` bytes, if both are known.
 fn report_memory(name: &str, before: Option<u64>) {
-    if let (Some(before), Some(now)) = (before, memory()) {
+    if let (Some(before), Some(now)) = (before, read_resident_memory()) {
         let result = format!(
             "{} MB more than at the start",
             now.saturating_sub(before) / 1_000_000
         );
-        report(name, result);
+        print_result(name, result);
     }
 }
 
 /// Returns the resident memory of this process in bytes. `None` on systems other than Linux.
-fn memory() -> Option<u64> {
+fn read_resident_memory() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?;
     let kilobytes: u64 = line.split_whitespace().next()?.parse().ok()?;

@@ -1,4 +1,4 @@
-//! "You are the server", at 80×24.
+//! The drill "You are the server", at 80×24.
 
 use std::collections::BTreeSet;
 
@@ -14,27 +14,29 @@ fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
     let mut screens = Vec::new();
     for (seed, missed) in [(1, 4), (2, 11), (3, 0), (4, 8)] {
         let plan = drill_plan(latest_plan(seed), &[]);
-        learner.command(&format!("quiz {plan}"));
+        learner.send_command(&format!("quiz {plan}"));
         let items = plan.items(12);
         for (place, item) in items.iter().enumerate() {
             let exercise = of_item(item).unwrap();
-            assert!(!learner.words().contains("Figure 2"));
+            assert!(!learner.screen_words().contains("Figure 2"));
 
             let chosen = (item.right + usize::from(place == missed)) % item.choices.len();
             learner.press(&(chosen + 1).to_string());
-            learner.sees(&[exercise.choices[chosen].mistake.unwrap_or(exercise.lesson)]);
+            learner.assert_shows(&[exercise.choices[chosen].mistake.unwrap_or(exercise.lesson)]);
             for step in &exercise.steps {
-                learner.sees(&[step.question, &step.finding]);
+                learner.assert_shows(&[step.question, &step.finding]);
             }
-            screens.extend((place == missed && seed < 3).then(|| learner.screen()));
+            if place == missed && seed < 3 {
+                screens.push(learner.screen());
+            }
             learner.press("Enter");
         }
 
-        let again = &drill_plan(plan.next(), &[of_item(&items[missed]).unwrap().kind]).items(1)[0];
+        let repeated_item = &drill_plan(plan.next(), &[of_item(&items[missed]).unwrap().kind]).items(1)[0];
         learner
-            .sees(&["Question 1 of 1", &again.text])
-            .press(&(again.right + 1).to_string());
-        learner.sees(&["raft-play lab"]).press("x");
+            .assert_shows(&["Question 1 of 1", &repeated_item.text])
+            .press(&(repeated_item.right + 1).to_string());
+        learner.assert_shows(&["raft-play lab"]).press("x");
     }
     insta::assert_snapshot!(screens.join("\n\n"));
 }
@@ -44,30 +46,30 @@ fn the_story_of_a_mistake_returns_to_the_drill() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
-        .command("quiz g3-1-late-copies")
+        .send_command("quiz g3-1-late-copies")
         .press("1")
         .press("s")
-        .sees(&["This rule is off"]);
+        .assert_shows(&["This rule is off"]);
 
-    let mut told = String::new();
+    let mut screen_text = String::new();
     for _ in 0..20 {
-        told += &learner.words();
-        if told.contains("Question 2 of 2") {
+        screen_text += &learner.screen_words();
+        if screen_text.contains("Question 2 of 2") {
             break;
         }
-        let key = if learner.words().contains("Predict") {
+        let key = if learner.screen_words().contains("Predict") {
             "1"
         } else {
             "Enter"
         };
-        learner.press(key).watch();
+        learner.press(key).watch_step();
     }
     for words in [
         "A write that got “ok” is lost.",
         "With the rule:",
         "Question 2 of 2",
     ] {
-        assert!(told.contains(words), "{words}: {told}");
+        assert!(screen_text.contains(words), "{words}: {screen_text}");
     }
 }
 
@@ -75,18 +77,18 @@ fn the_story_of_a_mistake_returns_to_the_drill() {
 fn why_on_a_message_walks_through_figure_2() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("logs 1 1 t2 / 1 2 / 1 2").command("fire-timer 1");
+    learner
+        .send_command("logs 1 1 t2 / 1 2 / 1 2")
+        .send_command("fire-timer 1");
     for _ in 0..5 {
         if learner.app.scene().snapshot.messages.is_empty() {
             learner.press("↓");
-            while learner.app.runs() {
-                learner.frame();
-            }
+            learner.wait_until_paused();
         }
     }
     let messages = &learner.app.scene().snapshot.messages;
     let id = messages.first().expect("S1 has asked").id;
-    learner.command(&format!("why message {id}")).sees(&[
+    learner.send_command(&format!("why message {id}")).assert_shows(&[
         "if it arrived now",
         "last term 1 < 2: refuse",
         "▸3.",
@@ -97,16 +99,16 @@ fn why_on_a_message_walks_through_figure_2() {
 fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    let names_in = |text: &str| -> BTreeSet<String> {
-        let has_hump =
+    let find_camel_case_names = |text: &str| -> BTreeSet<String> {
+        let is_camel_case =
             |word: &&str| word.chars().skip(1).any(char::is_uppercase) && word.contains(char::is_lowercase);
-        text.split(|letter: char| !letter.is_alphabetic())
-            .filter(has_hump)
+        text.split(|character: char| !character.is_alphabetic())
+            .filter(is_camel_case)
             .map(str::to_owned)
             .collect()
     };
 
-    let mut met = BTreeSet::new();
+    let mut all_explained = BTreeSet::new();
     for seed in [
         "g4-1-server",
         "g4-2-server",
@@ -117,16 +119,18 @@ fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
         "g4-6",
     ] {
         let mut explained = BTreeSet::new();
-        learner.command(&format!("quiz {seed}"));
+        learner.send_command(&format!("quiz {seed}"));
         for _ in 0..learner.panel().chapter.1 {
             let panel = serde_json::to_value(learner.panel()).unwrap();
             for row in panel["drill"]["names"].as_array().into_iter().flatten() {
                 let [names, meaning] = [0, 1].map(|place| row[place].as_str().unwrap());
-                learner.sees(&[&format!("{names} {meaning}")]);
-                explained.extend(names_in(names));
+                learner.assert_shows(&[&format!("{names} {meaning}")]);
+                explained.extend(find_camel_case_names(names));
             }
 
-            let used = names_in(&(learner.words() + " " + &learner.press("1").watch().words()));
+            let used = find_camel_case_names(
+                &(learner.screen_words() + " " + &learner.press("1").watch_step().screen_words()),
+            );
             assert!(
                 used.is_subset(&explained),
                 "{seed}: {used:?}\n{}",
@@ -134,10 +138,10 @@ fn each_name_of_the_paper_is_explained_before_a_question_uses_it() {
             );
             let number = learner.panel().chapter.0;
             while learner.panel().chapter.0 == number && number < learner.panel().chapter.1 {
-                learner.press("Enter").watch();
+                learner.press("Enter").watch_step();
             }
         }
-        met.extend(explained);
+        all_explained.extend(explained);
     }
-    assert_eq!(met.len(), 13, "{met:?}");
+    assert_eq!(all_explained.len(), 13, "{all_explained:?}");
 }

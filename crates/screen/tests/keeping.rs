@@ -1,4 +1,4 @@
-//! Nothing that the user did is lost, whatever is opened next, and however the program ends.
+//! The user's work is never lost, no matter what is opened next or how the program ends.
 
 mod pairs;
 
@@ -17,11 +17,12 @@ use raft_simulator::fuzz::Random;
 use self::pairs::Host as _;
 use crate::learner::Learner;
 
+/// A temporary folder for saves and data, which outlives several starts of the program.
 struct Home(tempfile::TempDir);
 
 impl Default for Home {
     fn default() -> Self {
-        // Most of the time would go into syncs.
+        // Prefer a RAM disk. On a real disk, the tests would spend most of their time in syncs.
         let in_memory = tempfile::tempdir_in("/dev/shm");
         Self(
             in_memory
@@ -33,11 +34,11 @@ impl Default for Home {
 
 impl pairs::Host for Home {
     fn start(&self) -> pairs::Screen {
-        self.user().app
+        self.start_user().app
     }
 
     fn saves(&self) -> Vec<String> {
-        let files = files_in(&self.0.path().join("state")).into_values();
+        let files = read_files_recursively(&self.0.path().join("state")).into_values();
         files
             .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
             .collect()
@@ -45,56 +46,66 @@ impl pairs::Host for Home {
 }
 
 impl Home {
-    fn user(&self) -> Learner {
+    /// Starts the program with a new cluster.
+    fn start_user(&self) -> Learner {
         Learner::new(self.0.path())
     }
 
-    fn loads(&self, name: &str) -> Learner {
-        Learner::opens(self.0.path(), Opening::Name(name.to_owned()), None)
+    /// Starts the program with the save or scene `name`.
+    fn start_with_save(&self, name: &str) -> Learner {
+        Learner::from_opening(self.0.path(), Opening::Name(name.to_owned()), None)
     }
 
-    fn in_data_folder(&self) -> Learner {
-        Learner::opens(
+    /// Starts the program with a cluster that keeps its files in the data folder.
+    fn start_with_data_folder(&self) -> Learner {
+        Learner::from_opening(
             self.0.path(),
             Opening::New(None, Some(1)),
             Some(self.0.path().join("data")),
         )
     }
 
-    fn data(&self) -> BTreeMap<PathBuf, Vec<u8>> {
-        files_in(&self.0.path().join("data"))
+    fn read_data_folder(&self) -> BTreeMap<PathBuf, Vec<u8>> {
+        read_files_recursively(&self.0.path().join("data"))
     }
 
-    fn data_has(&self, value: &str) -> bool {
-        self.data()
+    fn data_folder_contains(&self, value: &str) -> bool {
+        self.read_data_folder()
             .values()
             .any(|bytes| String::from_utf8_lossy(bytes).contains(value))
     }
 
-    fn has(&self, text: &str) -> bool {
+    fn any_save_contains(&self, text: &str) -> bool {
         self.saves().iter().any(|save| save.contains(text))
     }
 }
 
-fn files_in(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+/// Returns the contents of all files in `folder` and its subfolders. A missing folder has no files.
+fn read_files_recursively(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let paths = std::fs::read_dir(folder)
         .into_iter()
         .flatten()
         .flatten()
         .map(|entry| entry.path());
-    let read = |path: PathBuf| match std::fs::read(&path) {
-        Ok(bytes) => BTreeMap::from([(path, bytes)]),
-        Err(_) => files_in(&path),
-    };
-    paths.flat_map(read).collect()
+
+    let mut files = BTreeMap::new();
+    for path in paths {
+        if let Ok(bytes) = std::fs::read(&path) {
+            files.insert(path, bytes);
+        } else {
+            files.extend(read_files_recursively(&path));
+        }
+    }
+    files
 }
 
 impl Learner {
-    /// Waits until an automatic save that is due has been written.
-    fn waits(&mut self, seconds: u64) -> &mut Self {
+    /// Lets `seconds` pass, and waits until any automatic save that became due has been written.
+    fn wait_for_autosave(&mut self, seconds: u64) -> &mut Self {
         self.app.tick(Duration::from_secs(seconds));
         self.app.tick(Duration::ZERO);
-        // The screen looks for the end of a save at this rate, and no other wait is equal to it.
+
+        // The app polls a running save every 50 ms. No other timeout has that length.
         while self.app.scene().view.pace == Pace::Paused
             && self.app.rests_for() == Some(Duration::from_millis(50))
         {
@@ -104,12 +115,8 @@ impl Learner {
         self
     }
 
-    fn hash(&self) -> u128 {
-        self.app.scene().snapshot.trace_hash
-    }
-
     /// Returns the names and descriptions of the automatic saves.
-    fn history(&self) -> Vec<String> {
+    fn list_autosaves(&self) -> Vec<String> {
         let rows = self
             .app
             .saves()
@@ -118,7 +125,8 @@ impl Learner {
         rows.map(|row| format!("{} {}", row.name, row.title)).collect()
     }
 
-    fn quits(mut self) -> String {
+    /// Quits the program, and returns its parting message.
+    fn quit(mut self) -> String {
         self.app.leave().expect("it saves")
     }
 }
@@ -130,23 +138,23 @@ fn no_pair_of_openings_loses_work() {
 }
 
 #[test]
-fn a_series_of_edits_is_one_piece_of_work() {
+fn a_series_of_log_edits_makes_one_autosave() {
     let home = Home::default();
-    let mut user = home.user();
-    user.run(40).command("partition 1,2|3,4,5");
-    let work = user.hash();
+    let mut user = home.start_user();
+    user.run_frames(40).send_command("partition 1,2|3,4,5");
+    let work_hash = user.trace_hash();
     user.press("e");
     for _ in 0..4 {
-        user.press("a").waits(2);
+        user.press("a").wait_for_autosave(2);
     }
     assert_eq!(
-        user.history(),
+        user.list_autosaves(),
         [
             "last Your logs: 5 servers, partitioned",
             "previous 5 servers, 1 action, partitioned"
         ]
     );
-    let entries = |user: &Learner| {
+    let count_entries = |user: &Learner| {
         user.app
             .scene()
             .snapshot
@@ -155,24 +163,30 @@ fn a_series_of_edits_is_one_piece_of_work() {
             .map(|node| node.log.last_index().number())
             .sum::<u64>()
     };
-    let edited = entries(&user);
+    let edited = count_entries(&user);
     for undone in 1..4 {
-        assert_eq!(entries(user.command("undo")), edited - undone);
+        assert_eq!(count_entries(user.send_command("undo")), edited - undone);
     }
-    assert_eq!(entries(user.command("redo").command("redo")), edited - 1);
-    assert_eq!(entries(user.command("undo").command("undo")), edited - 3);
-    assert_eq!(user.command("undo").hash(), work);
-    assert_eq!(home.loads("previous-2").hash(), work);
+    assert_eq!(
+        count_entries(user.send_command("redo").send_command("redo")),
+        edited - 1
+    );
+    assert_eq!(
+        count_entries(user.send_command("undo").send_command("undo")),
+        edited - 3
+    );
+    assert_eq!(user.send_command("undo").trace_hash(), work_hash);
+    assert_eq!(home.start_with_save("previous-2").trace_hash(), work_hash);
 }
 
 #[test]
-fn a_data_folder_changes_only_with_its_own_cluster() {
+fn a_data_folder_is_not_changed_by_other_clusters() {
     let home = Home::default();
-    let mut user = home.in_data_folder();
-    user.run(40).command("propose x=mine").run(10);
-    let present = home.data();
-    assert!(home.data_has("x=mine"));
-    for look in [
+    let mut user = home.start_with_data_folder();
+    user.run_frames(40).send_command("propose x=mine").run_frames(10);
+    let original_files = home.read_data_folder();
+    assert!(home.data_folder_contains("x=mine"));
+    for command in [
         "undo",
         "redo",
         "go 0.1",
@@ -183,41 +197,49 @@ fn a_data_folder_changes_only_with_its_own_cluster() {
         "lecture election",
         "nodes 3",
     ] {
-        user.command(look);
-        assert!(home.data() == present, "{look}");
+        user.send_command(command);
+        assert!(home.read_data_folder() == original_files, "{command}");
     }
     drop(user);
 
-    let mut user = home.in_data_folder();
-    user.run(40)
-        .command("open figure-8")
-        .command("undo")
-        .command("propose x=again")
-        .run(10);
+    let mut user = home.start_with_data_folder();
+    user.run_frames(40)
+        .send_command("open figure-8")
+        .send_command("undo")
+        .send_command("propose x=again")
+        .run_frames(10);
     assert!(
-        home.data_has("x=mine") && home.data_has("x=again"),
+        home.data_folder_contains("x=mine") && home.data_folder_contains("x=again"),
         "`u` returns to the folder"
     );
-    user.command("undo").command("propose x=other").run(10);
+    user.send_command("undo")
+        .send_command("propose x=other")
+        .run_frames(10);
     assert!(
-        home.data_has("x=other") && !home.data_has("x=again"),
+        home.data_folder_contains("x=other") && !home.data_folder_contains("x=again"),
         "the user has acted in the past"
     );
-    user.command("branch main").run(10);
-    assert!(home.data_has("x=other"), "watching another branch is no action");
+    user.send_command("branch main").run_frames(10);
+    assert!(
+        home.data_folder_contains("x=other"),
+        "watching another branch is no action"
+    );
 }
 
 #[test]
 fn a_task_ends_a_lecture() {
     let home = Home::default();
-    let mut user = home.user();
-    user.command("lecture election")
-        .command("open task lost-value")
-        .sees(&["--lecture election"]);
-    let homework = user.command("partition 1|2,3,4,5").hash();
-    assert_eq!(user.press("PgDn").waits(2).hash(), homework);
+    let mut user = home.start_user();
+    user.send_command("lecture election")
+        .send_command("open task lost-value")
+        .assert_shows(&["--lecture election"]);
+    let homework = user.send_command("partition 1|2,3,4,5").trace_hash();
+    assert_eq!(user.press("PgDn").wait_for_autosave(2).trace_hash(), homework);
     assert_eq!(
-        (user.app.next_turn(), home.loads("unfinished-lost-value").hash()),
+        (
+            user.app.next_turn(),
+            home.start_with_save("unfinished-lost-value").trace_hash()
+        ),
         (None, homework)
     );
 }
@@ -225,23 +247,23 @@ fn a_task_ends_a_lecture() {
 #[test]
 fn a_lecture_saves_the_lecturer_s_actions_and_not_its_scenes() {
     let home = Home::default();
-    let mut user = home.user();
-    user.command("lecture election");
+    let mut user = home.start_user();
+    user.send_command("lecture election");
     for _ in 0..4 {
-        user.press("PgDn").waits(9);
+        user.press("PgDn").wait_for_autosave(9);
     }
-    assert_eq!(user.history(), [""; 0]);
-    user.command("propose 5 x=mine").waits(2);
-    assert!(home.has("x=mine"));
-    user.command("open figure-7")
-        .command("crash 6")
+    assert_eq!(user.list_autosaves(), [""; 0]);
+    user.send_command("propose 5 x=mine").wait_for_autosave(2);
+    assert!(home.any_save_contains("x=mine"));
+    user.send_command("open figure-7")
+        .send_command("crash 6")
         .press("PgDn")
         .press("PgDn");
     assert_eq!(
         user.app.scene().view.title.as_deref(),
         Some("Elections and commits")
     );
-    assert!(home.has("x=mine") && home.has("Crash(6)"));
+    assert!(home.any_save_contains("x=mine") && home.any_save_contains("Crash(6)"));
 }
 
 #[test]
@@ -252,16 +274,16 @@ fn an_answer_leaves_the_notes_of_a_scene_alone() {
         "(notes: [\"First of mine\", \"Second of mine\"], nodes: 3)",
     )
     .expect("it is written");
-    let mut user = home.loads("mine");
+    let mut user = home.start_with_save("mine");
     user.press("PgDn")
-        .command("possible S1 leads next")
-        .command("save during");
-    assert!(!user.words().contains("of mine"), "{}", user.screen());
-    user.command("branch main")
-        .sees(&["Second of mine"])
-        .command("save after");
+        .send_command("possible S1 leads next")
+        .send_command("save during");
+    assert!(!user.screen_words().contains("of mine"), "{}", user.screen());
+    user.send_command("branch main")
+        .assert_shows(&["Second of mine"])
+        .send_command("save after");
     for name in ["during", "after"] {
-        home.loads(name).sees(&["Second of mine"]);
+        home.start_with_save(name).assert_shows(&["Second of mine"]);
     }
 }
 
@@ -270,15 +292,15 @@ fn work_that_can_not_be_saved_is_dropped_only_after_a_question() {
     let home = Home::default();
     let state = home.0.path().join("state");
     std::fs::write(&state, "no folder").expect("it is written");
-    let mut user = home.user();
-    let work = user
-        .command("crash 2")
-        .waits(2)
-        .waits(9)
+    let mut user = home.start_user();
+    let work_hash = user
+        .send_command("crash 2")
+        .wait_for_autosave(2)
+        .wait_for_autosave(9)
         .press("Esc")
-        .sees(&["NOT SAVED"])
-        .hash();
-    for words in [
+        .assert_shows(&["NOT SAVED"])
+        .trace_hash();
+    for command in [
         "open figure-8",
         "lecture election",
         "learn",
@@ -286,55 +308,67 @@ fn work_that_can_not_be_saved_is_dropped_only_after_a_question() {
         "logs 1 / 1",
         "quit",
     ] {
-        assert_eq!(user.command(words).sees(&["Your work is not saved"]).hash(), work);
+        assert_eq!(
+            user.send_command(command)
+                .assert_shows(&["Your work is not saved"])
+                .trace_hash(),
+            work_hash
+        );
         assert_eq!(user.press("Esc").app.take_request(), None);
     }
     user.press("q").press("q");
     assert_eq!(user.app.take_request(), Some(AppRequest::Leave(Exit::Quit)));
     assert!(user.app.leave().is_err() && user.app.unsaved().is_some());
 
-    user.press("Esc").command("save elsewhere").press("q");
+    user.press("Esc").send_command("save elsewhere").press("q");
     assert!(user.app.take_request().is_some() && user.app.unsaved().is_none());
 
     std::fs::remove_file(state).expect("it is removed");
-    assert!(!user.command("crash 3").waits(9).words().contains("NOT SAVED"));
-    assert!(home.has("Crash(3)"));
+    assert!(
+        !user
+            .send_command("crash 3")
+            .wait_for_autosave(9)
+            .screen_words()
+            .contains("NOT SAVED")
+    );
+    assert!(home.any_save_contains("Crash(3)"));
 }
 
 #[test]
-fn watching_pushes_no_work_out() {
+fn watching_scenes_does_not_displace_saved_work() {
     let home = Home::default();
-    let mut user = home.user();
-    let work = user.command("crash 2").hash();
-    user.quits();
+    let mut user = home.start_user();
+    let work_hash = user.send_command("crash 2").trace_hash();
+    user.quit();
     for scene in ["figure-7", "figure-8", "last"] {
-        let mut user = home.loads("election");
-        user.run(3)
+        let mut user = home.start_with_save("election");
+        user.run_frames(3)
             .press("PgDn")
-            .command(&format!("open {scene}"))
-            .waits(9)
-            .command("open split-vote")
-            .run(3);
-        assert!(user.quits().starts_with("You changed nothing"));
+            .send_command(&format!("open {scene}"))
+            .wait_for_autosave(9)
+            .send_command("open split-vote")
+            .run_frames(3);
+        assert!(user.quit().starts_with("You changed nothing"));
     }
-    assert_eq!(home.loads("last").hash(), work);
+    assert_eq!(home.start_with_save("last").trace_hash(), work_hash);
 }
 
 #[test]
-fn work_that_goes_on_replaces_its_own_save() {
+fn continued_work_replaces_its_earlier_autosave() {
     let home = Home::default();
-    let mut user = home.user();
-    user.command("crash 1")
-        .command("open figure-8")
-        .command("crash 2");
+    let mut user = home.start_user();
+    user.send_command("crash 1")
+        .send_command("open figure-8")
+        .send_command("crash 2");
     for server in [3, 4] {
-        user.command("open previous").command(&format!("crash {server}"));
+        user.send_command("open previous")
+            .send_command(&format!("crash {server}"));
     }
-    user.quits();
-    let mut user = home.loads("last");
-    user.command("bookmark here").waits(2);
+    user.quit();
+    let mut user = home.start_with_save("last");
+    user.send_command("bookmark here").wait_for_autosave(2);
     assert_eq!(
-        user.history(),
+        user.list_autosaves(),
         [
             "last Figure 8: 5 servers, 2 actions, 1 bookmark, partitioned, 2 down",
             "previous 5 servers, 2 actions, 2 down"
@@ -352,16 +386,17 @@ fn undo_returns_to_each_activity() {
         "quiz 3",
     ] {
         let home = Home::default();
-        let mut user = home.user();
-        user.command(first).command("crash 2").press("Esc");
-        let (before, hash) = (user.screen(), user.hash());
-        user.command("open figure-7")
-            .command("undo")
-            .waits(9)
+        let mut user = home.start_user();
+        user.send_command(first).send_command("crash 2").press("Esc");
+        let before = user.screen();
+        let hash = user.trace_hash();
+        user.send_command("open figure-7")
+            .send_command("undo")
+            .wait_for_autosave(9)
             .press("Esc");
-        assert_eq!((user.screen(), user.hash()), (before, hash), "{first}");
+        assert_eq!((user.screen(), user.trace_hash()), (before, hash), "{first}");
         assert_ne!(
-            user.command("undo").hash(),
+            user.send_command("undo").trace_hash(),
             hash,
             "the next one undoes the command"
         );
@@ -371,36 +406,48 @@ fn undo_returns_to_each_activity() {
 #[test]
 fn a_save_opens_as_it_was_left() {
     let home = Home::default();
-    let mut user = home.user();
-    let crashed = user.run(5).command("crash 2").hash();
-    user.command("undo")
-        .command("save undone")
-        .command("redo")
-        .command("run")
-        .command("save running");
-    for _ in 0..125 {
-        user.frame();
-    }
+    let mut user = home.start_user();
+    let crashed = user.run_frames(5).send_command("crash 2").trace_hash();
+    user.send_command("undo")
+        .send_command("save undone")
+        .send_command("redo")
+        .send_command("run")
+        .send_command("save running");
+    user.advance_frames(125);
     drop(user);
-    assert_eq!(home.loads("undone").app.scene().view.pace, Pace::Paused);
-    assert_eq!(home.loads("undone").command("redo").hash(), crashed);
-    assert_eq!(home.loads("running").app.scene().view.pace, Pace::Running);
+    assert_eq!(home.start_with_save("undone").app.scene().view.pace, Pace::Paused);
     assert_eq!(
-        home.user().command("open running").app.scene().view.pace,
+        home.start_with_save("undone").send_command("redo").trace_hash(),
+        crashed
+    );
+    assert_eq!(
+        home.start_with_save("running").app.scene().view.pace,
         Pace::Running
     );
-    let mut user = home.loads("last");
+    assert_eq!(
+        home.start_user()
+            .send_command("open running")
+            .app
+            .scene()
+            .view
+            .pace,
+        Pace::Running
+    );
+    let mut user = home.start_with_save("last");
     let killed = user.app.scene().snapshot.now;
-    user.run(4).waits(9);
+    user.run_frames(4).wait_for_autosave(9);
     drop(user);
     assert!(
-        home.loads("last").app.scene().snapshot.now > killed,
+        home.start_with_save("last").app.scene().snapshot.now > killed,
         "time alone is saved, too"
     );
 }
 
-/// Each marker that the player has set some seconds before it is killed must be in a save.
-fn play(seed: u64) {
+/// Starts the program three times, acts at random, and drops it without quitting.
+///
+/// Bookmarks and writes carry unique markers. Asserts that each marker is in a save, if the program
+/// had a few seconds to save it.
+fn assert_random_play_loses_nothing(seed: u64) {
     const OPENINGS: [&str; 12] = [
         "lecture 15-minutes",
         "open task lost-value",
@@ -419,42 +466,50 @@ fn play(seed: u64) {
         "PgDn", "PgDn", "PgUp", "Enter", "Enter", "Esc", "Esc", "Space", "n", "c", "r", "u", "U", "e", "a",
         "x", "1", "2", "o", "b", "Home", "End",
     ];
-    let (home, mut random) = (Home::default(), Random::new(seed, 0));
-    let (mut due, mut number) = (Vec::new(), 0);
+
+    let home = Home::default();
+    let mut random = Random::new(seed, 0);
+    let mut must_be_saved = Vec::new();
+    let mut number = 0;
     for _ in 0..3 {
         let mut user = if random.one_in(2) {
-            home.in_data_folder()
+            home.start_with_data_folder()
         } else {
-            home.user()
+            home.start_user()
         };
-        let mut recent = Vec::new();
+
+        let mut recent_markers = Vec::new();
         for _ in 0..random.between((10, 70)) {
             number += 1;
             let marker = format!("m{number}m");
             match random.below(10) {
-                0 | 1 => drop(user.command(random.one_of(&OPENINGS))),
+                0 | 1 => drop(user.send_command(random.one_of(&OPENINGS))),
                 2 | 3 => {
-                    let words = random.one_of(&["bookmark ", "propose 1 x=", "propose 2 y="]);
-                    user.press("Esc").command(&format!("{words}{marker}"));
-                    let is_refused = user
-                        .app
-                        .scene()
-                        .view
-                        .toast
-                        .as_ref()
-                        .is_some_and(|toast| toast.is_error);
-                    recent.extend((!is_refused).then_some(marker));
+                    let prefix = random.one_of(&["bookmark ", "propose 1 x=", "propose 2 y="]);
+                    user.press("Esc").send_command(&format!("{prefix}{marker}"));
+
+                    let toast = user.app.scene().view.toast.as_ref();
+                    let is_refused = toast.is_some_and(|toast| toast.is_error);
+                    if !is_refused {
+                        recent_markers.push(marker);
+                    }
                 }
                 4 => {
-                    user.command("pause").waits(2).waits(2);
-                    due.append(&mut recent);
+                    user.send_command("pause")
+                        .wait_for_autosave(2)
+                        .wait_for_autosave(2);
+                    must_be_saved.append(&mut recent_markers);
                 }
-                _ => user.press(random.one_of(&KEYS)).frame(),
+                _ => user.press(random.one_of(&KEYS)).advance_frame(),
             }
         }
         drop(user);
+
         let saves = home.saves().concat();
-        let lost: Vec<_> = due.iter().filter(|marker| !saves.contains(*marker)).collect();
+        let lost: Vec<_> = must_be_saved
+            .iter()
+            .filter(|marker| !saves.contains(*marker))
+            .collect();
         assert!(lost.is_empty(), "seed {seed} loses {lost:?}");
     }
 }
@@ -462,33 +517,33 @@ fn play(seed: u64) {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn a_random_player_loses_nothing() {
-    play(0);
+    assert_random_play_loses_nothing(0);
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn more_random_players_lose_nothing() {
-    (1..6).for_each(play);
+    (1..6).for_each(assert_random_play_loses_nothing);
 }
 
 #[test]
 #[ignore = "takes minutes"]
 fn many_random_players_lose_nothing() {
-    (6..150).for_each(play);
+    (6..150).for_each(assert_random_play_loses_nothing);
 }
 
 #[test]
 fn undo_takes_back_answers_and_commands_in_their_order() {
     let home = Home::default();
-    let mut user = home.user();
+    let mut user = home.start_user();
     let answer = |user: &Learner| {
         let task = user.app.scene().view.assignment.as_ref();
         task.expect("a task is open").questions[0].answer.clone()
     };
-    user.command("open task two-down");
-    user.command("answer 1 2")
-        .command("crash 1")
-        .command("answer 1 3");
+    user.send_command("open task two-down");
+    user.send_command("answer 1 2")
+        .send_command("crash 1")
+        .send_command("answer 1 3");
     let is_up = |user: &Learner| user.app.scene().snapshot.nodes[0].is_up();
     let mut states = vec![(answer(&user), is_up(&user))];
     for _ in 0..3 {
@@ -500,82 +555,94 @@ fn undo_takes_back_answers_and_commands_in_their_order() {
 }
 
 #[test]
-fn an_unclear_number_gets_its_remark_while_it_is_typed() {
+fn an_ambiguous_numeric_answer_gets_a_remark_while_it_is_typed() {
     let home = Home::default();
-    let mut user = home.user();
-    user.command("open task two-down").press(":");
-    let mut is_remarked = |text: &str| {
-        for letter in text.chars() {
-            user.press(&letter.to_string().replace(' ', "Space"));
+    let mut user = home.start_user();
+    user.send_command("open task two-down").press(":");
+    let mut shows_remark_after_typing = |text: &str| {
+        for character in text.chars() {
+            user.press(&character.to_string().replace(' ', "Space"));
         }
-        user.words().contains("asks for one number")
+        user.screen_words().contains("asks for one number")
     };
     assert_eq!(
-        [is_remarked("answer 1 2"), is_remarked(" plus its own")],
+        [
+            shows_remark_after_typing("answer 1 2"),
+            shows_remark_after_typing(" plus its own")
+        ],
         [false, true]
     );
 }
 
 #[test]
-fn the_screen_goes_on_while_a_named_save_is_written() {
+fn the_screen_stays_responsive_while_a_named_save_is_written() {
     static HOURS: AtomicU64 = AtomicU64::new(0);
     let home = Home::default();
-    let mut user = home.user();
-    // On this clock every save is a long one.
+    let mut user = home.start_user();
+    // This clock advances an hour whenever it is read, so every save seems slow.
     user.app.save_automatically(Clock(|| {
         Duration::from_secs(3600 * HOURS.fetch_add(1, Ordering::Relaxed))
     }));
-    user.run(20).command("propose before=1");
+    user.run_frames(20).send_command("propose before=1");
     let path = home.0.path().join("named.ron");
-    user.command(&format!("save {}", path.display()));
-    user.command("propose after=1").press("q");
+    user.send_command(&format!("save {}", path.display()));
+    user.send_command("propose after=1").press("q");
     let text = std::fs::read_to_string(path).expect("quitting waits for the save");
     assert!(text.contains("before=1") && !text.contains("after=1"));
-    assert!(home.has("after=1"));
+    assert!(home.any_save_contains("after=1"));
 }
 
 #[test]
 fn the_list_shows_all_of_a_long_description() {
     let home = Home::default();
-    let mut user = home.loads("figure-8");
-    user.command("pause").command("partition 1 2 | 3 4 5").waits(2);
+    let mut user = home.start_with_save("figure-8");
+    user.send_command("pause")
+        .send_command("partition 1 2 | 3 4 5")
+        .wait_for_autosave(2);
     user.press("o")
-        .sees(&["Figure 8: 5 servers, 1 action, partitioned"]);
+        .assert_shows(&["Figure 8: 5 servers, 1 action, partitioned"]);
 }
 
 #[test]
-fn work_whose_save_was_deleted_is_saved_again_before_it_leaves() {
+fn work_whose_save_was_deleted_is_saved_again_before_another_scene_opens() {
     let home = Home::default();
-    let mut user = home.user();
-    user.run(40).command("propose x=mine").command("pause").waits(60);
-    assert!(home.has("x=mine"));
+    let mut user = home.start_user();
+    user.run_frames(40)
+        .send_command("propose x=mine")
+        .send_command("pause")
+        .wait_for_autosave(60);
+    assert!(home.any_save_contains("x=mine"));
 
-    for save in files_in(&home.0.path().join("state")).keys() {
+    for save in read_files_recursively(&home.0.path().join("state")).keys() {
         std::fs::remove_file(save).expect("it can be deleted");
     }
-    user.command("open figure-7");
+    user.send_command("open figure-7");
 
-    assert!(home.has("x=mine"), "{}", user.toast());
+    assert!(home.any_save_contains("x=mine"), "{}", user.toast());
 }
 
 #[test]
 fn work_is_saved_before_the_program_is_suspended() {
     let home = Home::default();
-    let mut user = home.user();
-    user.run(40).command("propose x=mine");
+    let mut user = home.start_user();
+    user.run_frames(40).send_command("propose x=mine");
 
     user.app.update(Action::Suspend);
 
-    assert!(home.has("x=mine"));
+    assert!(home.any_save_contains("x=mine"));
     assert!(matches!(user.app.take_request(), Some(AppRequest::Suspend)));
 }
 
 #[test]
 fn the_name_of_a_save_can_have_spaces() {
     let home = Home::default();
-    let mut user = home.user();
-    let work = user.run(40).command("pause").command("save week 4").hash();
+    let mut user = home.start_user();
+    let work_hash = user
+        .run_frames(40)
+        .send_command("pause")
+        .send_command("save week 4")
+        .trace_hash();
 
     assert!(user.app.saves().iter().any(|row| row.name == "week 4"));
-    assert_eq!(home.loads("week 4").hash(), work);
+    assert_eq!(home.start_with_save("week 4").trace_hash(), work_hash);
 }

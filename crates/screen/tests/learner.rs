@@ -1,4 +1,4 @@
-//! A person in front of a terminal of 80×24, with files in a temporary folder.
+//! The test driver: a simulated user at an 80×24 terminal, with files in a temporary folder.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,21 +20,25 @@ use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
-use ratatui::buffer::Buffer;
+use ratatui::buffer::{Buffer, Cell};
 
+/// Wall time that passes in one frame.
 pub(crate) const FRAME: Duration = Duration::from_millis(50);
 
+/// Sends keys and commands to the app, and reads its screen. Most methods can be chained.
 pub(crate) struct Learner {
     pub(crate) app: App<NarratedWorld<KeyValue>>,
 }
 
 impl Learner {
+    /// Starts the program with a new, paused cluster. Saves go to `folder`.
     pub(crate) fn new(folder: &Path) -> Self {
-        Self::opens(folder, Opening::New(None, Some(1)), None)
+        Self::from_opening(folder, Opening::New(None, Some(1)), None)
     }
 
-    /// Starts the program, with or without a data folder.
-    pub(crate) fn opens(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
+    /// Starts the program with `opening`. Saves go to `folder`, and the servers' files to
+    /// `data_dir`, if there is one.
+    pub(crate) fn from_opening(folder: &Path, opening: Opening, data_dir: Option<PathBuf>) -> Self {
         let shelf = Shelf::new(folder, Some(folder.join("state/last.ron")));
         let desk = Desk {
             store: shelf.clone(),
@@ -48,6 +52,7 @@ impl Learner {
             programs: None,
             watcher: Watcher::default(),
         };
+
         let is_paused = matches!(opening, Opening::New(..));
         let start = Start {
             speed: Some(Speed::Times {
@@ -58,6 +63,7 @@ impl Learner {
             is_paused,
             ..Start::default()
         };
+
         let app = App::showing(opening, (desk, Some(Arc::new(shelf))), data_dir, start);
         let mut app = app.unwrap_or_else(|error| panic!("{error}"));
         app.save_automatically(Clock::STOPPED);
@@ -65,6 +71,7 @@ impl Learner {
         Self { app }
     }
 
+    /// Presses the key with the given name, e.g. `n`, `Enter` or `PgDn`.
     pub(crate) fn press(&mut self, key: &str) -> &mut Self {
         let press = parse_key(key).ok().and_then(keymap::Key::press);
         self.app
@@ -72,51 +79,91 @@ impl Learner {
         self
     }
 
-    pub(crate) fn command(&mut self, words: &str) -> &mut Self {
-        self.app.update(Action::Words(words.to_owned()));
+    /// Presses several keys, whose names are separated by spaces, e.g. `p Enter n`.
+    pub(crate) fn press_keys(&mut self, keys: &str) -> &mut Self {
+        for key in keys.split_whitespace() {
+            self.press(key);
+        }
         self
     }
 
-    pub(crate) fn frame(&mut self) {
+    /// Executes a command such as `crash 2`, without typing it into the palette.
+    pub(crate) fn send_command(&mut self, command: &str) -> &mut Self {
+        self.app.update(Action::Words(command.to_owned()));
+        self
+    }
+
+    pub(crate) fn advance_frame(&mut self) {
         self.app.tick(FRAME);
     }
 
-    /// Waits for the end of what the course plays. The screen of its first task runs without an end.
-    pub(crate) fn watch(&mut self) -> &mut Self {
-        self.time_to_watch();
+    /// Lets `frames` frames pass. A paused simulation stays paused.
+    pub(crate) fn advance_frames(&mut self, frames: usize) -> &mut Self {
+        for _ in 0..frames {
+            self.advance_frame();
+        }
         self
     }
 
-    /// Watches, and returns how long that took.
-    pub(crate) fn time_to_watch(&mut self) -> Duration {
+    /// Lets frames pass until the simulation pauses by itself.
+    pub(crate) fn wait_until_paused(&mut self) {
+        while self.app.runs() {
+            self.advance_frame();
+        }
+    }
+
+    /// Waits until the course has played its current step.
+    ///
+    /// Doesn't wait while the course asks the learner to act, because the cluster of the first task
+    /// never pauses.
+    pub(crate) fn watch_step(&mut self) -> &mut Self {
+        self.time_step();
+        self
+    }
+
+    /// Like `watch_step`, but returns the wall time that the step took.
+    pub(crate) fn time_step(&mut self) -> Duration {
         let mut time = Duration::ZERO;
         while self.app.runs() && self.panel().next.is_some() {
-            self.frame();
+            self.advance_frame();
             time += FRAME;
         }
         time
     }
 
-    pub(crate) fn run(&mut self, frames: usize) -> &mut Self {
+    /// Runs the simulation for `frames` frames, resuming it whenever it stops, and then pauses it.
+    pub(crate) fn run_frames(&mut self, frames: usize) -> &mut Self {
         for _ in 0..frames {
-            self.command("run").frame();
+            self.send_command("run").advance_frame();
         }
-        self.command("pause")
+        self.send_command("pause")
     }
 
+    /// Asserts that each text is on the screen. A text may be wrapped over several rows.
     #[track_caller]
-    pub(crate) fn sees(&mut self, texts: &[&str]) -> &mut Self {
+    pub(crate) fn assert_shows(&mut self, texts: &[&str]) -> &mut Self {
         for text in texts {
-            assert!(self.words().contains(text), "no `{text}` in\n{}", self.screen());
+            assert!(
+                self.screen_words().contains(text),
+                "no `{text}` in\n{}",
+                self.screen()
+            );
         }
         self
     }
 
+    /// Returns the hash of the run so far. Equal hashes mean equal runs.
+    pub(crate) fn trace_hash(&self) -> u128 {
+        self.app.scene().snapshot.trace_hash
+    }
+
+    /// Returns the text of the toast, or an empty string if there is none.
     pub(crate) fn toast(&self) -> String {
         let toast = self.app.scene().view.toast.clone();
         toast.map(|toast| toast.text).unwrap_or_default()
     }
 
+    /// Returns the panel of the course, which must be open.
     pub(crate) fn panel(&self) -> Panel {
         *self.app.scene().view.course.clone().expect("the course is open")
     }
@@ -127,19 +174,25 @@ impl Learner {
         frame.expect("it is in memory").buffer.clone()
     }
 
+    /// Returns the text of the 80×24 screen.
     pub(crate) fn screen(&self) -> String {
-        let cells = self.draw(80, 24).content;
-        let row =
-            |row: &[ratatui::buffer::Cell]| row.iter().map(ratatui::buffer::Cell::symbol).collect::<String>();
-        let rows: Vec<String> = cells
-            .chunks(80)
-            .map(|cells| row(cells).trim_end().to_owned())
-            .collect();
+        self.screen_at_size(80, 24)
+    }
+
+    /// Returns the text of a screen of the given size, without trailing spaces in its rows.
+    pub(crate) fn screen_at_size(&self, width: u16, height: u16) -> String {
+        let buffer = self.draw(width, height);
+
+        let mut rows = Vec::new();
+        for cells in buffer.content.chunks(usize::from(width)) {
+            let row: String = cells.iter().map(Cell::symbol).collect();
+            rows.push(row.trim_end().to_owned());
+        }
         rows.join("\n")
     }
 
-    /// Returns the words on the screen, without frames and line breaks.
-    pub(crate) fn words(&self) -> String {
+    /// Returns the words on the screen as one line, without vertical borders.
+    pub(crate) fn screen_words(&self) -> String {
         let screen = self.screen().replace(['│', '▌'], " ");
         screen.split_whitespace().collect::<Vec<_>>().join(" ")
     }

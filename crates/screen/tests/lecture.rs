@@ -1,4 +1,4 @@
-//! The included lectures, from the first note to the last, with `PgDn` alone.
+//! Plays the included lectures from the first note to the last, using only `PgDn`.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -23,8 +23,9 @@ use raft_play_screen::store::simulated::Store;
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::HostKind;
 
-/// Conditions at the end of scenes, by their titles. Any other must end safely, unless it breaks a rule.
-const ENDS: &[(&str, &str)] = &[
+/// The title of a scene, and the condition that must hold at its end. A scene that is not listed
+/// must end without a violation, unless it breaks a rule.
+const END_CONDITIONS: &[(&str, &str)] = &[
     (
         "Elections and commits",
         "S5 leads term 2 and commit 3 at S3 and x is 1 at S3 and no violation",
@@ -64,10 +65,10 @@ const ENDS: &[(&str, &str)] = &[
     ("3 + 3 + 3", "a leader and term 20 and no violation"),
 ];
 
-/// Scenes from the repository. Speaker notes are collected.
-struct Scenes(Rc<RefCell<Vec<SpeakerNotes>>>);
+/// A store that loads scenes from the repository, and collects the speaker notes.
+struct SceneStore(Rc<RefCell<Vec<SpeakerNotes>>>);
 
-impl Store for Scenes {
+impl Store for SceneStore {
     fn list(&self) -> Vec<OpenRow> {
         Vec::new()
     }
@@ -108,26 +109,34 @@ impl Store for Scenes {
     }
 }
 
-/// A lecture, and the notes that its lecturer has read so far.
-struct Hall {
+/// A running lecture, and the speaker notes that it has produced so far.
+struct Presentation {
     app: App<NarratedWorld<KeyValue>>,
     notes: Rc<RefCell<Vec<SpeakerNotes>>>,
 }
 
-/// A position of a lecture: scene, note, text, time and hash of the run.
-type Seen = (usize, usize, String, String, u128);
+/// The position in a lecture, and the state of its cluster.
+#[derive(Debug, PartialEq)]
+struct LectureState {
+    scene_number: usize,
+    note_number: usize,
+    /// The text for the audience.
+    text: String,
+    time: String,
+    trace_hash: u128,
+}
 
-impl Hall {
-    fn begins(lecture: &str) -> Self {
-        Self::continues(lecture, (1, 1)).unwrap_or_else(|error| panic!("{error}"))
+impl Presentation {
+    fn start(lecture: &str) -> Self {
+        Self::start_at(lecture, (1, 1)).unwrap_or_else(|error| panic!("{error}"))
     }
 
-    /// Begins at a note of a scene.
-    fn continues(lecture: &str, from: (usize, usize)) -> Result<Self, String> {
+    /// Starts the lecture at `from`: the number of a scene and the number of a note, both from 1.
+    fn start_at(lecture: &str, from: (usize, usize)) -> Result<Self, String> {
         let notes = Rc::default();
-        let desk = blank_desk(Scenes(Rc::clone(&notes)), HostKind::Inline);
+        let desk = blank_desk(SceneStore(Rc::clone(&notes)), HostKind::Inline);
         let start = Start {
-            // Faster than on a screen. The run must not depend on the speed.
+            // Faster than in a real lecture. The run must not depend on the speed.
             speed: Some(Speed::Times {
                 numerator: 2,
                 denominator: 1,
@@ -139,36 +148,37 @@ impl Hall {
         Ok(Self { app, notes })
     }
 
+    /// Presses `key`, and asserts that it causes no error.
     fn press(&mut self, key: KeyCode) -> &mut Self {
         self.app.press_key(KeyPress::plain(key));
-        let toast = self.app.scene().view.toast.as_ref();
-        assert!(
-            !toast.is_some_and(|toast| toast.is_error),
-            "{toast:?} at {:?}",
-            self.seen()
-        );
+        self.assert_no_error();
         self
     }
 
-    /// Waits until the current note was played.
-    fn watch(&mut self) -> &mut Self {
+    /// Waits until the current note has finished playing.
+    fn watch_note(&mut self) -> &mut Self {
         for _ in 0..10_000 {
             if !self.app.is_playing_note() {
                 break;
             }
             self.app.tick(Duration::from_millis(33));
         }
-        assert!(!self.app.is_playing_note(), "still playing: {:?}", self.seen());
+        assert!(!self.app.is_playing_note(), "still playing: {:?}", self.state());
+        self.assert_no_error();
+        self
+    }
+
+    fn assert_no_error(&self) {
         let toast = self.app.scene().view.toast.as_ref();
         assert!(
             !toast.is_some_and(|toast| toast.is_error),
             "{toast:?} at {:?}",
-            self.seen()
+            self.state()
         );
-        self
     }
 
-    fn speaker(&self) -> SpeakerNotes {
+    /// Returns the latest speaker notes.
+    fn speaker_notes(&self) -> SpeakerNotes {
         self.notes
             .borrow()
             .last()
@@ -176,18 +186,23 @@ impl Hall {
             .expect("the lecture has begun")
     }
 
-    fn seen(&self) -> Seen {
-        let notes = self.speaker();
+    fn state(&self) -> LectureState {
+        let notes = self.speaker_notes();
         let cluster = self.app.scene().snapshot;
-        let now = cluster.now.to_string();
-        (notes.place.0, notes.note.0, notes.shown, now, cluster.trace_hash)
+        LectureState {
+            scene_number: notes.place.0,
+            note_number: notes.note.0,
+            text: notes.shown,
+            time: cluster.now.to_string(),
+            trace_hash: cluster.trace_hash,
+        }
     }
 
-    /// Checks what must be true at the end of the current scene.
-    fn check_end(&self) {
-        let scene = self.speaker().scene;
+    /// Asserts that the cluster meets the current scene's condition in `END_CONDITIONS`.
+    fn assert_scene_end_condition(&self) {
+        let scene = self.speaker_notes().scene;
         let cluster = self.app.scene().snapshot;
-        let end = match ENDS.iter().find(|(title, _)| *title == scene) {
+        let end = match END_CONDITIONS.iter().find(|(title, _)| *title == scene) {
             Some((_, end)) => *end,
             None if cluster.settings.rules.broken().next().is_some() => return,
             None => "no violation",
@@ -208,27 +223,32 @@ impl Hall {
     }
 }
 
-/// Goes through a lecture with `PgDn` alone. An impatient lecturer does not wait for the end of a
-/// note, but presses the key again.
-fn through(lecture: &str, is_patient: bool) -> Vec<Seen> {
-    let mut hall = Hall::begins(lecture);
-    let mut seen = vec![hall.seen()];
+/// Plays a lecture using only `PgDn`, and returns its state at each note. Asserts that each press
+/// does what `next_turn` announced, and that each scene ends as expected.
+///
+/// An impatient lecturer doesn't wait for a note to finish playing, but presses the key again.
+fn play_lecture(lecture: &str, is_patient: bool) -> Vec<LectureState> {
+    let mut presentation = Presentation::start(lecture);
+    let mut states = vec![presentation.state()];
     for _ in 0..500 {
-        let (before, turn) = (hall.speaker(), hall.app.next_turn());
-        hall.press(KeyCode::PageDown);
-        if hall.app.is_playing_note() {
-            assert_eq!(hall.app.next_turn(), Some(NextTurn::Skip));
-            let notes = &hall.app.scene().view.notes;
+        let before = presentation.speaker_notes();
+        let announced_turn = presentation.app.next_turn();
+
+        presentation.press(KeyCode::PageDown);
+        if presentation.app.is_playing_note() {
+            assert_eq!(presentation.app.next_turn(), Some(NextTurn::Skip));
+            let notes = &presentation.app.scene().view.notes;
             let shown = (notes.current + 1, notes.steps.len());
             assert_eq!(shown, before.note, "the note stays while it is played");
             if is_patient {
-                hall.watch();
+                presentation.watch_note();
             } else {
-                hall.press(KeyCode::PageDown);
+                presentation.press(KeyCode::PageDown);
             }
         }
-        let after = hall.speaker();
-        let has_done = if after.place != before.place {
+
+        let after = presentation.speaker_notes();
+        let actual_turn = if after.place != before.place {
             NextTurn::Scene
         } else if after.note != before.note {
             NextTurn::Note
@@ -237,24 +257,29 @@ fn through(lecture: &str, is_patient: bool) -> Vec<Seen> {
         } else {
             NextTurn::End
         };
-        let now = hall.seen();
+        let state = presentation.state();
+        let is_unchanged = states.last() == Some(&state);
         // The last note can let time run without changing its text.
-        let has_only_played = has_done == NextTurn::End && seen.last() != Some(&now);
+        let has_only_played = actual_turn == NextTurn::End && !is_unchanged;
         assert!(
-            turn == Some(has_done) || has_only_played,
-            "{turn:?} at {before:?}"
+            announced_turn == Some(actual_turn) || has_only_played,
+            "{announced_turn:?} at {before:?}"
         );
-        if now.0 != before.place.0 {
-            // The scene before is over. Its end is checked below, before the key is pressed.
+
+        if state.scene_number != before.place.0 {
+            // The previous scene is over. An earlier iteration has checked its end, see below.
             assert_eq!(before.note.0, before.note.1, "the scene ends early");
         }
-        if seen.last() == Some(&now) {
+        if is_unchanged {
             assert_eq!(before.place.0, before.place.1, "the lecture ends early");
-            return seen;
+            return states;
         }
-        seen.push(now);
-        if hall.speaker().next.starts_with("next scene") || hall.speaker().next == "the lecture ends here" {
-            hall.check_end();
+
+        states.push(state);
+        if presentation.speaker_notes().next.starts_with("next scene")
+            || presentation.speaker_notes().next == "the lecture ends here"
+        {
+            presentation.assert_scene_end_condition();
         }
     }
     panic!("the lecture has no end");
@@ -262,9 +287,9 @@ fn through(lecture: &str, is_patient: bool) -> Vec<Seen> {
 
 #[test]
 fn the_speaker_sees_that_the_next_slide_is_optional() {
-    let hall = Hall::continues("raft-basics", (13, 2)).unwrap();
+    let presentation = Presentation::start_at("raft-basics", (13, 2)).unwrap();
 
-    let next = hall.speaker().next;
+    let next = presentation.speaker_notes().next;
     assert!(next.contains("Choosing the timeout"), "{next}");
     assert!(next.lines().last().unwrap().contains("Optional"), "{next}");
 }
@@ -272,8 +297,8 @@ fn the_speaker_sees_that_the_next_slide_is_optional() {
 #[test]
 fn every_lecture_needs_only_a_clicker() {
     for lecture in shipped_names() {
-        let patient = through(lecture, true);
-        let impatient = through(lecture, false);
+        let patient = play_lecture(lecture, true);
+        let impatient = play_lecture(lecture, false);
         assert_eq!(
             patient, impatient,
             "{lecture}: the run must not depend on the lecturer"
@@ -281,17 +306,18 @@ fn every_lecture_needs_only_a_clicker() {
     }
 }
 
-/// Otherwise a new title would turn off the check of its scene.
+/// Without this test, renaming a scene would silently disable the check of its end.
 #[test]
-fn each_listed_end_belongs_to_a_scene() {
+fn each_end_condition_belongs_to_a_scene() {
     let title_of = |name| save::shipped(name).unwrap().unwrap().title;
     let titles: BTreeSet<String> = save::shipped_names().filter_map(title_of).collect();
-    for (title, _) in ENDS {
+    for (title, _) in END_CONDITIONS {
         assert!(titles.contains(*title), "no scene has the title `{title}`");
     }
 }
 
-/// Returns the included scenes that a lecture can show. The others have a note that waits for the user.
+/// Returns the names of the included scenes that a lecture can show. The other scenes have a note
+/// that waits for the user.
 pub fn presentable_scenes() -> impl Iterator<Item = &'static str> {
     save::shipped_names().filter(|name| {
         let scene = save::shipped(name).unwrap().unwrap();
@@ -306,113 +332,134 @@ fn every_presentable_scene_needs_only_a_clicker() {
         let notes = save::shipped(scene).unwrap().unwrap().notes;
         let has_slides = notes.iter().any(|note| note.lecture.is_some());
 
-        // A hall reads 50 letters at a glance, and the letter of the right choice before them.
-        for (_, _, shown, ..) in through(scene, false) {
-            let letters = shown.lines().next().unwrap().chars().count();
+        // An audience reads 50 characters at a glance. The right choice's letter adds 3 more.
+        for LectureState { text, .. } in play_lecture(scene, false) {
+            let length = text.lines().next().unwrap().chars().count();
             assert!(
-                !has_slides || letters <= 53,
-                "{scene}: shorten the first line of `{shown}`"
+                !has_slides || length <= 53,
+                "{scene}: shorten the first line of `{text}`"
             );
         }
     }
 }
 
-/// The lecturer shows something else, and `PgDn` and `PgUp` continue as planned.
+/// After the lecturer has improvised, `PgDn` and `PgUp` continue as planned.
 #[test]
 fn questions_from_the_audience_do_not_disturb_the_lecture() {
-    let mut hall = Hall::begins("election");
-    let plan = through("election", true);
-    hall.press(KeyCode::PageDown).watch();
-    assert_eq!(hall.seen(), plan[1]);
-    hall.press(KeyCode::Char('c')).press(KeyCode::Char(' '));
-    hall.app.tick(Duration::from_millis(33));
-    hall.press(KeyCode::PageDown).watch();
-    assert_eq!(hall.seen(), plan[2], "the state is as planned");
-    hall.press(KeyCode::PageDown).watch();
-    assert_eq!(hall.seen(), plan[3]);
-    hall.press(KeyCode::PageUp);
-    assert_eq!(hall.seen(), plan[2]);
-    hall.press(KeyCode::PageUp).press(KeyCode::PageUp);
-    assert_eq!(hall.seen(), plan[0]);
-    hall.press(KeyCode::PageUp);
-    assert_eq!(hall.seen(), plan[0]);
+    let mut presentation = Presentation::start("election");
+    let plan = play_lecture("election", true);
+    presentation.press(KeyCode::PageDown).watch_note();
+    assert_eq!(presentation.state(), plan[1]);
+    presentation.press(KeyCode::Char('c')).press(KeyCode::Char(' '));
+    presentation.app.tick(Duration::from_millis(33));
+    presentation.press(KeyCode::PageDown).watch_note();
+    assert_eq!(presentation.state(), plan[2], "the state is as planned");
+    presentation.press(KeyCode::PageDown).watch_note();
+    assert_eq!(presentation.state(), plan[3]);
+    presentation.press(KeyCode::PageUp);
+    assert_eq!(presentation.state(), plan[2]);
+    presentation.press(KeyCode::PageUp).press(KeyCode::PageUp);
+    assert_eq!(presentation.state(), plan[0]);
+    presentation.press(KeyCode::PageUp);
+    assert_eq!(presentation.state(), plan[0]);
 }
 
 #[test]
 fn hidden_commit_indices_return_when_the_lecturer_improvises() {
-    let mut hall = Hall::begins("minority-leader");
-    assert!(hall.app.scene().view.notes.hide_answer());
+    let mut presentation = Presentation::start("minority-leader");
+    assert!(presentation.app.scene().view.notes.hide_answer());
 
-    hall.press(KeyCode::Char('c')).app.tick(Duration::from_millis(33));
-    assert!(!hall.app.scene().view.notes.hide_answer());
+    presentation
+        .press(KeyCode::Char('c'))
+        .app
+        .tick(Duration::from_millis(33));
+    assert!(!presentation.app.scene().view.notes.hide_answer());
 }
 
 /// Clickers have a key that sends `b`, and none that closes a window.
 #[test]
 fn a_clicker_continues_from_any_window() {
-    let plan = through("election", true);
-    for opens in ['b', '?', ':', 'o', 'p', 'N', 'm', 'L'] {
-        let mut hall = Hall::begins("election");
-        hall.press(KeyCode::Char(opens));
-        assert!(hall.app.scene().view.overlay.is_some(), "{opens} opens nothing");
-        hall.press(KeyCode::PageDown).watch();
-        assert_eq!(hall.seen(), plan[1], "after {opens}");
+    let plan = play_lecture("election", true);
+    for key in ['b', '?', ':', 'o', 'p', 'N', 'm', 'L'] {
+        let mut presentation = Presentation::start("election");
+        presentation.press(KeyCode::Char(key));
+        assert!(
+            presentation.app.scene().view.overlay.is_some(),
+            "{key} opens nothing"
+        );
+        presentation.press(KeyCode::PageDown).watch_note();
+        assert_eq!(presentation.state(), plan[1], "after {key}");
     }
 }
 
 #[test]
-fn a_lecture_begins_with_a_command() {
-    let mut hall = Hall::begins("election");
-    hall.app
+fn the_lecture_command_starts_another_lecture() {
+    let mut presentation = Presentation::start("election");
+    presentation
+        .app
         .update(Action::Words("lecture figure-8,split-vote".to_owned()));
-    let notes = hall.speaker();
+    let notes = presentation.speaker_notes();
     assert_eq!((notes.scene.as_str(), notes.place), ("Figure 8", (1, 2)));
-    hall.app.update(Action::Words("lecture figure-9".to_owned()));
-    let toast = hall.app.scene().view.toast.as_ref();
+    presentation
+        .app
+        .update(Action::Words("lecture figure-9".to_owned()));
+    let toast = presentation.app.scene().view.toast.as_ref();
     assert!(toast.is_some_and(|toast| toast.is_error), "{toast:?}");
-    hall.press(KeyCode::PageDown);
-    assert_eq!(hall.speaker().scene, "Figure 8", "the old lecture goes on");
+    presentation.press(KeyCode::PageDown);
+    assert_eq!(
+        presentation.speaker_notes().scene,
+        "Figure 8",
+        "the old lecture goes on"
+    );
 }
 
 /// A lecturer who has left by mistake finds the same cluster at the same note.
 #[test]
 fn a_lecture_can_be_continued_at_any_note() {
     const LECTURE: &str = "election,figure-8";
-    let mut hall = Hall::begins(LECTURE);
+    let mut presentation = Presentation::start(LECTURE);
     assert!(
-        hall.app.farewell().contains("--load last"),
+        presentation.app.farewell().contains("--load last"),
         "it is still at its beginning"
     );
     let mut notes = BTreeSet::from([(1, 1)]);
     for _ in 0..40 {
-        hall.press(KeyCode::PageDown).watch();
-        let speaker = hall.speaker();
+        presentation.press(KeyCode::PageDown).watch_note();
+        let speaker = presentation.speaker_notes();
         let from = (speaker.place.0, speaker.note.0);
         if !notes.insert(from) {
             continue;
         }
         let command = format!("raft-play --lecture {LECTURE} --from {}.{}", from.0, from.1);
-        assert!(hall.app.farewell().ends_with(&command), "{}", hall.app.farewell());
-        let again = Hall::continues(LECTURE, from).unwrap_or_else(|error| panic!("{error}"));
-        // The note may have been played already. It begins anew then.
-        let mut shown = Hall::continues(LECTURE, from).unwrap_or_else(|error| panic!("{error}"));
-        shown.press(KeyCode::PageDown).watch();
-        let places = [again.seen(), shown.seen()];
-        assert!(places.contains(&hall.seen()), "{:?} {places:?}", hall.seen());
+        assert!(
+            presentation.app.farewell().ends_with(&command),
+            "{}",
+            presentation.app.farewell()
+        );
+        let resumed = Presentation::start_at(LECTURE, from).unwrap_or_else(|error| panic!("{error}"));
+        // If the note had already been played, the resumed lecture plays it again.
+        let mut replayed = Presentation::start_at(LECTURE, from).unwrap_or_else(|error| panic!("{error}"));
+        replayed.press(KeyCode::PageDown).watch_note();
+        let states = [resumed.state(), replayed.state()];
+        assert!(
+            states.contains(&presentation.state()),
+            "{:?} {states:?}",
+            presentation.state()
+        );
     }
     assert!(notes.len() > 8, "{notes:?}");
-    let wrong = [(3, 1), (1, 9)].map(|from| Hall::continues(LECTURE, from).err());
+    let errors = [(3, 1), (1, 9)].map(|from| Presentation::start_at(LECTURE, from).err());
     assert!(
-        wrong[0]
+        errors[0]
             .as_ref()
             .is_some_and(|error| error.contains("has 2 scenes")),
-        "{wrong:?}"
+        "{errors:?}"
     );
     assert!(
-        wrong[1]
+        errors[1]
             .as_ref()
             .is_some_and(|error| error.contains("has 5 notes")),
-        "{wrong:?}"
+        "{errors:?}"
     );
 }
 

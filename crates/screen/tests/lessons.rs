@@ -26,101 +26,126 @@ use crate::lecture::presentable_scenes;
 
 const THURSDAY: &str = include_str!("../../../tests/released/lesson-1/thursday.md");
 
-/// The text, the time and the trace of a slide.
-type Seen = (String, u64, u128);
+/// The text of a slide, and the state of its cluster.
+#[derive(Debug, PartialEq)]
+struct SlideState {
+    text: String,
+    /// Simulated time in nanoseconds.
+    nanos: u64,
+    trace_hash: u128,
+}
 
-fn read(text: &str) -> CompiledLecture {
+impl SlideState {
+    /// Combines `text` with the current state of the teacher's cluster.
+    fn capture(text: &str, teacher: &Learner) -> Self {
+        let cluster = teacher.app.scene().snapshot;
+        Self {
+            text: text.to_owned(),
+            nanos: cluster.now.nanos(),
+            trace_hash: cluster.trace_hash,
+        }
+    }
+}
+
+/// Compiles the Markdown `text` as if it were a file in an empty folder.
+fn compile_lesson(text: &str) -> CompiledLecture {
     let folder = tempfile::tempdir().unwrap();
     let name = folder.path().join("test.md");
     read_file(&Shelf::new(folder.path(), None), name.to_str().unwrap(), text)
 }
 
-fn presents(folder: &Path, text: impl AsRef<[u8]>) -> Learner {
+/// Writes `text` to `test.md` in `folder`, and presents that file from its first slide.
+fn present_lesson(folder: &Path, text: impl AsRef<[u8]>) -> Learner {
     let path = folder.join("test.md");
     fs::write(&path, text).unwrap();
-    presents_file(&path)
+    present_file(&path)
 }
 
-fn presents_file(path: &Path) -> Learner {
-    let opening = Opening::Lecture(path.to_str().unwrap().to_owned(), (1, 1));
-    Learner::opens(path.parent().unwrap(), opening, None)
+fn present_file(path: &Path) -> Learner {
+    present_lecture(path.parent().unwrap(), path.to_str().unwrap())
 }
 
-fn seen(teacher: &Learner) -> Seen {
-    let input = teacher.app.scene();
-    let notes = &input.view.notes;
-    let text = notes.steps[notes.current].shown(notes.is_answered).to_owned();
-    (text, input.snapshot.now.nanos(), input.snapshot.trace_hash)
+/// Presents a lecture from its first slide. `name` is a path, or an included lecture or scene.
+fn present_lecture(folder: &Path, name: &str) -> Learner {
+    Learner::from_opening(folder, Opening::Lecture(name.to_owned(), (1, 1)), None)
 }
 
-/// Goes to the next slide. The teacher watches its run, or skips it.
-fn turn(teacher: &mut Learner, watches: bool) -> Seen {
+fn current_slide(teacher: &Learner) -> SlideState {
+    let notes = &teacher.app.scene().view.notes;
+    let text = notes.steps[notes.current].shown(notes.is_answered);
+    SlideState::capture(text, teacher)
+}
+
+/// Goes to the next slide, and returns it. Its run plays frame by frame if `should_watch`, and is
+/// skipped otherwise.
+fn go_to_next_slide(teacher: &mut Learner, should_watch: bool) -> SlideState {
     teacher.press("PgDn");
     while teacher.app.is_playing_note() {
-        if watches {
-            teacher.frame();
+        if should_watch {
+            teacher.advance_frame();
         } else {
             teacher.press("PgDn");
         }
     }
-    seen(teacher)
+    current_slide(teacher)
 }
 
-fn slides(teacher: &mut Learner, watches: bool) -> Vec<Seen> {
-    let mut all = vec![seen(teacher)];
+/// Goes to the end of the lecture, and returns the current slide and all later ones.
+fn collect_slides(teacher: &mut Learner, should_watch: bool) -> Vec<SlideState> {
+    let mut slides = vec![current_slide(teacher)];
     while teacher.app.next_turn() != Some(NextTurn::End) {
-        all.push(turn(teacher, watches));
+        slides.push(go_to_next_slide(teacher, should_watch));
     }
-    all
+    slides
 }
 
 #[test]
-fn thursday_plays_as_it_stands() {
+fn the_released_example_lesson_plays_unchanged() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), THURSDAY);
-    teacher.sees(&["S1 ★ leader 1", "A) Yes, S1 is the leader B) No"]);
-    assert!(!teacher.words().contains("vote first"));
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    teacher.assert_shows(&["S1 ★ leader 1", "A) Yes, S1 is the leader B) No"]);
+    assert!(!teacher.screen_words().contains("vote first"));
 
-    turn(&mut teacher, true);
-    teacher.sees(&["B) No. Two of five", "S1 ★ leader", "x=1 pending"]);
-    turn(&mut teacher, true);
-    teacher.sees(&["It was never committed", "(x=1 is lost)"]);
-    turn(&mut teacher, true);
-    turn(&mut teacher, true);
-    teacher.sees(&["The last term counts first", "1 of 3: S"]);
+    go_to_next_slide(&mut teacher, true);
+    teacher.assert_shows(&["B) No. Two of five", "S1 ★ leader", "x=1 pending"]);
+    go_to_next_slide(&mut teacher, true);
+    teacher.assert_shows(&["It was never committed", "(x=1 is lost)"]);
+    go_to_next_slide(&mut teacher, true);
+    go_to_next_slide(&mut teacher, true);
+    teacher.assert_shows(&["The last term counts first", "1 of 3: S"]);
 
-    // The story has its choices and its harm, and no message of the checker.
+    // The story shows its choices and its harm, but no message from the invariant checker.
     let mut screens = String::new();
     while teacher.app.next_turn() != Some(NextTurn::End) {
-        turn(&mut teacher, true);
-        screens += &teacher.words();
+        go_to_next_slide(&mut teacher, true);
+        screens += &teacher.screen_words();
     }
     assert!(screens.contains("B) It gets no “ok”") && screens.contains("A write that got “ok” is lost."));
     assert!(!screens.contains("Violated"));
 }
 
 #[test]
-fn each_slide_has_one_cluster_however_the_teacher_gets_there() {
+fn a_slide_has_the_same_cluster_however_it_is_reached() {
     let folder = tempfile::tempdir().unwrap();
-    let watched = slides(&mut presents(folder.path(), THURSDAY), true);
-    let mut teacher = presents(folder.path(), THURSDAY);
-    assert_eq!(slides(&mut teacher, false), watched);
+    let watched = collect_slides(&mut present_lesson(folder.path(), THURSDAY), true);
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    assert_eq!(collect_slides(&mut teacher, false), watched);
 
     for slide in watched.iter().rev().skip(1) {
-        assert_eq!(seen(teacher.press("PgUp")), *slide);
+        assert_eq!(current_slide(teacher.press("PgUp")), *slide);
     }
 
     // The teacher tries something before the first run, and during the second.
-    teacher.press("c").run(5);
-    assert_eq!(turn(&mut teacher, true), watched[1]);
-    teacher.press("PgDn").command("crash 5").press("PgDn");
-    assert_eq!(seen(teacher.press("PgUp")), watched[2]);
+    teacher.press("c").run_frames(5);
+    assert_eq!(go_to_next_slide(&mut teacher, true), watched[1]);
+    teacher.press("PgDn").send_command("crash 5").press("PgDn");
+    assert_eq!(current_slide(teacher.press("PgUp")), watched[2]);
 }
 
 #[test]
-fn lessons_as_editors_save_them_give_the_same_slides() {
+fn encoding_and_markdown_variants_give_the_same_slides() {
     let folder = tempfile::tempdir().unwrap();
-    let clean = slides(&mut presents(folder.path(), THURSDAY), false);
+    let clean = collect_slides(&mut present_lesson(folder.path(), THURSDAY), false);
 
     let utf16 = format!("\u{feff}{THURSDAY}")
         .encode_utf16()
@@ -146,7 +171,7 @@ fn lessons_as_editors_save_them_give_the_same_slides() {
     for bytes in texts.map(String::into_bytes).into_iter().chain([utf16]) {
         let text = String::from_utf8_lossy(&bytes).into_owned();
         assert_eq!(
-            slides(&mut presents(folder.path(), bytes), false),
+            collect_slides(&mut present_lesson(folder.path(), bytes), false),
             clean,
             "{text}"
         );
@@ -155,15 +180,15 @@ fn lessons_as_editors_save_them_give_the_same_slides() {
 
 #[test]
 fn a_block_runs_until_its_commands_have_had_their_effect() {
-    const LED: &str = "nodes 5\nelect 1\nuntil 1 leads\nwait 100ms";
+    const WITH_LEADER: &str = "nodes 5\nelect 1\nuntil 1 leads\nwait 100ms";
     for (start, block, effect) in [
         ("nodes 5", "elect 2", "S2 leads and commit 1 at S5"),
-        (LED, "write x=1", "x is 1 at S1 and x is 1 at S5"),
-        (LED, "crash leader", "a leader and term 2"),
-        (LED, "crash leader\nwait 0ms", "no leader"),
-        (LED, "partition 1,2", "2 leaders"),
-        (LED, "transfer 3", "S3 leads"),
-        (LED, "workload 50", "S1 leads and commit 5 at S1"),
+        (WITH_LEADER, "write x=1", "x is 1 at S1 and x is 1 at S5"),
+        (WITH_LEADER, "crash leader", "a leader and term 2"),
+        (WITH_LEADER, "crash leader\nwait 0ms", "no leader"),
+        (WITH_LEADER, "partition 1,2", "2 leaders"),
+        (WITH_LEADER, "transfer 3", "S3 leads"),
+        (WITH_LEADER, "workload 50", "S1 leads and commit 5 at S1"),
         (
             "nodes 3",
             "elect 2\nwrite x=1\ncrash 2\nwrite x=2",
@@ -185,7 +210,7 @@ fn a_block_runs_until_its_commands_have_had_their_effect() {
             "wait 0ms",
             "not entry x=1 at S2 and S1 is the leader and not commit 1 at S1",
         ),
-        // Neither of these must give the next election away.
+        // These two blocks must stop before the next election, which would give its result away.
         (
             "logs 1 1 1 1 / 1 2 / 1 2",
             "elect 1",
@@ -193,17 +218,17 @@ fn a_block_runs_until_its_commands_have_had_their_effect() {
         ),
         ("logs 1 1 / 1 / 1", "crash 1", "not term 2"),
     ] {
-        // If the effect is there, waiting for it lets no time run.
+        // If the effect has already happened, `until` takes no time.
         let text =
             format!("```raft\n{start}\n```\nA\n```raft\n{block}\n```\nB\n```raft\nuntil {effect}\n```");
-        let lecture = read(&text);
+        let lecture = compile_lesson(&text);
         assert_eq!(lecture.findings, [], "{block}");
         assert_eq!(lecture.parts[0].slides[1].run, None, "{block}");
     }
 }
 
 #[test]
-fn until_stops_at_what_a_teacher_says_about_a_slide() {
+fn until_stops_at_the_described_event() {
     const REPAIR: &str = "logs figure-2 / index: 10 11 12 / 3 / 3 3 4 / 3 3 5 leader term 6";
     const VOTES: &str = "logs 1 1 1 1 / 1 2 / 1 2 / 1 / 1";
 
@@ -227,12 +252,12 @@ fn until_stops_at_what_a_teacher_says_about_a_slide() {
             "S2 ● follower",
         ),
     ] {
-        let mut teacher = presents(
+        let mut teacher = present_lesson(
             folder.path(),
             format!("```raft\n{start}\n```\nA\n```raft\n{block}\n```\nB"),
         );
-        turn(&mut teacher, true);
-        teacher.sees(&[shown]);
+        go_to_next_slide(&mut teacher, true);
+        teacher.assert_shows(&[shown]);
     }
 }
 
@@ -241,8 +266,8 @@ fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
     let folder = tempfile::tempdir().unwrap();
     for goal in ["entry 2 at S2", "logs match", "S2 catches up", "x=1 everywhere"] {
         let lesson = format!("```raft\nnodes 2\nelect 1\n```\nA\n```raft\nwrite x=1\nuntil {goal}\n```\nB");
-        let mut teacher = presents(folder.path(), lesson);
-        turn(&mut teacher, true);
+        let mut teacher = present_lesson(folder.path(), lesson);
+        go_to_next_slide(&mut teacher, true);
 
         let cluster = teacher.app.scene().snapshot;
         assert_eq!(cluster.nodes[1].durable.to_string(), "2", "{goal}");
@@ -250,21 +275,21 @@ fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
 }
 
 #[test]
-fn the_manuals_split_vote_is_one_and_each_slide_shows_its_number() {
+fn the_manuals_split_vote_ties_and_each_slide_shows_its_number() {
     let folder = tempfile::tempdir().unwrap();
     let split = "nodes 4\nelect S1\nelect S2\ndrop 1>4\ndrop 2>3";
-    let mut teacher = presents(
+    let mut teacher = present_lesson(
         folder.path(),
         format!("## A\n```raft\n{split}\n```\nTie\n## B\nEnd"),
     );
     assert_eq!(teacher.screen().matches("2 of 4: S").count(), 2);
 
-    teacher.sees(&["A 1.1 / 2.1", "Tie", "PgDn next"]);
-    turn(&mut teacher, true);
+    teacher.assert_shows(&["A 1.1 / 2.1", "Tie", "PgDn next"]);
+    go_to_next_slide(&mut teacher, true);
     assert!(
         !teacher
-            .sees(&["B 2.1 / 2.1", "End"])
-            .words()
+            .assert_shows(&["B 2.1 / 2.1", "End"])
+            .screen_words()
             .contains("PgDn next")
     );
 }
@@ -275,7 +300,7 @@ fn all_scenes_and_stories_play_and_fit() {
         .into_iter()
         .map(|story| format!("without {}", rule_of(&story)));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
-        let lecture = read(&format!("```raft\n{line}\n```"));
+        let lecture = compile_lesson(&format!("```raft\n{line}\n```"));
         assert_eq!(
             (&lecture.findings, overflows(&lecture)),
             (&Vec::new(), Vec::new()),
@@ -284,16 +309,17 @@ fn all_scenes_and_stories_play_and_fit() {
     }
 }
 
-/// The rehearsal must stop at the same events as the player, or typed commands in a scene would mean others.
+/// The rehearsal must stop at the same events as the player. Otherwise the commands typed in a
+/// scene would have a different meaning.
 #[test]
 fn a_scene_has_the_same_slides_in_a_lesson_and_in_a_lecture() {
     let folder = tempfile::tempdir().unwrap();
     for name in presentable_scenes() {
-        let mut lecturer = Learner::opens(folder.path(), Opening::Lecture(name.to_owned(), (1, 1)), None);
-        let mut teacher = presents(folder.path(), format!("```raft\nopen {name}\n```"));
+        let mut lecturer = present_lecture(folder.path(), name);
+        let mut teacher = present_lesson(folder.path(), format!("```raft\nopen {name}\n```"));
         assert_eq!(
-            slides(&mut teacher, false),
-            slides(&mut lecturer, false),
+            collect_slides(&mut teacher, false),
+            collect_slides(&mut lecturer, false),
             "{name}"
         );
     }
@@ -310,73 +336,76 @@ fn a_saved_counterexample_has_the_slides_of_its_rule_until_it_is_edited() {
 
     let mut scene = Story::of(Rule::OneVotePerTerm).scene().unwrap();
     save(&scene);
-    let of_rule = slides(
-        &mut presents(folder.path(), "```raft\nwithout one-vote-per-term\n```"),
+    let rule_slides = collect_slides(
+        &mut present_lesson(folder.path(), "```raft\nwithout one-vote-per-term\n```"),
         false,
     );
-    assert_eq!(slides(&mut presents_file(&path), false), of_rule);
+    assert_eq!(collect_slides(&mut present_file(&path), false), rule_slides);
     assert_eq!(
-        slides(&mut presents(folder.path(), "```raft\nopen vote.ron\n```"), false),
-        of_rule
+        collect_slides(
+            &mut present_lesson(folder.path(), "```raft\nopen vote.ron\n```"),
+            false
+        ),
+        rule_slides
     );
 
     scene.save.then.pop();
     save(&scene);
-    assert_eq!(seen(&presents_file(&path)).0, scene.save.notes[0].text);
+    assert_eq!(current_slide(&present_file(&path)).text, scene.save.notes[0].text);
 }
 
 #[test]
 fn the_view_follows_the_lesson_in_both_directions() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), "A\n```raft\nfields\n```\nB");
-    teacher.press("PgDn").sees(&["currentTerm"]);
-    assert!(!teacher.press("PgUp").words().contains("currentTerm"));
+    let mut teacher = present_lesson(folder.path(), "A\n```raft\nfields\n```\nB");
+    teacher.press("PgDn").assert_shows(&["currentTerm"]);
+    assert!(!teacher.press("PgUp").screen_words().contains("currentTerm"));
 }
 
 #[test]
-fn a_lesson_takes_the_names_of_its_logs() {
+fn a_lesson_accepts_the_server_names_from_its_logs() {
     let text = "```raft\nlogs Al: 1 / Bo: 1 / Cy: 1\nelect Bo\nuntil Bo leads\nwrite Bo x=Al\n```\nA";
     let folder = tempfile::tempdir().unwrap();
-    presents(folder.path(), text).sees(&["Bo ★ leader 2"]);
+    present_lesson(folder.path(), text).assert_shows(&["Bo ★ leader 2"]);
 
-    let run = read(text).parts.remove(0).setup.unwrap().run;
+    let run = compile_lesson(text).parts.remove(0).setup.unwrap().run;
     assert!(format!("{:?}", run.commands[1]).contains("x=Al"));
 }
 
 #[test]
 fn saving_in_an_editor_shows_the_changed_slide_within_a_second() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), THURSDAY);
-    let saves = |teacher: &mut Learner, text: &str| {
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let save_and_wait = |teacher: &mut Learner, text: &str| {
         fs::write(folder.path().join("test.md"), text).unwrap();
         assert!(teacher.app.rests_for().is_some());
-        (0..20).for_each(|_| teacher.frame());
+        teacher.advance_frames(20);
     };
 
-    saves(&mut teacher, &THURSDAY.replace("the longest log", "four entries"));
-    teacher.sees(&["S1 has four entries"]);
+    save_and_wait(&mut teacher, &THURSDAY.replace("the longest log", "four entries"));
+    teacher.assert_shows(&["S1 has four entries"]);
 
-    saves(&mut teacher, &THURSDAY.replace("heal\n", "heel\n"));
-    teacher.sees(&["S1 has four entries", "line 27: `heel`"]);
+    save_and_wait(&mut teacher, &THURSDAY.replace("heal\n", "heel\n"));
+    teacher.assert_shows(&["S1 has four entries", "line 27: `heel`"]);
 
     // After a change of a block, the screen shows its result.
     let edited = THURSDAY
         .replace("the longest log", "four entries")
         .replace("wait 100ms", "wait 40ms");
-    saves(&mut teacher, &edited);
-    teacher.sees(&["The last term counts first"]);
-    assert_eq!(seen(&teacher).1, 40_000_000);
+    save_and_wait(&mut teacher, &edited);
+    teacher.assert_shows(&["The last term counts first"]);
+    assert_eq!(current_slide(&teacher).nanos, 40_000_000);
     assert_eq!(teacher.toast(), "");
 
-    saves(&mut teacher, "Only this is left.");
-    teacher.sees(&["Only this is left."]);
+    save_and_wait(&mut teacher, "Only this is left.");
+    teacher.assert_shows(&["Only this is left."]);
 }
 
 #[test]
 fn a_student_gets_the_whole_lesson_from_a_code_or_a_file() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), THURSDAY);
-    let presented = slides(&mut teacher, false);
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let presented = collect_slides(&mut teacher, false);
     let Some(AppRequest::Copy(code)) = teacher.press("y").app.take_request() else {
         panic!("{}", teacher.toast());
     };
@@ -384,50 +413,46 @@ fn a_student_gets_the_whole_lesson_from_a_code_or_a_file() {
     let file = folder.path().join("test.md").to_str().unwrap().to_owned();
     let stored = include_str!("../../../tests/released/lesson-1/thursday.txt").to_owned();
     for opening in [Opening::Code(code), Opening::Code(stored), Opening::Name(file)] {
-        let mut student = Learner::opens(folder.path(), opening, None);
+        let mut student = Learner::from_opening(folder.path(), opening, None);
         assert!(!student.app.scene().view.presents);
-        assert_eq!(slides(&mut student, false), presented);
+        assert_eq!(collect_slides(&mut student, false), presented);
     }
 }
 
 #[test]
 fn the_included_lesson_can_be_copied() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = Learner::opens(
-        folder.path(),
-        Opening::Lecture("log-repair".to_owned(), (1, 1)),
-        None,
-    );
+    let mut teacher = present_lecture(folder.path(), "log-repair");
     let path = folder.path().join("mine.md");
-    teacher.command(&format!("save {}", path.display()));
+    teacher.send_command(&format!("save {}", path.display()));
 
-    let lecture = read(&fs::read_to_string(&path).unwrap());
+    let lecture = compile_lesson(&fs::read_to_string(&path).unwrap());
     assert_eq!(
         (&lecture.findings, overflows(&lecture)),
         (&Vec::new(), Vec::new())
     );
     assert_eq!(
-        slides(&mut presents_file(&path), false),
-        slides(&mut teacher, false)
+        collect_slides(&mut present_file(&path), false),
+        collect_slides(&mut teacher, false)
     );
 }
 
 #[test]
 fn a_story_during_a_lecture_has_its_choices_and_returns_to_the_slide() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), THURSDAY);
-    let slide = turn(&mut teacher, false);
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let slide = go_to_next_slide(&mut teacher, false);
 
-    teacher.command("without one-vote-per-term");
+    teacher.send_command("without one-vote-per-term");
     let mut screens = String::new();
     for _ in 0..30 {
         if teacher.app.scene().view.course.is_some() {
-            screens += &teacher.words();
+            screens += &teacher.screen_words();
             teacher.press("PgDn");
         }
     }
     assert!(screens.contains("How many servers lead?") && screens.contains("One term has two leaders."));
     assert!(!screens.contains("Violated"));
-    assert_eq!(seen(&teacher), slide);
+    assert_eq!(current_slide(&teacher), slide);
     assert!(teacher.app.scene().view.presents);
 }

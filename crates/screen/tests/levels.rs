@@ -7,11 +7,12 @@ use raft_play_files::__private::CourseLevel;
 use raft_play_files::course::Course;
 use raft_play_screen::state::course::ParagraphKind;
 
-use crate::course::{levels, make};
+use crate::course::{levels, play_moves};
 use crate::learner::Learner;
 
-/// Attacks that are unfinished, or have the right idea with the wrong order, timing, server or tool.
-const FAILED: &[(&str, &[&str])] = &[
+/// Attacks that don't win, by level. They are unfinished, or have the right idea with the wrong
+/// order, timing, server or tool.
+const FAILED_ATTACKS: &[(&str, &[&str])] = &[
     (
         "majority",
         &[
@@ -142,20 +143,21 @@ const FAILED: &[(&str, &[&str])] = &[
     ),
 ];
 
+/// Returns each failed attack as a level's name and its moves.
 fn failed_attacks() -> impl Iterator<Item = (&'static str, &'static str)> {
-    FAILED
+    FAILED_ATTACKS
         .iter()
         .flat_map(|(level, attacks)| attacks.iter().map(move |attack| (*level, *attack)))
 }
 
-/// Returns the last paragraph, and checks that the text has left the picture its rows.
+/// Returns the panel's last paragraph. Asserts that the panel takes no rows from the picture.
 #[track_caller]
-fn last_text(learner: &Learner) -> String {
+fn last_paragraph(learner: &Learner) -> String {
     let screen = learner.screen();
-    let top = screen
+    let panel_top = screen
         .lines()
         .position(|line| line.starts_with("╭ Goal") || line.contains("You won"));
-    assert_eq!(top, Some(13), "{screen}");
+    assert_eq!(panel_top, Some(13), "{screen}");
     learner.panel().paragraphs.pop().expect("a level has a text").text
 }
 
@@ -166,10 +168,10 @@ fn the_screen_tells_why_an_attack_has_failed() {
     let mut learner = Learner::new(folder.path());
     let mut screens = String::new();
     for (level, attack) in failed_attacks() {
-        make(learner.command(&format!("learn {level}")), attack);
+        play_moves(learner.send_command(&format!("learn {level}")), attack);
         writeln!(screens, "{level}: {attack}\n{}\n", learner.screen()).unwrap();
 
-        let reason = last_text(&learner);
+        let reason = last_paragraph(&learner);
         assert!(
             reason.starts_with("Not yet: ") && learner.toast().is_empty(),
             "{}",
@@ -188,14 +190,14 @@ fn a_hint_after_a_failed_attack_gives_its_reason() {
     let mut learner = Learner::new(folder.path());
     let mut hints = String::new();
     for (level, attack) in failed_attacks() {
-        make(learner.command(&format!("learn {level}")), attack);
+        play_moves(learner.send_command(&format!("learn {level}")), attack);
         writeln!(hints, "{level}: {attack}").unwrap();
         learner.press("?");
         while learner.panel().next.is_none() {
-            let hint = last_text(learner.press("?"));
+            let hint = last_paragraph(learner.press("?"));
             writeln!(hints, "    {hint}").unwrap();
             let key = learner.panel().wanted.expect("the hint names a key");
-            learner.press(key).watch();
+            learner.press(key).watch_step();
             if key == "u" {
                 break;
             }
@@ -220,19 +222,19 @@ fn the_first_hint_gives_the_idea_and_the_introduction_and_the_second_a_move() {
             .solution
             .split_once(' ')
             .unwrap();
-        make(learner.command(&format!("learn {}", chapter.name)), first);
-        assert!(!learner.words().contains(&introduction));
+        play_moves(learner.send_command(&format!("learn {}", chapter.name)), first);
+        assert!(!learner.screen_words().contains(&introduction));
 
-        learner.press("?").sees(&[&introduction, &level.idea]);
-        assert!(!last_text(&learner).contains("Hint: use") && learner.panel().wanted.is_none());
-        let hint = last_text(learner.press("?"));
+        learner.press("?").assert_shows(&[&introduction, &level.idea]);
+        assert!(!last_paragraph(&learner).contains("Hint: use") && learner.panel().wanted.is_none());
+        let hint = last_paragraph(learner.press("?"));
         assert!(
             hint.starts_with("Hint: use") && hint.matches('.').count() >= 2,
             "{hint}"
         );
 
-        learner.press("?").sees(&[&introduction, &level.idea]);
-        learner.press("u").sees(&[&introduction]);
+        learner.press("?").assert_shows(&[&introduction, &level.idea]);
+        learner.press("u").assert_shows(&[&introduction]);
     }
 }
 
@@ -256,22 +258,22 @@ fn a_hint_to_undo_names_the_move_that_spoiled_the_attack() {
             ],
         ),
     ] {
-        make(learner.command(&format!("learn {level}")), attack)
+        play_moves(learner.send_command(&format!("learn {level}")), attack)
             .press("?")
             .press("?")
-            .sees(&expected);
+            .assert_shows(&expected);
     }
 }
 
 #[test]
-fn a_hint_goes_on_after_a_part_of_its_undoing() {
+fn an_undo_hint_counts_only_the_remaining_moves() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn log"), "d n1 n1")
+    play_moves(learner.send_command("learn log"), "d n1 n1")
         .press("?")
         .press("?")
-        .sees(&["undo all 3 moves"]);
-    learner.press("u").press("?").sees(&["undo both moves"]);
+        .assert_shows(&["undo all 3 moves"]);
+    learner.press("u").press("?").assert_shows(&["undo both moves"]);
 }
 
 #[test]
@@ -300,14 +302,10 @@ fn a_move_goes_to_the_selected_server_or_says_why_it_cannot() {
         ("who-may-win", "c3", "n3", "S3 is down. Select S1"),
         ("who-may-win", "c3", "r1", "S1 is running already. Select S3"),
     ] {
-        let before = make(learner.command(&format!("learn {level}")), moves)
-            .app
-            .scene()
-            .snapshot
-            .trace_hash;
-        let toast = make(&mut learner, refused).toast();
+        let before = play_moves(learner.send_command(&format!("learn {level}")), moves).trace_hash();
+        let toast = play_moves(&mut learner, refused).toast();
         assert!(toast.starts_with(reason), "{toast}");
-        assert_eq!(learner.app.scene().snapshot.trace_hash, before);
+        assert_eq!(learner.trace_hash(), before);
     }
 }
 
@@ -315,10 +313,10 @@ fn a_move_goes_to_the_selected_server_or_says_why_it_cannot() {
 fn a_replay_says_that_it_sends_a_write_to_another_server() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn partition"), "g2 c3 n1")
+    play_moves(learner.send_command("learn partition"), "g2 c3 n1")
         .press("Enter")
         .press("Enter");
-    learner.sees(&[
+    learner.assert_shows(&[
         "Your attack fails",
         "Move 3: S1 does not lead now, so your write goes to S2.",
     ]);
@@ -331,22 +329,26 @@ fn each_true_stall_wins_the_level_of_the_stubborn_leader() {
     for attack in [
         "g2 c3 n1", "g2 g3 n1", "p1 g2 n1", "p1 n1 g2", "c1 g2 n2", "g2 c1 n2",
     ] {
-        make(learner.command("learn partition"), attack).sees(&["★ You won"]);
+        play_moves(learner.send_command("learn partition"), attack).assert_shows(&["★ You won"]);
     }
 }
 
 #[test]
-fn a_full_disk_blocks_a_write_for_ever_but_not_with_snapshots() {
+fn a_full_disk_blocks_a_write_forever_but_not_with_snapshots() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn snapshots"), "c2 r3 n1").sees(&["★ You won", "x=17 → S1: pending"]);
-    learner.press("Enter").watch().sees(&["x=17 → S1: ok"]);
+    play_moves(learner.send_command("learn snapshots"), "c2 r3 n1")
+        .assert_shows(&["★ You won", "x=17 → S1: pending"]);
+    learner
+        .press("Enter")
+        .watch_step()
+        .assert_shows(&["x=17 → S1: ok"]);
 
     // Neither time nor a restart helps.
-    make(learner.command("learn snapshots"), "c2 r3 n1")
+    play_moves(learner.send_command("learn snapshots"), "c2 r3 n1")
         .press("x")
-        .command("restart 3")
-        .run(200);
+        .send_command("restart 3")
+        .run_frames(200);
     let cluster = learner.app.scene().snapshot;
     assert!(cluster.now.nanos() > 2_000_000_000 && cluster.nodes[2].failure.is_some());
     assert_eq!(cluster.nodes[0].commit.number(), 16);
@@ -356,9 +358,9 @@ fn a_full_disk_blocks_a_write_for_ever_but_not_with_snapshots() {
 fn the_story_of_figure_8_names_the_lost_write() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn figure-8"), "r2 p1 r3 g3")
+    play_moves(learner.send_command("learn figure-8"), "r2 p1 r3 g3")
         .press("x")
-        .sees(&["S1 commits x=2: unsafe", "S3 wins term 4"]);
+        .assert_shows(&["S1 commits x=2: unsafe", "S3 wins term 4"]);
 }
 
 #[test]
@@ -378,7 +380,10 @@ fn a_win_marks_and_names_the_entries_of_its_harm() {
         ("snapshots", "x=17"),
         ("membership", "old + new"),
     ] {
-        learner.command(&format!("learn {level}")).press("s").watch();
+        learner
+            .send_command(&format!("learn {level}"))
+            .press("s")
+            .watch_step();
         let harm = learner.panel().paragraphs.pop().unwrap();
         assert!(
             harm.kind == ParagraphKind::Harm && harm.text.contains(name),
@@ -399,17 +404,17 @@ fn a_win_marks_and_names_the_entries_of_its_harm() {
 fn a_delivered_message_travels_before_it_does_its_harm() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn log"), "n1").sees(&["x=2 stuck"]);
+    play_moves(learner.send_command("learn log"), "n1").assert_shows(&["x=2 stuck"]);
 
     let length = |learner: &Learner| learner.app.scene().snapshot.nodes[1].log.last_index().number();
-    assert_eq!(length(learner.press("d").sees(&["x=2 ▾"])), 3);
-    assert_eq!(length(learner.watch()), 2);
+    assert_eq!(length(learner.press("d").assert_shows(&["x=2 ▾"])), 3);
+    assert_eq!(length(learner.watch_step()), 2);
     assert!(learner.app.scene().snapshot.messages.is_empty());
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_replay_shows_what_its_result_speaks_of() {
+fn a_replay_shows_the_events_that_its_result_mentions() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for (level, sign) in [
@@ -421,12 +426,12 @@ fn a_replay_shows_what_its_result_speaks_of() {
         ("membership", "“Timer” on S1. S1 is removed"),
         ("disk", "★ leader"),
     ] {
-        learner.command(&format!("learn {level}.same-attack"));
-        while learner.app.runs() && !learner.words().contains(sign) {
+        learner.send_command(&format!("learn {level}.same-attack"));
+        while learner.app.runs() && !learner.screen_words().contains(sign) {
             // A message can come and go within an ordinary frame of these tests.
             learner.app.tick(Duration::from_millis(5));
         }
-        learner.sees(&[sign]);
+        learner.assert_shows(&[sign]);
     }
 }
 
@@ -434,9 +439,9 @@ fn a_replay_shows_what_its_result_speaks_of() {
 fn a_replay_says_why_it_ends_without_a_leader() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn membership"), "r1 r2 g2");
+    play_moves(learner.send_command("learn membership"), "r1 r2 g2");
 
-    learner.press("Enter").watch().sees(&[
+    learner.press("Enter").watch_step().assert_shows(&[
         "S2 has too few votes",
         "S3 heard of term 2 from S2, and stepped down",
     ]);
@@ -447,14 +452,14 @@ fn a_replay_says_why_it_ends_without_a_leader() {
 fn a_log_that_is_only_short_is_never_said_to_differ() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("learn snapshots.same-attack");
+    learner.send_command("learn snapshots.same-attack");
 
-    let mut seen = String::new();
+    let mut screen_text = String::new();
     while learner.app.runs() {
         learner.app.tick(Duration::from_millis(20));
-        seen += &learner.words();
+        screen_text += &learner.screen_words();
     }
-    assert!(seen.contains("I'm behind") && !seen.contains("logs differ"));
+    assert!(screen_text.contains("I'm behind") && !screen_text.contains("logs differ"));
 }
 
 #[test]
@@ -462,7 +467,7 @@ fn both_leaders_of_a_term_name_the_server_that_voted_twice() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for (level, moves) in [("one-vote", "g2 p2 g1"), ("disk", "g2 C3 r3 g1")] {
-        let screen = make(learner.command(&format!("learn {level}")), moves).screen();
+        let screen = play_moves(learner.send_command(&format!("learn {level}")), moves).screen();
         assert_eq!(screen.matches("elected by S3").count(), 2, "{screen}");
     }
 }
@@ -472,19 +477,14 @@ fn undo_restores_the_run_that_the_learner_has_watched() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for (chapter, _) in levels(&Course::included()) {
-        learner.command(&format!("learn {}", chapter.name));
+        learner.send_command(&format!("learn {}", chapter.name));
         let mut before = Vec::new();
         for word in chapter.steps[0].puzzle.as_ref().unwrap().solution.split(' ') {
-            before.push(learner.app.scene().snapshot.trace_hash);
-            make(&mut learner, word);
+            before.push(learner.trace_hash());
+            play_moves(&mut learner, word);
         }
         while let Some(hash) = before.pop() {
-            assert_eq!(
-                learner.press("u").app.scene().snapshot.trace_hash,
-                hash,
-                "{}",
-                chapter.name
-            );
+            assert_eq!(learner.press("u").trace_hash(), hash, "{}", chapter.name);
         }
     }
 }
@@ -497,78 +497,84 @@ fn a_quick_learner_wins_like_a_patient_one() {
     for (chapter, _) in levels(&Course::included()) {
         let solution = &chapter.steps[0].puzzle.as_ref().unwrap().solution;
         let open = format!("learn {}", chapter.name);
-        let patient = make(learner.command(&open), solution)
-            .app
-            .scene()
-            .snapshot
-            .trace_hash;
+        let patient = play_moves(learner.send_command(&open), solution).trace_hash();
 
-        // The server is selected while the move before plays. The tool comes before or after its end.
+        // The learner selects the server while the previous move is still playing, and presses the
+        // tool's key before or after that move ends.
         for frames in [0, 1, 100] {
-            learner.command(&open);
+            learner.send_command(&open);
             for (key, server) in solution.split(' ').map(|word| word.split_at(1)) {
                 if !server.is_empty() {
                     learner.press(server);
                 }
-                (0..frames).for_each(|_| learner.frame());
+                learner.advance_frames(frames);
                 learner.press(key);
             }
-            let quick = learner
-                .watch()
-                .sees(&["★ You won"])
-                .app
-                .scene()
-                .snapshot
-                .trace_hash;
+            let quick = learner.watch_step().assert_shows(&["★ You won"]).trace_hash();
             assert_eq!(quick, patient, "{}", chapter.name);
         }
     }
 }
 
 #[test]
-fn only_an_own_win_in_the_fewest_moves_gets_a_star() {
+fn only_an_unaided_win_in_the_fewest_moves_gets_a_star() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
-        .command("learn majority")
+        .send_command("learn majority")
         .press("s")
-        .watch()
-        .sees(&["This is one solution"]);
-    make(learner.press("u"), "c1")
+        .watch_step()
+        .assert_shows(&["This is one solution"]);
+    play_moves(learner.press("u"), "c1")
         .press("o")
-        .sees(&["✓ Three copies"]);
+        .assert_shows(&["✓ Three copies"]);
 
-    make(learner.press("Enter"), "n1 p1 n1 c1").sees(&["You won in 4 moves"]);
+    play_moves(learner.press("Enter"), "n1 p1 n1 c1").assert_shows(&["You won in 4 moves"]);
     learner
         .press("Enter")
-        .watch()
-        .sees(&["moves: 4", "Your attack fails"]);
-    learner.press("o").sees(&["✓ Three copies"]);
+        .watch_step()
+        .assert_shows(&["moves: 4", "Your attack fails"]);
+    learner.press("o").assert_shows(&["✓ Three copies"]);
 
-    make(learner.press("Enter"), "p1 n1 c1")
+    play_moves(learner.press("Enter"), "p1 n1 c1")
         .press("o")
-        .sees(&["★ Three copies"]);
-    learner.press("R").sees(&["1 of 14", "log replication, §5.3"]);
+        .assert_shows(&["★ Three copies"]);
+    learner
+        .press("R")
+        .assert_shows(&["1 of 14", "log replication, §5.3"]);
 }
 
 #[test]
 fn the_playground_does_not_contradict_the_first_level() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    make(learner.command("learn majority"), "p1 n1 c1")
+    play_moves(learner.send_command("learn majority"), "p1 n1 c1")
         .press("x")
-        .sees(&["S3", "H returns"]);
-    assert!(!learner.words().contains("learner"), "{}", learner.screen());
+        .assert_shows(&["S3", "H returns"]);
+    assert!(
+        !learner.screen_words().contains("learner"),
+        "{}",
+        learner.screen()
+    );
 }
 
 #[test]
 fn a_learner_can_pause_and_step_through_a_turn() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("learn majority").press("n").press("t");
+    learner.send_command("learn majority").press("n").press("t");
     let now = learner.app.scene().snapshot.now;
     assert!(!learner.app.runs() && learner.press(".").app.runs());
-    assert!(learner.watch().sees(&["Skip"]).app.scene().snapshot.now > now);
+    assert!(
+        learner
+            .watch_step()
+            .assert_shows(&["Skip"])
+            .app
+            .scene()
+            .snapshot
+            .now
+            > now
+    );
 }
 
 #[test]
@@ -587,6 +593,6 @@ fn a_failed_try_says_what_has_happened() {
         ("retries", "n1 n1", "too early to retry"),
         ("majority", &["p1 h"; 25].join(" "), "A try ends after 50 moves"),
     ] {
-        make(learner.command(&format!("learn {level}")), moves).sees(&[reason]);
+        play_moves(learner.send_command(&format!("learn {level}")), moves).assert_shows(&[reason]);
     }
 }

@@ -3,12 +3,13 @@
 use crate::learner::Learner;
 
 impl Learner {
-    /// Returns the values on the cards, in order.
-    fn values(&self) -> Vec<String> {
+    /// Returns the values of `x` on the servers' cards, sorted, e.g. `["x=1", "x=2"]`.
+    fn card_values(&self) -> Vec<String> {
         let screen = self.screen();
         let rows = screen.lines().take_while(|row| !row.contains("╭ Logs"));
         let cells = rows.flat_map(|row| row.split(['│', '┃']));
         let texts = cells.map(|text| text.trim_matches([' ', '★', '●']));
+
         let mut values: Vec<String> = texts
             .map(|text| text.trim_end_matches(" slow disk"))
             .filter(|text| text.starts_with("x=") && !text.contains(' '))
@@ -24,16 +25,21 @@ fn the_picture_shows_a_read_that_an_old_leader_cannot_answer() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
-        .command("open stale-read")
-        .run(30)
-        .command("propose 2 x=2")
-        .sees(&["client x=2 → S2: pending"]);
+        .send_command("open stale-read")
+        .run_frames(30)
+        .send_command("propose 2 x=2")
+        .assert_shows(&["client x=2 → S2: pending"]);
     learner
-        .run(20)
-        .command("read 1 x")
-        .run(10)
-        .sees(&["client x=2 → S2: ok", "client read x → S1: pending"]);
-    assert_eq!(learner.values(), ["x=1", "x=2", "x=2"], "{}", learner.screen());
+        .run_frames(20)
+        .send_command("read 1 x")
+        .run_frames(10)
+        .assert_shows(&["client x=2 → S2: ok", "client read x → S1: pending"]);
+    assert_eq!(
+        learner.card_values(),
+        ["x=1", "x=2", "x=2"],
+        "{}",
+        learner.screen()
+    );
 }
 
 #[test]
@@ -41,66 +47,73 @@ fn the_picture_shows_a_command_that_is_applied_twice() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
-        .command("open duplicate-command")
-        .sees(&["╭ client", "x+a", "pending"]);
+        .send_command("open duplicate-command")
+        .assert_shows(&["╭ client", "x+a", "pending"]);
     learner
-        .command("crash 2")
-        .run(50)
-        .command("retry")
-        .run(20)
-        .sees(&["x+a → S2: no answer", "x+a again → S1: aa"]);
-    assert_eq!(learner.values(), ["x=aa", "x=aa"], "{}", learner.screen());
+        .send_command("crash 2")
+        .run_frames(50)
+        .send_command("retry")
+        .run_frames(20)
+        .assert_shows(&["x+a → S2: no answer", "x+a again → S1: aa"]);
+    assert_eq!(learner.card_values(), ["x=aa", "x=aa"], "{}", learner.screen());
 }
 
 #[test]
 fn five_servers_show_their_values_and_the_client() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.run(40).press("n").run(20).sees(&["client x=1", ": ok"]);
-    assert_eq!(learner.values(), ["x=1"; 5], "{}", learner.screen());
+    learner
+        .run_frames(40)
+        .press("n")
+        .run_frames(20)
+        .assert_shows(&["client x=1", ": ok"]);
+    assert_eq!(learner.card_values(), ["x=1"; 5], "{}", learner.screen());
 }
 
 #[test]
 fn a_hidden_answer_hides_values_and_requests() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("open lost-entry").command("propose 1 x=1").run(6);
+    learner
+        .send_command("open lost-entry")
+        .send_command("propose 1 x=1")
+        .run_frames(6);
     assert!(learner.app.scene().view.notes.hide_answer());
-    assert!(learner.values().is_empty() && !learner.words().contains("client x=1"));
-    learner.press("PgDn").sees(&["client x=1 → S1: ok"]);
-    assert_ne!(learner.values().len(), 0, "{}", learner.screen());
+    assert!(learner.card_values().is_empty() && !learner.screen_words().contains("client x=1"));
+    learner.press("PgDn").assert_shows(&["client x=1 → S1: ok"]);
+    assert_ne!(learner.card_values().len(), 0, "{}", learner.screen());
 }
 
 #[test]
 fn the_panel_follows_the_goals_and_the_answers() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("open task lost-value").sees(&[
+    learner.send_command("open task lost-value").assert_shows(&[
         "Task · no name yet",
         "✗ There are two leaders",
         "2 open questions",
     ]);
-    learner.command("student Ada").sees(&["Task · Ada"]);
+    learner.send_command("student Ada").assert_shows(&["Task · Ada"]);
     learner
-        .run(40)
+        .run_frames(40)
         .press("p")
         .press("Enter")
-        .run(80)
-        .sees(&["✓ There are two leaders"]);
+        .run_frames(80)
+        .assert_shows(&["✓ There are two leaders"]);
     learner
         .press("G")
         .press("2")
         .press("3")
         .press("Enter")
-        .sees(&["not checked here: 3"])
+        .assert_shows(&["not checked here: 3"])
         .press("Esc")
-        .sees(&["1 open question"]);
+        .assert_shows(&["1 open question"]);
     assert_eq!(learner.app.scene().view.notes.steps.len(), 3);
     let file = &learner.app.scene().view.assignment.as_ref().unwrap().file;
     assert_eq!(file, "lost-value-Ada.ron");
     assert!(
         learner
-            .command("open five-nodes")
+            .send_command("open five-nodes")
             .app
             .scene()
             .view
@@ -112,7 +125,7 @@ fn the_panel_follows_the_goals_and_the_answers() {
 #[test]
 fn scenes_are_found_by_what_they_show() {
     let folder = tempfile::tempdir().unwrap();
-    for (words, scene, other) in [
+    for (query, scene, other) in [
         ("snapshot", "behind-compaction", "figure-7"),
         ("Snapshots", "behind-compaction", "figure-7"),
         ("old partition", "stale-read", "split-vote"),
@@ -122,8 +135,11 @@ fn scenes_are_found_by_what_they_show() {
         learner.press("o");
         learner
             .app
-            .update(raft_play_screen::state::action::Action::Paste(words.to_owned()));
-        assert!(!learner.sees(&[scene]).words().contains(other), "{words}");
+            .update(raft_play_screen::state::action::Action::Paste(query.to_owned()));
+        assert!(
+            !learner.assert_shows(&[scene]).screen_words().contains(other),
+            "{query}"
+        );
     }
 }
 
@@ -132,9 +148,13 @@ fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     let notes = |learner: &mut Learner| learner.app.scene().view.notes.clone();
-    let first = notes(learner.command("lecture election"));
-    for (on, back) in [("Right", "Left"), ("Down", "Up")] {
-        assert_ne!(notes(learner.press(on).press(on).press(on)), first, "{on}");
+    let first = notes(learner.send_command("lecture election"));
+    for (forward, back) in [("Right", "Left"), ("Down", "Up")] {
+        assert_ne!(
+            notes(learner.press(forward).press(forward).press(forward)),
+            first,
+            "{forward}"
+        );
         assert_eq!(
             notes(learner.press(back).press(back).press(back)),
             first,
@@ -153,7 +173,7 @@ fn the_buttons_of_a_clicker_turn_a_lecture_and_never_leave_it() {
         first
     );
     assert!(learner.app.scene().view.presents);
-    assert!(!learner.command("presenter").app.scene().view.presents);
+    assert!(!learner.send_command("presenter").app.scene().view.presents);
 }
 
 #[test]
@@ -161,24 +181,29 @@ fn a_joint_configuration_has_words_and_only_the_copies_of_voters_count() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     learner
-        .command("open naive-swap")
-        .command("voters 3,4,5 force")
-        .sees(&["old: S1 S2 S3, needs 2 has 0", "new: S3 S4 S5, needs 2 has 0"])
-        .run(40)
-        .command("propose 3 x=1")
-        .sees(&["2 old + new", "2 new voters"]);
+        .send_command("open naive-swap")
+        .send_command("voters 3,4,5 force")
+        .assert_shows(&["old: S1 S2 S3, needs 2 has 0", "new: S3 S4 S5, needs 2 has 0"])
+        .run_frames(40)
+        .send_command("propose 3 x=1")
+        .assert_shows(&["2 old + new", "2 new voters"]);
 }
 
 #[test]
 fn a_confirmed_write_is_lost_only_when_another_entry_has_its_place() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("open lost-entry").command("propose 1 x=1").run(6);
-    learner.sees(&["x=1 at S1: committed, 0 copies"]);
+    learner
+        .send_command("open lost-entry")
+        .send_command("propose 1 x=1")
+        .run_frames(6);
+    learner.assert_shows(&["x=1 at S1: committed, 0 copies"]);
 
-    learner.command("power-cut 1,2,3").command("restart 2,3").run(200);
-    let cells = learner.draw(120, 50).content;
-    let screen: String = cells.iter().map(ratatui::buffer::Cell::symbol).collect();
+    learner
+        .send_command("power-cut 1,2,3")
+        .send_command("restart 2,3")
+        .run_frames(200);
+    let screen = learner.screen_at_size(120, 50);
     assert!(
         screen.contains("x=1 is lost, although the client got ok"),
         "{screen}"

@@ -13,21 +13,23 @@ use tempfile::TempDir;
 
 use crate::learner::Learner;
 
-const GROUND: &str = "#000000";
-const INK: &str = "#e0e0e0";
+const BACKGROUND: &str = "#000000";
+const FOREGROUND: &str = "#e0e0e0";
 const SMALL: (u16, u16) = (80, 24);
 const WIDE: (u16, u16) = (100, 30);
 
+/// Asserts that `assets/{name}.svg` equals `drawn`. If `RAFT_PLAY_MANUAL` is set, writes the file
+/// first.
 #[track_caller]
-fn assert_current(name: &str, drawn: &str) {
+fn assert_asset_is_current(name: &str, drawn: &str) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../assets/{name}.svg"));
     if std::env::var_os("RAFT_PLAY_MANUAL").is_some() {
         std::fs::write(&path, drawn).unwrap();
     }
 
-    let shown = std::fs::read_to_string(&path).unwrap_or_default();
+    let stored = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
-        drawn == shown,
+        drawn == stored,
         "assets/{name}.svg is not what the program draws. Run tools/manual, and look at it."
     );
 }
@@ -43,7 +45,7 @@ struct Camera {
 impl Camera {
     fn new(opening: Opening, size: (u16, u16)) -> Self {
         let folder = tempfile::tempdir().unwrap();
-        let mut user = Learner::opens(folder.path(), opening, None);
+        let mut user = Learner::from_opening(folder.path(), opening, None);
         let (width, height) = size;
         user.app.update(Action::Resize(Size { width, height }));
         Self {
@@ -55,118 +57,132 @@ impl Camera {
     }
 
     fn press(&mut self, keys: &str) -> &mut Self {
-        for key in keys.split(' ') {
-            self.user.press(key);
-        }
+        self.user.press_keys(keys);
         self
     }
 
-    fn command(&mut self, words: &str) -> &mut Self {
-        self.user.command(words);
+    fn send_command(&mut self, command: &str) -> &mut Self {
+        self.user.send_command(command);
         self
     }
 
-    /// Draws frames. `ticks` of the learner pass before each one.
-    fn film(&mut self, frames: usize, ticks: usize) -> &mut Self {
+    /// Adds `frames` frames to the film, and lets `ticks` ticks pass before each one.
+    fn record_frames(&mut self, frames: usize, ticks: usize) -> &mut Self {
         for _ in 0..frames {
-            self.wait(ticks);
+            self.wait_ticks(ticks);
             self.frames.push(self.user.draw(self.size.0, self.size.1));
         }
         self
     }
 
-    fn wait(&mut self, ticks: usize) -> &mut Self {
-        for _ in 0..ticks {
-            self.user.frame();
-        }
+    fn wait_ticks(&mut self, ticks: usize) -> &mut Self {
+        self.user.advance_frames(ticks);
         self
     }
 
-    /// Checks a picture of the screen. `texts` are what the manual says about it.
+    /// Asserts that the screen matches the picture `name`, and that it contains `texts`, to which
+    /// the manual refers.
     #[track_caller]
-    fn assert_shows(&self, name: &str, texts: &[&str]) {
+    fn assert_matches_picture(&self, name: &str, texts: &[&str]) {
         let frame = self.user.draw(self.size.0, self.size.1);
         let screen = picture::text(&frame);
         for text in texts {
             assert!(screen.contains(text), "no `{text}` in\n{screen}");
         }
-        assert_current(name, &picture::svg(&frame, GROUND, INK));
+        assert_asset_is_current(name, &picture::svg(&frame, BACKGROUND, FOREGROUND));
     }
 }
 
-fn tour() -> Camera {
+/// Starts the running cluster that the README's film and the tour show.
+fn start_tour() -> Camera {
     let mut camera = Camera::new(Opening::New(Some(5), Some(42)), WIDE);
-    camera.command("run");
+    camera.send_command("run");
     camera
 }
 
 #[test]
-fn the_film_of_the_readme() {
-    let mut camera = tour();
-    camera.film(8, 2).film(12, 1);
-    camera.press("n").film(10, 1);
-    camera.command("partition 2,5|1,3,4").film(4, 1);
-    camera.press("n").film(6, 1).film(14, 2);
-    camera.press("n").film(12, 1);
-    camera.press("h").film(12, 1).film(12, 0);
+fn readme_film_is_current() {
+    let mut camera = start_tour();
+    camera.record_frames(8, 2).record_frames(12, 1);
+    camera.press("n").record_frames(10, 1);
+    camera.send_command("partition 2,5|1,3,4").record_frames(4, 1);
+    camera.press("n").record_frames(6, 1).record_frames(14, 2);
+    camera.press("n").record_frames(12, 1);
+    camera.press("h").record_frames(12, 1).record_frames(12, 0);
 
-    let each = Duration::from_millis(240);
-    assert_current("screen", &picture::film(&camera.frames, each, GROUND, INK));
+    let frame_duration = Duration::from_millis(240);
+    assert_asset_is_current(
+        "screen",
+        &picture::film(&camera.frames, frame_duration, BACKGROUND, FOREGROUND),
+    );
 }
 
 #[test]
-fn the_partition_of_the_tour() {
-    let mut camera = tour();
-    camera.wait(40).press("n").wait(40);
-    camera.press("c").wait(40).press("r").wait(40);
-    camera.press("p Enter n").wait(80);
-    camera.assert_shows("partition", &["is stale", "x=2", "4 of 5"]);
+fn partition_picture_is_current() {
+    let mut camera = start_tour();
+    camera.wait_ticks(40).press("n").wait_ticks(40);
+    camera.press("c").wait_ticks(40).press("r").wait_ticks(40);
+    camera.press("p Enter n").wait_ticks(80);
+    camera.assert_matches_picture("partition", &["is stale", "x=2", "4 of 5"]);
 }
 
 #[test]
-fn a_step_of_the_course() {
+fn course_picture_is_current() {
     let mut camera = Camera::new(Opening::Course(Some("who-may-win".to_owned())), SMALL);
-    camera.wait(100).assert_shows("course", &["S3", "Goal"]);
+    camera
+        .wait_ticks(100)
+        .assert_matches_picture("course", &["S3", "Goal"]);
 }
 
 #[test]
-fn a_question_of_the_drill() {
+fn drill_picture_is_current() {
     let mut camera = Camera::new(Opening::Quiz("g3-7-server".parse().ok(), 12), SMALL);
     camera.press("1 Enter 1 Enter 1 Enter 1 Enter 1");
-    camera.assert_shows("drill", &["Question 5 of 12", "delete nothing"]);
+    camera.assert_matches_picture("drill", &["Question 5 of 12", "delete nothing"]);
 }
 
 #[test]
-fn a_refusal_on_the_blackboard() {
+fn blackboard_picture_is_current() {
     let page = include_str!("../../../docs/TEACHING.md");
     let (_, page) = page.split_once("$ raft-play --figure-2").unwrap();
     let logs = page.split('"').nth(1).unwrap();
 
     let state = format!("figure-2 {logs}").parse().unwrap();
     let mut camera = Camera::new(Opening::Logs(state, None), SMALL);
-    camera.press("F5 n Down").wait(20).press("Down").wait(20);
-    camera.assert_shows("board", &["S2 refuses: its entry 12", "[4]", "[5]"]);
+    camera
+        .press("F5 n Down")
+        .wait_ticks(20)
+        .press("Down")
+        .wait_ticks(20);
+    camera.assert_matches_picture("board", &["S2 refuses: its entry 12", "[4]", "[5]"]);
 }
 
 #[test]
-fn a_task() {
+fn task_picture_is_current() {
     let mut camera = Camera::new(Opening::Name("task two-down".to_owned()), WIDE);
     camera.user.app.open(Opening::Student("anna".to_owned())).unwrap();
-    camera.command("run").wait(40).command("crash 3,4").wait(80);
-    camera.command("propose x=9").wait(80).command("pause");
-    camera.assert_shows("task", &["anna", "✓ x=9 is committed"]);
+    camera
+        .send_command("run")
+        .wait_ticks(40)
+        .send_command("crash 3,4")
+        .wait_ticks(80);
+    camera
+        .send_command("propose x=9")
+        .wait_ticks(80)
+        .send_command("pause");
+    camera.assert_matches_picture("task", &["anna", "✓ x=9 is committed"]);
 }
 
 #[test]
-fn a_lecture() {
+fn lecture_picture_is_current() {
     let mut camera = Camera::new(Opening::Lecture("raft-basics".to_owned(), (17, 2)), SMALL);
     camera
-        .wait(100)
-        .assert_shows("lecture", &["Two leaders", "C) x=9"]);
+        .wait_ticks(100)
+        .assert_matches_picture("lecture", &["Two leaders", "C) x=9"]);
 }
 
 #[test]
-fn the_lesson_of_the_manual() {
+fn lesson_picture_is_current() {
     let lesson = include_str!("../../../docs/SCENES.md")
         .split("~~~")
         .nth(1)
@@ -177,12 +193,12 @@ fn the_lesson_of_the_manual() {
 
     let mut camera = Camera::new(Opening::Lecture(file.display().to_string(), (1, 1)), SMALL);
     camera
-        .wait(100)
-        .assert_shows("lesson", &["A) Yes   B) No", "A leader in the minority"]);
+        .wait_ticks(100)
+        .assert_matches_picture("lesson", &["A) Yes   B) No", "A leader in the minority"]);
 }
 
 #[test]
-fn the_first_scene_of_the_manual() {
+fn scene_picture_is_current() {
     let page = include_str!("../../../docs/SCENES.md");
     let (_, rest) = page.split_once("first.ron -->\n```ron\n").unwrap();
     let (scene, _) = rest.split_once("```").unwrap();
@@ -191,6 +207,6 @@ fn the_first_scene_of_the_manual() {
     std::fs::write(&file, scene).unwrap();
 
     let mut camera = Camera::new(Opening::Name(file.display().to_string()), SMALL);
-    camera.command("pause").press("PgDn").wait(100);
-    camera.assert_shows("scene", &["Which server can win?"]);
+    camera.send_command("pause").press("PgDn").wait_ticks(100);
+    camera.assert_matches_picture("scene", &["Which server can win?"]);
 }

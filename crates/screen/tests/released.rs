@@ -1,4 +1,4 @@
-//! `App::new` with the `Library` of another program. The playground itself never takes this path.
+//! Tests `App::new` with another program's `Library`. The playground itself never uses this API.
 
 #![expect(deprecated, reason = "the released forms must keep working")]
 
@@ -26,20 +26,20 @@ use raft_consensus::types::VirtualTime;
 
 type Cluster = NarratedWorld<KeyValue>;
 
-/// Keeps saves in memory, and notes each call that has an effect.
+/// Keeps saves in memory, and logs each call that has an effect.
 #[derive(Default)]
-struct Foreign {
+struct ForeignLibrary {
     saves: BTreeMap<String, Save>,
     calls: Rc<RefCell<String>>,
 }
 
-impl Foreign {
-    fn note(&self, call: impl std::fmt::Display) {
+impl ForeignLibrary {
+    fn log_call(&self, call: impl std::fmt::Display) {
         writeln!(self.calls.borrow_mut(), "  {call}").unwrap();
     }
 }
 
-fn fresh(nodes: u64) -> Cluster {
+fn start_cluster(nodes: u64) -> Cluster {
     let options = WorldOptions {
         nodes,
         seed: 1,
@@ -50,7 +50,7 @@ fn fresh(nodes: u64) -> Cluster {
     NarratedWorld::from_the_start(World::new(options).unwrap())
 }
 
-fn opened(save: Save) -> Opened<Cluster> {
+fn restore_save(save: Save) -> Opened<Cluster> {
     let world = World::restore(save.image, HostKind::Inline, None).unwrap();
     Opened {
         world: NarratedWorld::from_here(world),
@@ -59,9 +59,9 @@ fn opened(save: Save) -> Opened<Cluster> {
     }
 }
 
-impl Library<Cluster> for Foreign {
+impl Library<Cluster> for ForeignLibrary {
     fn list(&self) -> Vec<OpenRow> {
-        self.note("list");
+        self.log_call("list");
         let row = |name: &String| OpenRow {
             name: name.clone(),
             title: String::new(),
@@ -71,33 +71,33 @@ impl Library<Cluster> for Foreign {
     }
 
     fn preview(&self, name: &str) -> Vec<String> {
-        self.note(format_args!("preview {name}"));
+        self.log_call(format_args!("preview {name}"));
         Vec::new()
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        self.note(format_args!("open {name}"));
+        self.log_call(format_args!("open {name}"));
         let save = self.saves.get(name).cloned();
         let save = save.or_else(|| save::shipped(name)?.ok());
-        save.map(opened).ok_or_else(|| format!("no save {name}"))
+        save.map(restore_save).ok_or_else(|| format!("no save {name}"))
     }
 
     fn new_cluster(&mut self, nodes: u64) -> Result<Opened<Cluster>, String> {
-        self.note(format_args!("new_cluster {nodes}"));
+        self.log_call(format_args!("new_cluster {nodes}"));
         Ok(Opened {
-            world: fresh(nodes),
+            world: start_cluster(nodes),
             title: None,
             notes: Vec::new(),
         })
     }
 
     fn open_state(&mut self, save: Save) -> Result<Opened<Cluster>, String> {
-        self.note("open_state");
-        Ok(opened(save))
+        self.log_call("open_state");
+        Ok(restore_save(save))
     }
 
     fn save(&mut self, world: &mut Cluster, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        self.note(format_args!("save {name} {overwrite:?}"));
+        self.log_call(format_args!("save {name} {overwrite:?}"));
         if self.saves.contains_key(name) && overwrite == Overwrite::No {
             return Err(Refusal::Exists(name.into()));
         }
@@ -108,7 +108,7 @@ impl Library<Cluster> for Foreign {
     }
 
     fn save_last(&mut self, _: &mut Cluster) -> Result<PathBuf, String> {
-        self.note("save_last");
+        self.log_call("save_last");
         Ok("last".into())
     }
 
@@ -123,17 +123,17 @@ impl Library<Cluster> for Foreign {
     }
 
     fn save_previous(&mut self, _: &Save) -> Result<(), String> {
-        self.note("save_previous");
+        self.log_call("save_previous");
         Ok(())
     }
 
     fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        self.note(format_args!("script {name} of {}", recording.commands.len()));
+        self.log_call(format_args!("script {name} of {}", recording.commands.len()));
         Ok(name.into())
     }
 
     fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {
-        self.note("share");
+        self.log_call("share");
         match recording.commands.len() {
             0 | 1 => Ok("run".to_owned()),
             _ => Err("too large".to_owned()),
@@ -141,12 +141,12 @@ impl Library<Cluster> for Foreign {
     }
 
     fn share_state(&mut self, _: &mut Cluster) -> Result<String, String> {
-        self.note("share_state");
+        self.log_call("share_state");
         Ok("state".to_owned())
     }
 
     fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
-        self.note(format_args!("write {name} {text:?}"));
+        self.log_call(format_args!("write {name} {text:?}"));
         Ok(name.into())
     }
 
@@ -156,25 +156,25 @@ impl Library<Cluster> for Foreign {
         _: Recording<'_>,
         (from, to): (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, Refusal> {
-        self.note(format_args!("lamport {name} {from} {to}"));
+        self.log_call(format_args!("lamport {name} {from} {to}"));
         Err(Refusal::Exists(name.into()))
     }
 
     fn record(&mut self, name: &str, _: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
-        self.note(format_args!("record {name} {} {}", shot.from, shot.to));
+        self.log_call(format_args!("record {name} {} {}", shot.from, shot.to));
         Err(Refusal::Failed("no film".to_owned()))
     }
 
     fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
-        self.note(format_args!(
+        self.log_call(format_args!(
             "export {name} of {} at {size:?}",
             input.snapshot.nodes.len()
         ));
         Ok(name.into())
     }
 
-    fn permits(&self, command: &Command, given: usize) -> Result<(), String> {
-        self.note(format_args!("permits after {given}"));
+    fn permits(&self, command: &Command, earlier_commands: usize) -> Result<(), String> {
+        self.log_call(format_args!("permits after {earlier_commands}"));
         match command {
             Command::Freeze(_) => Err("not here".to_owned()),
             _ => Ok(()),
@@ -182,7 +182,7 @@ impl Library<Cluster> for Foreign {
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
-        self.note("grade");
+        self.log_call("grade");
         Ok(TaskProgress {
             summary: format!("{} commands", recording.commands.len()),
             ..TaskProgress::default()
@@ -190,67 +190,69 @@ impl Library<Cluster> for Foreign {
     }
 
     fn answer(&mut self, question: usize, text: &str) -> Result<String, String> {
-        self.note(format_args!("answer {question} {text}"));
+        self.log_call(format_args!("answer {question} {text}"));
         Ok("kept".to_owned())
     }
 
     fn keep_course_progress(&mut self, _: &str) -> Result<(), String> {
-        self.note("keep_course_progress");
+        self.log_call("keep_course_progress");
         Ok(())
     }
 
     fn inform_speaker(&mut self, _: &SpeakerNotes) -> Result<(), String> {
-        self.note("inform_speaker");
+        self.log_call("inform_speaker");
         Ok(())
     }
 }
 
-/// A released program can be generic over its cluster, and need not know that it is `'static`.
-fn application<W: Playable>(world: W, library: Box<dyn Library<W>>) -> App<W> {
+/// Creates the app without a `W: 'static` bound. Programs that are generic in this way must keep
+/// compiling.
+fn new_app<W: Playable>(world: W, library: Box<dyn Library<W>>) -> App<W> {
     App::new(world, library, Start::default())
 }
 
-/// Returns each step of a session, with the calls that it causes and the message that it leaves.
-fn session() -> String {
-    const LINES: &str = "write x=1; save mine; save mine; script s.ron; share c.txt; crash 2; freeze 1; \
+/// Runs a fixed session, and returns its transcript: each command, the calls to the library that it
+/// causes, and its toast.
+fn record_session() -> String {
+    const COMMANDS: &str = "write x=1; save mine; save mine; script s.ron; share c.txt; crash 2; freeze 1; \
         share c.txt; lamport l.svg 0.1..0.2; record r.svg 0.1..0.2; export e.svg; grade; answer 2 yes; \
         open missing; open mine; undo; new 4; logs 1 1 / 1 / 1; save notes.md; learn; open election";
 
-    let library = Foreign::default();
+    let library = ForeignLibrary::default();
     let calls = Rc::clone(&library.calls);
-    let mut app = application(fresh(3), Box::new(library));
+    let mut app = new_app(start_cluster(3), Box::new(library));
     app.update(Action::Words("speed 1".to_owned()));
     (0..10).for_each(|_| app.tick(Duration::from_millis(50)));
 
-    let say = |text: String| writeln!(calls.borrow_mut(), "{text}").unwrap();
-    for line in LINES.split("; ") {
-        say(format!(":{line}"));
+    let log_line = |text: String| writeln!(calls.borrow_mut(), "{text}").unwrap();
+    for line in COMMANDS.split("; ") {
+        log_line(format!(":{line}"));
         app.update(Action::Words(line.to_owned()));
 
         let view = app.scene().view;
-        view.toast
-            .iter()
-            .for_each(|toast| say(format!("  > {}", toast.text)));
+        if let Some(toast) = &view.toast {
+            log_line(format!("  > {}", toast.text));
+        }
         if view.overlay.is_some() {
             app.update(Action::Back);
         }
     }
 
-    say("the rest".to_owned());
+    log_line("the rest".to_owned());
     assert_eq!(app.saves().len(), 1);
     app.begin_lecture(Lecture::listed("election,split-vote").unwrap(), (2, 1))
         .unwrap();
     app.begin_course(Some((1, 1))).unwrap();
     app.begin_quiz(Some(7), 2).unwrap();
     app.begin_logs(&"1 / 1".parse().unwrap()).unwrap();
-    say(app.leave().unwrap());
+    log_line(app.leave().unwrap());
     calls.take()
 }
 
-/// The expected text is what the release 0.1.5 gives. Its messages call a lecture a lesson.
+/// The expected transcript comes from release 0.1.5, whose messages call a lecture a lesson.
 #[test]
 fn a_foreign_library_gets_the_calls_of_the_last_release() {
-    let calls = session();
+    let calls = record_session();
     let expected = include_str!("released/calls.txt").replace("> A lesson", "> A lecture");
     assert_eq!(
         calls.lines().collect::<Vec<_>>(),

@@ -9,47 +9,49 @@ use raft_simulator::playground::{BarEnd, NodeView};
 
 use crate::learner::Learner;
 
-/// Answers the question of a story from the logs and from what the client has got.
-fn observed(harm: Harm, learner: &Learner) -> String {
+/// Returns the correct choice for the question of a story, e.g. `It gets “ok”, but is lost`.
+///
+/// The choice is derived from the logs and the client's responses, independently of the story.
+fn derive_answer(harm: Harm, learner: &Learner) -> String {
     let input = learner.app.scene();
     let nodes = &input.snapshot.nodes;
     let leaders = input.snapshot.leaders();
-    let last = |is_read| {
-        input
-            .view
-            .requests
-            .iter()
-            .rfind(|bar| bar.way.is_some() == is_read)
-    };
-    let answer = |is_read| match &last(is_read)?.end {
+
+    // Only reads have a `way`.
+    let requests = &input.view.requests;
+    let last_read = requests.iter().rfind(|request| request.way.is_some());
+    let last_write = requests.iter().rfind(|request| request.way.is_none());
+    let read_value = last_read.and_then(|read| match &read.end {
         BarEnd::Answered { answer, .. } => Some(answer.as_str()),
         _ => None,
-    };
-    let x = |node: &NodeView| format!("x={}", node.contents[0].1);
+    });
+    let is_confirmed = last_write.is_some_and(|write| matches!(write.end, BarEnd::Answered { .. }));
+    let is_refused = last_write.is_some_and(|write| matches!(write.end, BarEnd::Refused(_)));
+
+    let format_x = |node: &NodeView| format!("x={}", node.contents[0].1);
     let has_write = |node: &NodeView| {
         let mut commands = node.log.iter().filter_map(|(_, entry)| entry.payload.command());
-        commands.any(|own| last(false).is_some_and(|bar| *own == bar.words))
+        commands.any(|command| last_write.is_some_and(|write| *command == write.words))
     };
-    let is_confirmed = answer(false).is_some();
-    let is_refused = last(false).is_some_and(|bar| matches!(bar.end, BarEnd::Refused(_)));
+    let has_committed_all = |node: &NodeView| node.commit == node.log.last_index();
 
-    let words = match harm {
+    let choice = match harm {
         Harm::TwoLeaders => ["None", "One", "Two"][leaders.len()],
         Harm::LostWrite if !is_confirmed => "It gets no “ok”",
         Harm::LostWrite if leaders.iter().all(|leader| has_write(leader)) => "It gets “ok”, and survives",
         Harm::LostWrite => "It gets “ok”, but is lost",
         Harm::FalseRefusal if is_confirmed => "It gets “ok”",
-        Harm::FalseRefusal if is_refused && x(&nodes[0]) == "x=2" => "It is refused, but executed",
-        Harm::DifferentCommands => return x(&nodes[0]),
-        Harm::AppliedTwice => return x(leaders[0]),
-        Harm::StaleRead if answer(true).is_none() => "No value",
-        Harm::StaleRead if is_confirmed && answer(true) == Some("1") => "An outdated value",
+        Harm::FalseRefusal if is_refused && format_x(&nodes[0]) == "x=2" => "It is refused, but executed",
+        Harm::DifferentCommands => return format_x(&nodes[0]),
+        Harm::AppliedTwice => return format_x(leaders[0]),
+        Harm::StaleRead if read_value.is_none() => "No value",
+        Harm::StaleRead if is_confirmed && read_value == Some("1") => "An outdated value",
         Harm::StaleRead => "The current value",
-        Harm::NoProgress if leaders.iter().any(|own| own.commit == own.log.last_index()) => "Yes",
+        Harm::NoProgress if leaders.iter().any(|leader| has_committed_all(leader)) => "Yes",
         Harm::NoProgress => "No",
         _ => "none of the choices",
     };
-    words.to_owned()
+    choice.to_owned()
 }
 
 #[test]
@@ -58,32 +60,36 @@ fn each_story_shows_one_harm_and_the_rule_changes_its_answer() {
     let mut screens = Vec::new();
     for story in all_stories() {
         let mut learner = Learner::new(folder.path());
-        learner.command(&format!("without {}", rule_of(&story)));
+        learner.send_command(&format!("without {}", rule_of(&story)));
         let mut answers = Vec::new();
         let mut harms = 0;
 
         while let Some(panel) = learner.app.scene().view.course.clone() {
             for paragraph in &panel.paragraphs {
-                learner.sees(&[&paragraph.text]);
+                learner.assert_shows(&[&paragraph.text]);
                 harms += usize::from(paragraph.kind == ParagraphKind::Harm);
             }
             if story.rule == Rule::CommitOwnTermOnly && panel.step.0 > story.actions() {
                 screens.push(learner.screen());
             }
             if panel.choices.is_empty() {
-                learner.press("Enter").watch();
+                learner.press("Enter").watch_step();
                 continue;
             }
 
-            let answer = observed(story.harm, learner.press("1").watch());
-            learner.sees(&[&format!(": {answer}.")]);
+            let answer = derive_answer(story.harm, learner.press("1").watch_step());
+            learner.assert_shows(&[&format!(": {answer}.")]);
             let is_safe = !answers.is_empty() || story.harm == Harm::NoProgress;
             let is_reported = !learner.app.scene().snapshot.broken.is_empty();
-            // A leader that counts learners is reported, although it only makes no progress.
+            // The checker reports a leader that counts learners, although its harm is only a stall.
             let may_differ = story.rule == Rule::LearnersDoNotCount && answers.is_empty();
             assert!(is_safe != is_reported || may_differ, "{}", learner.screen());
             if matches!(story.rule, Rule::SessionSerialCheck | Rule::SessionsInSnapshot) {
-                assert!(!learner.words().contains("no answer"), "{}", learner.screen());
+                assert!(
+                    !learner.screen_words().contains("no answer"),
+                    "{}",
+                    learner.screen()
+                );
             }
             answers.push(answer);
         }
@@ -103,24 +109,28 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
     let folder = tempfile::tempdir().unwrap();
     for story in all_stories() {
         let rule = rule_of(&story);
-        let mut learner = Learner::opens(
+        let mut learner = Learner::from_opening(
             folder.path(),
             Opening::Run(Box::new(story.scene().unwrap())),
             None,
         );
-        assert!(!learner.words().contains("You "), "{}", learner.screen());
+        assert!(!learner.screen_words().contains("You "), "{}", learner.screen());
 
         let mut stops = Vec::new();
-        for (shown, note) in story.notes().iter().enumerate() {
-            learner.sees(&[note]);
-            while learner.app.scene().view.notes.current == shown {
-                learner.command("run").frame();
+        for (note_index, note) in story.notes().iter().enumerate() {
+            learner.assert_shows(&[note]);
+            while learner.app.scene().view.notes.current == note_index {
+                learner.send_command("run").advance_frame();
                 stops.extend(learner.app.scene().view.violation.clone());
             }
             // A later moment would give the answer to the next question away.
             let input = learner.app.scene();
             let now = format!("time {} ms", input.snapshot.now.nanos() / 1_000_000);
-            assert_eq!(now.parse().ok(), input.view.notes.steps[shown].until, "{rule}");
+            assert_eq!(
+                now.parse().ok(),
+                input.view.notes.steps[note_index].until,
+                "{rule}"
+            );
         }
         assert_eq!(
             stops.len(),
@@ -131,18 +141,18 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
         assert!(lines.all(|line| !line.long.contains("is yours")), "{rule}");
 
         learner
-            .sees(&[":compare b1"])
-            .command("compare b1")
-            .sees(&["equal until", "You restore"]);
-        let seen = learner
+            .assert_shows(&[":compare b1"])
+            .send_command("compare b1")
+            .assert_shows(&["equal until", "You restore"]);
+        let cluster = learner
             .press("Esc")
-            .command("branch b1")
-            .command("end")
+            .send_command("branch b1")
+            .send_command("end")
             .app
             .scene()
             .snapshot;
         assert!(
-            seen.settings.rules.broken().next().is_none() && seen.broken.is_empty(),
+            cluster.settings.rules.broken().next().is_none() && cluster.broken.is_empty(),
             "{rule}"
         );
     }
@@ -152,12 +162,12 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
 fn a_rule_that_is_broken_by_hand_stops_time_only_at_its_harm() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
-    learner.command("break one-vote-per-term").press("t");
+    learner.send_command("break one-vote-per-term").press("t");
     let mut stops = 0;
     for _ in 0..100 {
-        learner.command("run").frame();
+        learner.send_command("run").advance_frame();
         if !learner.app.runs() {
-            learner.sees(&["One term has two leaders"]);
+            learner.assert_shows(&["One term has two leaders"]);
             stops += 1;
         }
     }

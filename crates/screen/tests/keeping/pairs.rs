@@ -1,4 +1,5 @@
-//! For each pair of openings: open, act, open, act, and end. The tests of the page include this file, too.
+//! Checks that work is saved, whichever two things the user opens in a row. The tests of the web
+//! page include this file, too.
 
 use std::time::Duration;
 
@@ -12,7 +13,7 @@ use raft_server::machine::KeyValue;
 
 pub(crate) type Screen = App<NarratedWorld<KeyValue>>;
 
-/// The program with an empty storage.
+/// A platform on which the program runs. Its default value has an empty storage.
 pub(crate) trait Host: Default {
     /// Starts a new cluster, which is saved automatically.
     fn start(&self) -> Screen;
@@ -21,6 +22,7 @@ pub(crate) trait Host: Default {
     fn saves(&self) -> Vec<String>;
 }
 
+/// Returns examples of the things that a user can open.
 fn openings() -> [Opening; 10] {
     let run = SavedRun::from(save::parse("(nodes: 3)", "three").expect("it is valid"));
     [
@@ -37,6 +39,8 @@ fn openings() -> [Opening; 10] {
     ]
 }
 
+/// For each pair of openings, opens one after the other, and adds a bookmark and a crash to each.
+/// Asserts that both runs are saved, whether the user then turns the page, quits or is killed.
 pub(crate) fn no_pair_loses_work<H: Host>() {
     for (first, second) in openings()
         .iter()
@@ -50,6 +54,7 @@ pub(crate) fn no_pair_loses_work<H: Host>() {
                 app.update(Action::Words(format!("bookmark mark-{server}")));
                 app.update(Action::Words(format!("crash {server}")));
             }
+
             match end {
                 "PgDn" => app.update(Action::TurnNotes(Step::Forward)),
                 "quit" => drop(app.leave().expect("it saves")),
@@ -59,13 +64,14 @@ pub(crate) fn no_pair_loses_work<H: Host>() {
                 app.tick(Duration::from_secs(2));
             }
             drop(app);
+
             let saves = host.saves();
             for server in [2, 3] {
-                let has_it = |text: &String| {
+                let contains_work = |text: &String| {
                     text.contains(&format!("mark-{server}")) && text.contains(&format!("do: Crash({server})"))
                 };
                 assert!(
-                    saves.iter().any(has_it),
+                    saves.iter().any(contains_work),
                     "S{server}: {first:?}, {second:?}, {end}"
                 );
             }

@@ -1,4 +1,4 @@
-//! Decks of other tools keep their slides, and no lesson shows more than it should.
+//! Decks written for other tools keep their slides, and lessons can't leak files or inject markup.
 
 use std::fs;
 
@@ -9,49 +9,66 @@ use raft_play_screen::__private::{blank_desk, handout, slide_html};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
 
-use super::{presents, read};
+use super::{compile_lesson, present_lesson};
 use crate::learner::Learner;
 
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
-/// Returns each part as `title: text (notes)`.
-fn parts(text: &str) -> Vec<String> {
-    let lecture = read(text);
+/// Compiles a lesson without mistakes, and summarizes each part as `title: text (speaker notes)`.
+///
+/// ` / ` separates lines and ` // ` separates slides, e.g. `One: a / b // d (Say this.)`.
+fn summarize_parts(text: &str) -> Vec<String> {
+    let lecture = compile_lesson(text);
     assert_eq!(lecture.mistakes().next(), None, "{text}");
 
-    let parts = lecture.parts.into_iter().map(|part| {
+    let mut summaries = Vec::new();
+    for part in lecture.parts {
         let title = part.heading.map(|heading| heading.text).unwrap_or_default();
-        let texts = part.slides.iter().filter(|_| !part.blocks.is_empty());
-        let texts: Vec<_> = texts.map(|slide| slide.note.show.replace('\n', " / ")).collect();
+
+        let mut texts = Vec::new();
+        if !part.blocks.is_empty() {
+            texts.extend(
+                part.slides
+                    .iter()
+                    .map(|slide| slide.note.show.replace('\n', " / ")),
+            );
+        }
+
         let notes = part.slides.iter().flat_map(|slide| &slide.note.say);
         let notes: Vec<_> = notes.map(|note| format!(" ({note})")).collect();
-        format!("{title}: {}{}", texts.join(" // "), notes.concat())
-    });
-    parts.collect()
+        summaries.push(format!("{title}: {}{}", texts.join(" // "), notes.concat()));
+    }
+    summaries
 }
 
 #[test]
 fn a_deck_for_marp_keeps_its_slides() {
     let deck = "---\nmarp: true\n---\n<!-- _class: lead -->\n# One\n\na\n\nb\n\n<!-- Say this. -->\n\n***\n\
                 Two\n---\n> quoted\n\n<style scoped>\np { color: red }\n</style>\n\n```\n---\n```\n";
-    assert_eq!(parts(deck), ["One: a / b (Say this.)", "Two: quoted / ---"]);
+    assert_eq!(
+        summarize_parts(deck),
+        ["One: a / b (Say this.)", "Two: quoted / ---"]
+    );
 
     let divided = "---\nmarp: true\nheadingDivider: 2\n---\n# One\na\n## Two\nb\n### Below\nc\n";
-    assert_eq!(parts(divided), ["One: a", "Two: b / Below / c"]);
+    assert_eq!(summarize_parts(divided), ["One: a", "Two: b / Below / c"]);
 }
 
 #[test]
-fn the_settings_of_slidev_are_no_slide_and_printed_numbers_stay() {
+fn slidev_settings_are_not_shown_and_slide_numbers_stay() {
     let deck = "---\ntheme: seriph\n---\n# One\n\n---\nlayout: center\nclass: big\n---\n\n# Two\nC<sub>old</sub>\n\n\
                 ---\n\n# Three\nlayout: a word\n";
-    assert_eq!(parts(deck), ["One: ", "Two: C_old", "Three: layout: a word"]);
+    assert_eq!(
+        summarize_parts(deck),
+        ["One: ", "Two: C_old", "Three: layout: a word"]
+    );
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("deck.md");
     fs::write(&file, deck).unwrap();
     for (number, title) in [(2, "Two"), (3, "Two"), (4, "Three")] {
         let opening = Opening::Lecture(file.display().to_string(), (number, 1));
-        Learner::opens(folder.path(), opening, None).sees(&[title]);
+        Learner::from_opening(folder.path(), opening, None).assert_shows(&[title]);
     }
 }
 
@@ -60,7 +77,7 @@ fn a_deck_for_reveal_keeps_its_slides() {
     let deck = "# One\n<!-- .slide: data-state=\"x\" -->\n\n---\n\n## Two\n<div>a</div>\n----\n## Three\nb\n\n\
                 Note: Say this.\n\n```raft\nelect 1\n```\n\nAnd this.\n\n--\n\nc <aside class=\"notes\">Aside.</aside>\n";
     assert_eq!(
-        parts(deck),
+        summarize_parts(deck),
         [
             "One: ",
             "Two: a",
@@ -69,7 +86,7 @@ fn a_deck_for_reveal_keeps_its_slides() {
         ]
     );
     assert!(
-        read(deck).parts[2].slides[0].plays(),
+        compile_lesson(deck).parts[2].slides[0].plays(),
         "a block among the notes plays"
     );
 }
@@ -79,7 +96,7 @@ fn a_deck_for_presenterm_keeps_its_slides() {
     let deck = "---\ntitle: \"A _talk_\"\nauthor: Me\n---\n\nOne\n===\na\n\n<!-- pause -->\n\n---\n\nb\n\
                 <!-- speaker_note: Say this. -->\n<!-- end_slide -->\nTwo\n---\n```md\n<!-- end_slide -->\n```\n";
     assert_eq!(
-        parts(deck),
+        summarize_parts(deck),
         ["A talk: Me", "One: a / b (Say this.)", "Two: <!-- end_slide -->"]
     );
 }
@@ -88,14 +105,18 @@ fn a_deck_for_presenterm_keeps_its_slides() {
 fn in_lecture_notes_a_paragraph_begins_a_slide_and_a_quotation_is_for_the_speaker() {
     let notes = "# Title\n\n## One\n\na\n\n- b\n  - c\n\n> Say this.\n\nd\n\n### Two\n\n| e | f |\n|-|-|\n| g | h |\n";
     assert_eq!(
-        parts(notes),
+        summarize_parts(notes),
         ["One: a / b / c // d (Say this.)", "Two: e | f / g | h"]
     );
 }
 
-/// Returns the lines of the remarks on a lesson.
-fn remarked(text: &str) -> Vec<usize> {
-    read(text).findings.iter().map(|finding| finding.line).collect()
+/// Compiles a lesson, and returns the line number of each finding.
+fn finding_lines(text: &str) -> Vec<usize> {
+    compile_lesson(text)
+        .findings
+        .iter()
+        .map(|finding| finding.line)
+        .collect()
 }
 
 #[test]
@@ -112,8 +133,8 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
         ("", "`<!-- .slide: x -->`", &[3]),
     ] {
         let text = [before, SLIDES, after].concat();
-        assert_eq!(parts(&text)[0], ": Why? (Answer)", "{text}");
-        assert_eq!(remarked(&text), remarks, "{text}");
+        assert_eq!(summarize_parts(&text)[0], ": Why? (Answer)", "{text}");
+        assert_eq!(finding_lines(&text), remarks, "{text}");
         assert_eq!(read_shared(&text).parts[0].slides[0].note.show, "Why?");
     }
 
@@ -126,7 +147,7 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
     ] {
         let text = [before, SLIDES, after].concat();
         assert_eq!(
-            (&*parts(&text)[0], remarked(&text)),
+            (&*summarize_parts(&text)[0], finding_lines(&text)),
             (": Why? / Answer", vec![]),
             "{text}"
         );
@@ -136,8 +157,8 @@ fn a_quotation_is_a_speaker_note_unless_the_file_names_another_tool() {
 #[test]
 fn a_speaker_note_can_be_indented_below_an_item() {
     let text = "Why?\n\n- [ ] Yes\n- [x] No\n  > Answer\n";
-    assert_eq!(parts(text), [": Why? / A) Yes   B) No (Answer)"]);
-    assert_eq!(remarked(text), [3]);
+    assert_eq!(summarize_parts(text), [": Why? / A) Yes   B) No (Answer)"]);
+    assert_eq!(finding_lines(text), [3]);
 }
 
 #[test]
@@ -145,7 +166,7 @@ fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
     let slides =
         "> a\n\n---\n\n> b\n\n```raft\nelect 1\n```\n\n> c\n\n---\n\nd\n```raft\nheal\n```\n> e\n\nf\n";
     let steps = |setting: &str| {
-        let lecture = read(&format!("---\n{setting}\n---\n{slides}"));
+        let lecture = compile_lesson(&format!("---\n{setting}\n---\n{slides}"));
         lecture
             .parts
             .iter()
@@ -158,7 +179,7 @@ fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
 #[test]
 fn a_heading_of_any_level_keeps_the_cluster() {
     for heading in ["##", "###", "####"] {
-        let lecture = read(&format!(
+        let lecture = compile_lesson(&format!(
             "## One\n```raft\nelect 1\n```\nA\n\n{heading} Question\nWho leads?\n"
         ));
         assert_eq!(
@@ -170,16 +191,19 @@ fn a_heading_of_any_level_keeps_the_cluster() {
 }
 
 #[test]
-fn html_gives_its_words_and_what_only_looks_like_html_stays() {
+fn html_tags_are_stripped_and_text_that_resembles_them_stays() {
     let html = "<table><tr><td>a &amp; b</td><td><b>c</b></td></tr></table>\n\n<ul>\n<li>d</li>\n</ul>\n\n\
                 <script>\n\nalert(1)\n</script>\n\n- Vec<T> and <leader> and 1<2\n\n<pre><code>a *b* [c]\n  d</code></pre>\n";
     assert_eq!(
-        parts(html),
+        summarize_parts(html),
         [": a & b | c / • d / Vec<T> and <leader> and 1<2 / a *b* [c] / d"]
     );
 
     let code = ["a *b* [c]", "  d"].map(str::to_owned).to_vec();
-    assert_eq!(read(html).parts[0].blocks.last(), Some(&TextBlock::Code(code)));
+    assert_eq!(
+        compile_lesson(html).parts[0].blocks.last(),
+        Some(&TextBlock::Code(code))
+    );
 }
 
 #[test]
@@ -187,7 +211,7 @@ fn deep_nesting_keeps_its_words() {
     let folder = tempfile::tempdir().unwrap();
     for marker in ["- ", "> ", "1. ", "**", "<b>", "!["] {
         let deck = format!("---\nmarp: true\n---\n{}needle", marker.repeat(3_000));
-        let html = slide_html(&presents(folder.path(), deck).app);
+        let html = slide_html(&present_lesson(folder.path(), deck).app);
         assert!(
             html.contains("needle") && html.matches("<ul>").count() <= 8,
             "{marker}"
@@ -210,7 +234,10 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
     let name = folder.join("test.md");
     let finding = |text: String| {
         let lecture = read_file(&Shelf::new(&folder, None), name.to_str().unwrap(), &text);
-        lecture.findings.first().map(|it| (it.loss, it.text.clone()))
+        lecture
+            .findings
+            .first()
+            .map(|finding| (finding.loss, finding.text.clone()))
     };
     let picture = |source: &str| finding(format!("![]({source})")).unwrap().0;
     let save = |name: &str| finding(format!("```raft\nopen {name}\n```\nA")).map(|(_, text)| text);
@@ -274,7 +301,7 @@ fn a_lesson_puts_no_markup_and_no_address_into_a_page() {
          <link rel=stylesheet href=https://example.org/a.css><style>@import 'https://example.org';</style>\n\n---\n\
          |{EVIL}|\n|-|\n\n```\n</pre><script>\n```\n\n- [x] {EVIL}\n\n```raft\nelect 1\nwrite x=<script>\n```\n"
     );
-    let on_screen = slide_html(&presents(folder.path(), &deck).app);
+    let on_screen = slide_html(&present_lesson(folder.path(), &deck).app);
     let opening = Opening::Name(folder.path().join("test.md").display().to_string());
     let files = blank_desk(Shelf::new(folder.path(), None), HostKind::Inline);
     let printed = handout(opening, files, "page.html").unwrap();
@@ -286,9 +313,9 @@ fn a_lesson_puts_no_markup_and_no_address_into_a_page() {
             .map(|rest| rest.split_once('>').unwrap().0)
         {
             let name = tag.trim_start_matches('/').split(' ').next().unwrap();
-            assert!(TAGS.split_whitespace().any(|own| own == name), "{tag}");
+            assert!(TAGS.split_whitespace().any(|allowed| allowed == name), "{tag}");
 
-            // Outside its quoted values, a tag has only its names.
+            // Splitting at quotes gives pairs: text that ends in an attribute name, and its value.
             let parts: Vec<&str> = tag.split('"').collect();
             for pair in parts.chunks_exact(2) {
                 let attribute = pair[0].rsplit(' ').next().unwrap();
@@ -308,9 +335,9 @@ fn a_lesson_puts_no_markup_and_no_address_into_a_page() {
 }
 
 #[test]
-fn accents_have_one_form_and_joined_letters_stay_joined() {
+fn accents_are_normalized_and_joined_emoji_stay_joined() {
     assert_eq!(
-        parts("## Zoe\u{308}\n👩\u{200d}💻 a\u{202e}b"),
+        summarize_parts("## Zoe\u{308}\n👩\u{200d}💻 a\u{202e}b"),
         ["Zoë: 👩\u{200d}💻 a\u{fffd}b"]
     );
 }

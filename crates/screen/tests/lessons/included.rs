@@ -1,4 +1,4 @@
-//! The included lectures are ready for a class, and no picture answers a question.
+//! The included lectures are ready for a class, and no picture gives away an answer.
 
 use std::time::Duration;
 
@@ -7,16 +7,16 @@ use raft_play_screen::__private::lesson::overflows;
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::state::opening::Opening;
 
-use super::{presents, read, turn};
+use super::{compile_lesson, go_to_next_slide, present_lecture, present_lesson};
 use crate::learner::{FRAME, Learner};
 
 /// Presses `PgDn`, and returns the wall time for which the slide plays.
-fn watch_slide(teacher: &mut Learner) -> Duration {
-    teacher.command("speed auto").press("PgDn");
+fn time_next_slide(teacher: &mut Learner) -> Duration {
+    teacher.send_command("speed auto").press("PgDn");
 
     let mut duration = Duration::ZERO;
     while teacher.app.is_playing_note() {
-        teacher.frame();
+        teacher.advance_frame();
         duration += FRAME;
     }
     duration
@@ -27,10 +27,10 @@ fn no_slide_plays_for_more_than_fifteen_seconds() {
     let folder = tempfile::tempdir().unwrap();
     let mut too_long = Vec::new();
     for name in lecture_names() {
-        let mut teacher = Learner::opens(folder.path(), Opening::Lecture(name.to_owned(), (1, 1)), None);
+        let mut teacher = present_lecture(folder.path(), name);
         while teacher.app.next_turn() != Some(NextTurn::End) {
             let slide = teacher.app.position();
-            let duration = watch_slide(&mut teacher);
+            let duration = time_next_slide(&mut teacher);
             if duration > Duration::from_secs(15) {
                 too_long.push((slide, duration));
             }
@@ -44,40 +44,40 @@ fn the_heartbeats_of_a_read_can_be_watched() {
     let folder = tempfile::tempdir().unwrap();
     let opening = Opening::Lecture("raft-in-practice".to_owned(), (15, 1));
 
-    let duration = watch_slide(&mut Learner::opens(folder.path(), opening, None));
+    let duration = time_next_slide(&mut Learner::from_opening(folder.path(), opening, None));
     assert!(duration > Duration::from_secs(3), "{duration:?}");
 }
 
 #[test]
 fn a_student_gets_the_story_only_after_the_answer() {
     let folder = tempfile::tempdir().unwrap();
-    let mut student = Learner::opens(folder.path(), Opening::Name("raft-basics".to_owned()), None);
+    let mut student = Learner::from_opening(folder.path(), Opening::Name("raft-basics".to_owned()), None);
 
-    let screen = student.command("notes 18.1").words();
+    let screen = student.send_command("notes 18.1").screen_words();
     assert!(
         screen.contains("What becomes of it?") && !screen.contains("lost"),
         "{screen}"
     );
 
-    turn(&mut student, false);
-    student.sees(&["It is deleted", "Story"]);
+    go_to_next_slide(&mut student, false);
+    student.assert_shows(&["It is deleted", "Story"]);
 }
 
 #[test]
 fn each_term_is_explained_before_a_picture_shows_it() {
     let folder = tempfile::tempdir().unwrap();
     for name in ["raft-basics", "raft-in-practice"] {
-        let mut teacher = Learner::opens(folder.path(), Opening::Lecture(name.to_owned(), (1, 1)), None);
+        let mut teacher = present_lecture(folder.path(), name);
         let mut unexplained = vec!["no-op", "learner", "pre-candidate", "snapshot", "session", "x+a"];
         if name == "raft-basics" {
             unexplained.extend(["follower", "candidate", "commit", "stale", "nextIndex"]);
         }
 
         while teacher.app.next_turn() != Some(NextTurn::End) {
-            let (text, ..) = turn(&mut teacher, false);
+            let text = go_to_next_slide(&mut teacher, false).text;
             unexplained.retain(|word| !text.contains(word));
 
-            let screen = teacher.words();
+            let screen = teacher.screen_words();
             assert!(!unexplained.iter().any(|word| screen.contains(word)), "{screen}");
         }
     }
@@ -86,7 +86,7 @@ fn each_term_is_explained_before_a_picture_shows_it() {
 #[test]
 fn both_long_lectures_fit_and_have_short_slides_with_notes() {
     for name in ["raft-basics", "raft-in-practice"] {
-        let lecture = read(included_text(name).unwrap());
+        let lecture = compile_lesson(included_text(name).unwrap());
         assert_eq!(lecture.findings, []);
         assert_eq!(overflows(&lecture), []);
 
@@ -101,18 +101,18 @@ fn both_long_lectures_fit_and_have_short_slides_with_notes() {
 }
 
 #[test]
-fn no_lecture_foretells_a_loss_before_it_asks() {
+fn no_lecture_reveals_a_loss_before_asking_about_it() {
     let folder = tempfile::tempdir().unwrap();
     for name in lecture_names() {
-        let mut teacher = Learner::opens(folder.path(), Opening::Lecture(name.to_owned(), (1, 1)), None);
+        let mut teacher = present_lecture(folder.path(), name);
         while teacher.app.next_turn() != Some(NextTurn::End) {
-            let before = teacher.words();
-            turn(&mut teacher, false);
+            let before = teacher.screen_words();
+            go_to_next_slide(&mut teacher, false);
 
             if teacher.app.scene().view.notes.ask() {
-                let both = before + &teacher.words();
+                let both = before + &teacher.screen_words();
                 assert!(!both.contains("will be lost)"), "{name}: {both}");
-                assert!(!teacher.words().contains(" ≠ "), "{name}: {both}");
+                assert!(!teacher.screen_words().contains(" ≠ "), "{name}: {both}");
             }
         }
     }
@@ -131,7 +131,7 @@ fn a_verdict_waits_only_for_questions_about_its_own_cluster() {
         (format!("## B\n{QUESTION}"), false),
         (format!("## B\n```raft\nnodes 3\n```\n{QUESTION}"), true),
     ] {
-        let screen = presents(folder.path(), format!("{DOOMED}{rest}")).words();
+        let screen = present_lesson(folder.path(), format!("{DOOMED}{rest}")).screen_words();
         for verdict in ["stale)", "lost)"] {
             assert_eq!(screen.contains(verdict), is_shown, "{rest}: {screen}");
         }
@@ -141,20 +141,20 @@ fn a_verdict_waits_only_for_questions_about_its_own_cluster() {
 #[test]
 fn a_scene_in_a_lecture_hides_the_commit_index_that_it_asks_for() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), "## A\n```raft\nopen figure-8\n```");
-    while !teacher.words().contains("committed?") {
+    let mut teacher = present_lesson(folder.path(), "## A\n```raft\nopen figure-8\n```");
+    while !teacher.screen_words().contains("committed?") {
         assert_ne!(teacher.app.next_turn(), Some(NextTurn::End));
-        turn(&mut teacher, false);
+        go_to_next_slide(&mut teacher, false);
     }
-    teacher.sees(&["leader 4 ?"]);
+    teacher.assert_shows(&["leader 4 ?"]);
 }
 
 #[test]
 fn the_list_of_files_begins_with_a_lecture() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), "```raft\nnodes 3\n```\nA");
+    let mut teacher = present_lesson(folder.path(), "```raft\nnodes 3\n```\nA");
     teacher
         .press("o")
         .press("Enter")
-        .sees(&["How several servers act as one"]);
+        .assert_shows(&["How several servers act as one"]);
 }

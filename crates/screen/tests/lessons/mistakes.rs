@@ -1,4 +1,4 @@
-//! Each mistake is found with its line, and a stranger's lesson can do no harm.
+//! Each mistake in a lesson is reported with its line, and an untrusted lesson can do no harm.
 
 use raft_play_files::__private::language::{CommandVocabulary, verbs};
 use raft_play_files::__private::slides::pack_lesson;
@@ -6,14 +6,20 @@ use raft_play_screen::__private::lesson::overflows;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
 
-use super::{presents, read, seen};
+use super::{compile_lesson, current_slide, present_lesson};
 use crate::learner::Learner;
 
-fn findings(text: &str) -> Vec<String> {
-    let lecture = read(text);
-    let all = lecture.findings.iter().cloned().chain(overflows(&lecture));
-    all.map(|it| format!("{}{it}", if it.is_mistake { "" } else { "(remark) " }))
-        .collect()
+/// Compiles a lesson, and returns a message for each finding and each slide that doesn't fit.
+/// Messages that are not about mistakes start with `(remark)`.
+fn list_findings(text: &str) -> Vec<String> {
+    let lecture = compile_lesson(text);
+
+    let mut messages = Vec::new();
+    for finding in lecture.findings.iter().cloned().chain(overflows(&lecture)) {
+        let prefix = if finding.is_mistake { "" } else { "(remark) " };
+        messages.push(format!("{prefix}{finding}"));
+    }
+    messages
 }
 
 #[test]
@@ -64,7 +70,7 @@ fn each_mistake_has_its_line_and_its_remedy() {
         format!(
             "{:.60?}\n    {}\n",
             text.replace("```", "'''"),
-            findings(text).join("\n    ")
+            list_findings(text).join("\n    ")
         )
     };
     let reports: String = texts.iter().chain(&others).map(report).collect();
@@ -83,11 +89,11 @@ fn a_lesson_at_a_limit_is_read_and_a_larger_one_is_refused() {
         (&block, 10_000),
         (&|count| format!("A{}", " ".repeat(count - 1)), 1 << 20),
     ];
-    for (text, most) in limits {
-        assert_eq!(findings(&text(most)), [""; 0], "{most}");
+    for (text, limit) in limits {
+        assert_eq!(list_findings(&text(limit)), [""; 0], "{limit}");
         assert!(
-            findings(&text(most + 1))[0].contains("A lecture can have up to"),
-            "{most}"
+            list_findings(&text(limit + 1))[0].contains("A lecture can have up to"),
+            "{limit}"
         );
     }
 }
@@ -103,7 +109,7 @@ fn a_lesson_has_only_commands_for_the_cluster_and_the_view() {
         let is_allowed = OTHERS.contains(&name) || verbs().any(|verb| verb.name == name);
         // `pause x` would freeze a server.
         let argument = if name == "pause" { "" } else { "x" };
-        let is_refused = findings(&format!("A\n```raft\n{name} {argument}\n```"))
+        let is_refused = list_findings(&format!("A\n```raft\n{name} {argument}\n```"))
             .concat()
             .contains("A lecture or a script can't do this");
         assert_eq!(is_refused, !is_allowed, "{name}");
@@ -120,8 +126,13 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     }
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
-    let of_files = CommandVocabulary::of_verbs(raft_simulator::__private::MachineVtable::key_value());
-    let find = |word| of_files.find(word).ok().map(|lookup_entry| lookup_entry.name);
+    let file_vocabulary = CommandVocabulary::of_verbs(raft_simulator::__private::MachineVtable::key_value());
+    let find = |word| {
+        file_vocabulary
+            .find(word)
+            .ok()
+            .map(|lookup_entry| lookup_entry.name)
+    };
     for (word, name) in &commands {
         let verb = verbs().find(|verb| verb.name == *name).map(|verb| verb.name);
         assert_eq!(find(word), verb, "{word}");
@@ -129,7 +140,7 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
         for prefix in (1..word.len()).map(|end| &word[..end]) {
             let is_unique = commands
                 .iter()
-                .all(|(other, own)| own == name || !other.starts_with(prefix));
+                .all(|(other_word, other_name)| other_name == name || !other_word.starts_with(prefix));
             if is_unique && !prefix.ends_with('-') {
                 assert_eq!(find(prefix), verb, "{prefix}");
             }
@@ -138,7 +149,7 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
 }
 
 #[test]
-fn a_link_opens_no_file_and_a_text_has_no_keys() {
+fn a_shared_lesson_opens_no_file_and_slide_text_is_sanitized() {
     let folder = tempfile::tempdir().unwrap();
     let save = folder.path().join("mine.ron");
     std::fs::write(&save, "(nodes: 2, notes: [\"Press `:quit`.\"])").unwrap();
@@ -148,50 +159,59 @@ fn a_link_opens_no_file_and_a_text_has_no_keys() {
     let error = student.app.open(Opening::Code(code)).unwrap_err();
     assert!(error.contains("only included scenes"), "{error}");
 
-    // The author's own file can open it, but then a link would not work.
-    let mut teacher = presents(folder.path(), "```raft\nopen mine\n```");
-    assert_eq!(seen(&teacher).0, "Press :quit.");
+    // A lesson on disk can open the save, but then it can't be shared as a link.
+    let mut teacher = present_lesson(folder.path(), "```raft\nopen mine\n```");
+    assert_eq!(current_slide(&teacher).text, "Press :quit.");
     assert!(teacher.press("y").toast().contains("Line 2 opens a file"));
 
-    let teacher = presents(folder.path(), "`:save x` \\`q\\` <b>x</b> &#27;[2J");
-    assert_eq!(seen(&teacher).0, ":save x 'q' x \u{fffd}[2J");
+    let teacher = present_lesson(folder.path(), "`:save x` \\`q\\` <b>x</b> &#27;[2J");
+    assert_eq!(current_slide(&teacher).text, ":save x 'q' x \u{fffd}[2J");
 }
 
 #[test]
 fn only_the_first_lines_of_a_lesson_are_its_header() {
     let slides = "One\n\n---\n## Two\n\n```raft\ncrash 9\n```\n\n---\n## Three\n\nText\n";
     for line_end in ["\n", "\r\n"] {
-        let with = |header| findings(&format!("{header}{slides}").replace('\n', line_end));
-        let (found, expected) = (with("---\nmarp: true\n---\n"), with("\n\n\n"));
-        assert!(expected.iter().any(|it| it.contains("S9")), "{expected:?}");
-        assert_eq!(found, expected);
+        let findings_with = |header| list_findings(&format!("{header}{slides}").replace('\n', line_end));
+        let actual = findings_with("---\nmarp: true\n---\n");
+        let expected = findings_with("\n\n\n");
+        assert!(
+            expected.iter().any(|message| message.contains("S9")),
+            "{expected:?}"
+        );
+        assert_eq!(actual, expected);
     }
 }
 
 #[test]
-fn a_slide_directly_above_a_rule_is_no_silent_heading() {
-    let is_headed = |text| {
-        read(text)
+fn text_directly_above_a_separator_never_silently_becomes_a_heading() {
+    let has_headings = |text| {
+        compile_lesson(text)
             .parts
             .iter()
             .map(|part| part.heading.is_some())
             .collect::<Vec<_>>()
     };
-    assert_eq!(is_headed("One\n\n---\nTwo\n---\nThree\n"), [false; 3]);
-    assert_eq!(is_headed("One\n\nTwo\n---\nThree\n"), [false, true]);
+    assert_eq!(has_headings("One\n\n---\nTwo\n---\nThree\n"), [false; 3]);
+    assert_eq!(has_headings("One\n\nTwo\n---\nThree\n"), [false, true]);
 
-    let found = findings("---\na: b\n---\nOne\n---\nTwo\n");
+    let messages = list_findings("---\na: b\n---\nOne\n---\nTwo\n");
     assert!(
-        found.iter().any(|it| it.contains("This is a heading")),
-        "{found:?}"
+        messages
+            .iter()
+            .any(|message| message.contains("This is a heading")),
+        "{messages:?}"
     );
 }
 
 #[test]
-fn a_lesson_takes_the_synonyms_of_the_screen() {
+fn a_lesson_accepts_the_synonyms_of_the_palette() {
     let block = "new cluster of 5\ncheckOneLeader()\nSET x 1;\ndrop message from leader to 2\nsleep 100ms\n\
                  crash a follower\nrevive all\nselect node 2";
-    assert_eq!(findings(&format!("A\n```raft\nseed 42\n{block}\n```")), [""; 0]);
+    assert_eq!(
+        list_findings(&format!("A\n```raft\nseed 42\n{block}\n```")),
+        [""; 0]
+    );
 }
 
 #[test]
@@ -199,11 +219,12 @@ fn one_failed_until_gives_one_error() {
     let blocks = [
         "nodes 3\nelect 1\nuntil S2 leads\nwrite S2 x=1\nuntil entry x=1 committed",
         "until x is 1 at S3",
-        // A mistake in the words is independent of the run, and a new cluster starts afresh.
+        // These two are still reported: a typo doesn't depend on the run, and neither does a new
+        // cluster.
         "crsh 1",
         "nodes 3\nuntil 3 leaders",
     ];
-    let lecture = read(&blocks.map(|block| format!("A\n```raft\n{block}\n```\n")).concat());
+    let lecture = compile_lesson(&blocks.map(|block| format!("A\n```raft\n{block}\n```\n")).concat());
     let lines: Vec<usize> = lecture.findings.iter().map(|finding| finding.line).collect();
     assert_eq!(lines, [5, 15, 20], "{:?}", lecture.findings);
 }

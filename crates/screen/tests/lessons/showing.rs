@@ -11,19 +11,19 @@ use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::fuzz::Random;
 
-use super::{THURSDAY, presents, seen, turn};
+use super::{THURSDAY, current_slide, go_to_next_slide, present_lesson};
 use crate::learner::Learner;
 
 const DECK: &str = include_str!("deck.md");
 
-/// Returns the screens of a whole lecture, for a clicker.
-fn screens(teacher: &mut Learner, width: u16, height: u16) -> Vec<String> {
+/// Presses `PgDn` until the lecture ends, and returns the text of each screen.
+fn collect_screens(teacher: &mut Learner, width: u16, height: u16) -> Vec<String> {
     teacher.app.update(Action::Resize(Size { width, height }));
-    teacher.command("pause");
+    teacher.send_command("pause");
 
     let mut screens = vec![picture::text(&teacher.draw(width, height))];
     loop {
-        turn(teacher, false);
+        go_to_next_slide(teacher, false);
         if teacher.toast().starts_with("The lecture ends here") {
             return screens;
         }
@@ -31,24 +31,28 @@ fn screens(teacher: &mut Learner, width: u16, height: u16) -> Vec<String> {
     }
 }
 
-fn student(folder: &std::path::Path, lesson: &str) -> Learner {
-    Learner::opens(folder, Opening::Code(pack_lesson(lesson).unwrap()), None)
+/// Opens `lesson` from a share code, as a student would.
+fn open_as_student(folder: &std::path::Path, lesson: &str) -> Learner {
+    Learner::from_opening(folder, Opening::Code(pack_lesson(lesson).unwrap()), None)
 }
 
 #[test]
-fn a_deck_plays_as_it_stands() {
+fn an_unmodified_deck_plays_at_two_sizes() {
     for (width, height) in [(80, 24), (100, 30)] {
         let folder = tempfile::tempdir().unwrap();
-        let mut teacher = presents(folder.path(), DECK);
+        let mut teacher = present_lesson(folder.path(), DECK);
         assert_eq!(teacher.toast(), "");
 
-        let screens = screens(&mut teacher, width, height).join(&format!("{}\n", "=".repeat(width.into())));
+        let screens =
+            collect_screens(&mut teacher, width, height).join(&format!("{}\n", "=".repeat(width.into())));
         insta::assert_snapshot!(format!("deck_{width}x{height}"), screens);
     }
 }
 
-/// Returns a slide whose words are `w0`, `w1` and so on, and their number.
+/// Returns the Markdown of a random slide whose words are `w0`, `w1` and so on, and the number of
+/// those words.
 fn random_slide(random: &mut Random) -> (String, usize) {
+    // Each `@` stands for a word.
     const FORMS: [&str; 8] = [
         "@ @ @ @ **@** @ @ *@* @ @ @ `@` @ @ @ @ @ @ @ @ @ @",
         "- @ @ @\n  - @ @ @ @ @ @ @ @ @ @\n    1. @\n- @",
@@ -62,6 +66,7 @@ fn random_slide(random: &mut Random) -> (String, usize) {
 
     let blocks: Vec<&str> = (0..=random.below(9)).map(|_| random.one_of(&FORMS)).collect();
     let template = blocks.join("\n\n");
+
     let mut parts = template.split('@');
     let first = parts.next().unwrap().to_owned();
     let words: Vec<String> = parts
@@ -76,47 +81,54 @@ fn a_clicker_shows_every_word_at_every_size() {
     for seed in 0..24 {
         let mut random = Random::new(seed, 0);
         let (slide, count) = random_slide(&mut random);
-        let cluster = ["", "```raft\nnodes 3\n```"][usize::from(seed % 2 == 0)];
+        let cluster = if seed % 2 == 0 {
+            "```raft\nnodes 3\n```"
+        } else {
+            ""
+        };
         let (width, height) = random.one_of(&[(40, 12), (60, 20), (80, 24), (100, 30), (200, 50)]);
 
         let folder = tempfile::tempdir().unwrap();
-        let mut teacher = presents(
+        let mut teacher = present_lesson(
             folder.path(),
             format!("---\nmarp: true\n---\n## Title\n{cluster}\n\n{slide}"),
         );
-        let all = screens(&mut teacher, width, height).concat();
-        let shown: BTreeSet<&str> = all
-            .split(|letter: char| !letter.is_ascii_alphanumeric())
+        let all_screens = collect_screens(&mut teacher, width, height).concat();
+        let shown_words: BTreeSet<&str> = all_screens
+            .split(|character: char| !character.is_ascii_alphanumeric())
             .collect();
         for word in (0..count).map(|number| format!("w{number}")) {
-            assert!(shown.contains(&*word), "{seed}: no {word} in\n{all}");
+            assert!(
+                shown_words.contains(&*word),
+                "{seed}: no {word} in\n{all_screens}"
+            );
         }
     }
 }
 
 #[test]
-fn a_long_slide_goes_on_before_its_block_plays_and_the_lecturer_hears_of_it() {
+fn a_long_slide_is_paged_before_its_block_plays_and_the_lecturer_is_warned() {
     let folder = tempfile::tempdir().unwrap();
     let items: Vec<String> = (1..=30).map(|number| format!("- item {number}.\n")).collect();
     let lesson = format!("## Long\n{}\n```raft\nelect 1\n```\nNext $x$", items.concat());
-    let mut teacher = presents(folder.path(), &lesson);
-    teacher.sees(&[
+    let mut teacher = present_lesson(folder.path(), &lesson);
+    teacher.assert_shows(&[
         "1 item can't be shown. 1 slide needs more than one screen",
         "item 1.",
         "(1 of 2)",
     ]);
 
-    teacher.press("PgDn").sees(&["item 30.", "(2 of 2)"]);
+    teacher.press("PgDn").assert_shows(&["item 30.", "(2 of 2)"]);
     assert!(!teacher.app.is_playing_note());
-    turn(&mut teacher, false);
+    go_to_next_slide(&mut teacher, false);
     teacher
-        .sees(&["Next $x$"])
+        .assert_shows(&["Next $x$"])
         .press("PgUp")
-        .sees(&["item 30."])
+        .assert_shows(&["item 30."])
         .press("PgUp")
-        .sees(&["item 1."]);
+        .assert_shows(&["item 1."]);
 
-    assert_eq!(student(folder.path(), &lesson).toast(), "");
+    assert_eq!(open_as_student(folder.path(), &lesson).toast(), "");
 }
 
 #[test]
@@ -124,51 +136,65 @@ fn the_instruments_appear_when_the_lecturer_touches_the_cluster() {
     const INSTRUMENTS: [&str; 3] = ["PAUSED", "c crash", "S1's copies"];
 
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), THURSDAY);
-    let shown = |teacher: &Learner| INSTRUMENTS.map(|text| teacher.words().contains(text));
-    assert_eq!(shown(&teacher), [false; 3]);
-    assert_eq!(shown(teacher.press("n").command("pause")), [true; 3]);
-    assert_eq!(shown(teacher.press("PgUp")), [false; 3]);
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
+    let visible_instruments =
+        |teacher: &Learner| INSTRUMENTS.map(|text| teacher.screen_words().contains(text));
+    assert_eq!(visible_instruments(&teacher), [false; 3]);
+    assert_eq!(
+        visible_instruments(teacher.press("n").send_command("pause")),
+        [true; 3]
+    );
+    assert_eq!(visible_instruments(teacher.press("PgUp")), [false; 3]);
 
     // A slide without a cluster gets one, too.
-    let mut teacher = presents(folder.path(), DECK);
-    assert!(!teacher.words().contains("follower"));
-    teacher.press("c").sees(&["Consensus in one hour", "follower"]);
+    let mut teacher = present_lesson(folder.path(), DECK);
+    assert!(!teacher.screen_words().contains("follower"));
+    teacher
+        .press("c")
+        .assert_shows(&["Consensus in one hour", "follower"]);
 }
 
 #[test]
 fn text_after_a_block_waits_for_it() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(
+    let mut teacher = present_lesson(
         folder.path(),
         "---\n## Q\nWho wins?\n```raft\nelect 2\n```\nS2 does.\n",
     );
-    assert!(!teacher.sees(&["Q 1 / 1"]).words().contains("S2 does."));
-    turn(&mut teacher, false);
-    teacher.sees(&["Q 1 / 1", "Who wins?", "S2 does."]);
+    assert!(
+        !teacher
+            .assert_shows(&["Q 1 / 1"])
+            .screen_words()
+            .contains("S2 does.")
+    );
+    go_to_next_slide(&mut teacher, false);
+    teacher.assert_shows(&["Q 1 / 1", "Who wins?", "S2 does."]);
 }
 
 #[test]
-fn a_student_chooses_an_answer() {
+fn a_student_can_choose_an_answer_and_sees_the_verdict() {
     let folder = tempfile::tempdir().unwrap();
-    let mut alone = student(folder.path(), THURSDAY);
-    alone
-        .sees(&["a-b answer"])
+    let mut student = open_as_student(folder.path(), THURSDAY);
+    student
+        .assert_shows(&["a-b answer"])
         .press("a")
         .press("PgDn")
-        .sees(&["✗ Not A. B) No. Two of five"]);
-    alone
+        .assert_shows(&["✗ Not A. B) No. Two of five"]);
+    student
         .press("PgUp")
         .press("B")
         .press("PgDn")
-        .sees(&["✓ Right: B) No. Two of five"]);
+        .assert_shows(&["✓ Right: B) No. Two of five"]);
 
-    let mut alone = student(folder.path(), DECK);
-    show_place(&mut alone.app, SlideAddress::before((5, 1))).unwrap();
-    alone.press("b").press("PgDn").sees(&["✓ A) Yes", "✗ B) Only"]);
+    let mut student = open_as_student(folder.path(), DECK);
+    show_place(&mut student.app, SlideAddress::before((5, 1))).unwrap();
+    student
+        .press("b")
+        .press("PgDn")
+        .assert_shows(&["✓ A) Yes", "✗ B) Only"]);
 
     // A lecturer's keys keep their meaning, because some clickers send `b`.
-    let mut teacher = presents(folder.path(), THURSDAY);
+    let mut teacher = present_lesson(folder.path(), THURSDAY);
     assert!(teacher.press("b").app.scene().view.overlay.is_some());
 }
 
@@ -179,20 +205,20 @@ fn each_slide_has_a_link() {
     let code = |lesson| Opening::Code(pack_lesson(lesson).unwrap());
 
     for opening in [code(DECK), code(THURSDAY), lecture()] {
-        let mut first = Learner::opens(folder.path(), opening.clone(), None);
+        let mut first = Learner::from_opening(folder.path(), opening.clone(), None);
         while first.app.next_turn() != Some(NextTurn::End) {
-            let slide = turn(&mut first, false);
+            let slide = go_to_next_slide(&mut first, false);
             let address = first.app.position();
             let (_, from) = address.iter().find(|(name, _)| *name == "from").unwrap();
 
-            let mut second = Learner::opens(folder.path(), opening.clone(), None);
+            let mut second = Learner::from_opening(folder.path(), opening.clone(), None);
             show_place(
                 &mut second.app,
                 SlideAddress::in_link(&format!("#x&from={from}")).unwrap(),
             )
             .unwrap();
             assert_eq!(
-                (seen(&second), second.app.position()),
+                (current_slide(&second), second.app.position()),
                 (slide, address.clone()),
                 "{from}"
             );
@@ -210,7 +236,7 @@ fn entries_are_not_folded_while_their_terms_fit() {
     let folder = tempfile::tempdir().unwrap();
     let writes =
         "write a=1\nwrite b=2\nwrite c=3\ncrash 1\nwrite d=4\nwrite e=5\nwrite f=6\nwrite g=7\nwrite h=8";
-    let teacher = presents(
+    let teacher = present_lesson(
         folder.path(),
         format!("```raft\nnodes 3\nelect 1\n{writes}\n```\nText"),
     );
@@ -219,39 +245,45 @@ fn entries_are_not_folded_while_their_terms_fit() {
 }
 
 #[test]
-fn an_edit_of_a_style_shows_its_slide() {
+fn editing_only_the_formatting_shows_the_edited_slide() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = presents(folder.path(), DECK);
+    let mut teacher = present_lesson(folder.path(), DECK);
     fs::write(
         folder.path().join("test.md"),
         DECK.replace("is enough", "is **enough**"),
     )
     .unwrap();
-    (0..20).for_each(|_| teacher.frame());
-    teacher.sees(&["The follower's check"]);
+    teacher.advance_frames(20);
+    teacher.assert_shows(&["The follower's check"]);
 }
 
 #[test]
 fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
     let folder = tempfile::tempdir().unwrap();
-    for (question, watches) in [
+    for (question, should_watch) in [
         ("possible S2 leads next", true),
         ("possible S3 leads next", false),
         ("possible", false),
     ] {
-        let mut teacher = presents(
+        let mut teacher = present_lesson(
             folder.path(),
             "```raft\nlogs 1 1 / 1 2 / 1 2\n```\nFirst\n\nSecond",
         );
-        teacher.command(question).sees(&["PgDn plays the run"]);
+        teacher
+            .send_command(question)
+            .assert_shows(&["PgDn plays the run"]);
 
-        let is_at_end = |teacher: &Learner| seen(teacher).0.starts_with("That is the end of the run");
+        let is_at_end = |teacher: &Learner| {
+            current_slide(teacher)
+                .text
+                .starts_with("That is the end of the run")
+        };
         for _ in 0..100 {
             if !is_at_end(&teacher) {
                 teacher.press("PgDn");
             }
-            while watches && teacher.app.runs() {
-                teacher.frame();
+            while should_watch && teacher.app.runs() {
+                teacher.advance_frame();
             }
         }
         let cluster = teacher.app.scene().snapshot;
@@ -264,29 +296,30 @@ fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
             "{question}"
         );
 
-        teacher.press("PgDn").sees(&["Second"]);
+        teacher.press("PgDn").assert_shows(&["Second"]);
     }
 }
 
 #[test]
 fn a_very_long_heading_is_shown_whole() {
     let folder = tempfile::tempdir().unwrap();
-    presents(folder.path(), format!("## {}last\n\nText", "word ".repeat(100))).sees(&["last Text"]);
+    present_lesson(folder.path(), format!("## {}last\n\nText", "word ".repeat(100)))
+        .assert_shows(&["last Text"]);
 }
 
 #[test]
 fn a_narrow_table_keeps_its_words_whole() {
     let folder = tempfile::tempdir().unwrap();
     let row = format!("|reproducibility|{}", "a few short words here|".repeat(5));
-    presents(folder.path(), format!("## T\n{row}\n|-|-|-|-|-|-|")).sees(&["reproducibility"]);
+    present_lesson(folder.path(), format!("## T\n{row}\n|-|-|-|-|-|-|")).assert_shows(&["reproducibility"]);
 }
 
 #[test]
-fn the_cluster_of_an_earlier_example_stays_away() {
+fn an_unrelated_slide_hides_the_earlier_cluster() {
     let lesson = "## A\n```raft\nnodes 3\n```\nFirst\n\nNext\n- new logs\n```raft\nlogs 1 / 1\n```\n\
                   ## B\nA caption\n\n### C\nA question\n\n## D\n- a list";
     let folder = tempfile::tempdir().unwrap();
-    let screens = screens(&mut presents(folder.path(), lesson), 100, 30);
+    let screens = collect_screens(&mut present_lesson(folder.path(), lesson), 100, 30);
     let has_cluster: Vec<bool> = screens.iter().map(|screen| screen.contains("follower")).collect();
     assert_eq!(has_cluster, [true, false, true, true, true, false]);
 }
@@ -299,10 +332,10 @@ fn a_student_who_quits_continues_as_a_student() {
 
     let code = Opening::Code(pack_lesson(THURSDAY).unwrap());
     for (opening, start) in [(code, "--share CODE"), (Opening::Name(file.clone()), &file)] {
-        let mut alone = Learner::opens(folder.path(), opening, None);
-        turn(&mut alone, false);
+        let mut student = Learner::from_opening(folder.path(), opening, None);
+        go_to_next_slide(&mut student, false);
         assert_eq!(
-            alone.app.farewell(),
+            student.app.farewell(),
             format!("To continue: raft-play {start} --from 1.2")
         );
     }

@@ -6,43 +6,44 @@ use raft_play_screen::state::opening::Opening;
 use raft_simulator::fuzz::Random;
 
 use super::actions::action;
-use super::{Seen, presents, presents_file, read, slides};
+use super::{SlideState, collect_slides, compile_lesson, present_file, present_lesson};
 use crate::learner::Learner;
 
-fn note(teacher: &mut Learner, text: &str) -> Seen {
-    let cluster = teacher.command(&format!("note {text}")).app.scene().snapshot;
-    (text.to_owned(), cluster.now.nanos(), cluster.trace_hash)
+/// Adds a note with `text` to the run, and returns the slide that it should become.
+fn add_note(teacher: &mut Learner, text: &str) -> SlideState {
+    teacher.send_command(&format!("note {text}"));
+    SlideState::capture(text, teacher)
 }
 
 #[test]
 fn a_written_lesson_reads_as_if_a_person_had_written_it() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = Learner::opens(folder.path(), Opening::New(Some(3), Some(7)), None);
+    let mut teacher = Learner::from_opening(folder.path(), Opening::New(Some(3), Some(7)), None);
     teacher
-        .command("until a leader")
-        .command("note A leader. What if it is cut off?");
+        .send_command("until a leader")
+        .send_command("note A leader. What if it is cut off?");
     teacher
-        .command("isolate leader")
+        .send_command("isolate leader")
         .press("n")
-        .run(3)
-        .command("note x=1 waits.");
+        .run_frames(3)
+        .send_command("note x=1 waits.");
     teacher
-        .command("until 2 leaders")
-        .command("note A mistake")
-        .command("note off");
+        .send_command("until 2 leaders")
+        .send_command("note A mistake")
+        .send_command("note off");
     teacher
-        .command("note # 1. *Two* leaders")
-        .command("heal")
-        .command("until entry x=1 nowhere");
-    teacher.command("loss 1>2 30%").command("note The end.");
+        .send_command("note # 1. *Two* leaders")
+        .send_command("heal")
+        .send_command("until entry x=1 nowhere");
+    teacher.send_command("loss 1>2 30%").send_command("note The end.");
 
     let path = folder.path().join("mine.md");
-    teacher.command(&format!("save {}", path.display()));
+    teacher.send_command(&format!("save {}", path.display()));
     insta::assert_snapshot!(fs::read_to_string(&path).unwrap());
 
     // The teacher may have edited it since.
     fs::write(&path, "Edited").unwrap();
-    teacher.command(&format!("save {}", path.display()));
+    teacher.send_command(&format!("save {}", path.display()));
     assert_eq!(fs::read_to_string(&path).unwrap(), "Edited");
     teacher.press("Enter");
     assert!(fs::read_to_string(&path).unwrap().contains("The end."));
@@ -59,7 +60,7 @@ fn a_written_lesson_plays_the_same_run() {
         &["open stale-read", "seed 5"],
         &["latency 10", "disk 1"],
     ];
-    const MORE: [&str; 12] = [
+    const EXTRA_COMMANDS: [&str; 12] = [
         "next",
         "next",
         "wait 70ms",
@@ -77,29 +78,31 @@ fn a_written_lesson_plays_the_same_run() {
     for seed in 0..24 {
         let folder = tempfile::tempdir().unwrap();
         let mut random = Random::new(seed, 0);
-        let mut teacher = Learner::opens(folder.path(), Opening::New(Some(5), Some(seed)), None);
+        let mut teacher = Learner::from_opening(folder.path(), Opening::New(Some(5), Some(seed)), None);
         for line in STARTS[usize::try_from(seed).unwrap() % STARTS.len()] {
-            teacher.command(line);
+            teacher.send_command(line);
         }
 
         let mut noted = Vec::new();
         for slide in 0..5 {
             // The first command keeps the teacher from going back beyond the last slide.
-            teacher.command("heal").run(2).command("heal").run(2);
+            teacher
+                .send_command("heal")
+                .run_frames(2)
+                .send_command("heal")
+                .run_frames(2);
             for turn in 0..4 {
-                teacher.command(&action(&mut random, 3, 4 * slide + turn));
-                teacher.run(usize::try_from(random.below(9)).unwrap());
+                teacher.send_command(&action(&mut random, 3, 4 * slide + turn));
+                teacher.run_frames(usize::try_from(random.below(9)).unwrap());
 
-                teacher.command(random.one_of(&MORE));
-                while teacher.app.runs() {
-                    teacher.frame();
-                }
+                teacher.send_command(random.one_of(&EXTRA_COMMANDS));
+                teacher.wait_until_paused();
             }
-            noted.push(note(&mut teacher, &format!("Slide {slide}")));
+            noted.push(add_note(&mut teacher, &format!("Slide {slide}")));
         }
 
         let path = folder.path().join("mine.md");
-        teacher.command(&format!("save {}", path.display()));
+        teacher.send_command(&format!("save {}", path.display()));
         assert!(
             teacher.toast().starts_with("Saved"),
             "{seed}: {}",
@@ -107,9 +110,9 @@ fn a_written_lesson_plays_the_same_run() {
         );
 
         let text = fs::read_to_string(&path).unwrap();
-        let played = slides(&mut presents_file(&path), seed % 2 == 0);
+        let played = collect_slides(&mut present_file(&path), seed % 2 == 0);
         assert_eq!(played[..noted.len()], noted, "{seed}: {text}");
-        assert_eq!(presents_file(&path).toast(), "", "{seed}: {text}");
+        assert_eq!(present_file(&path).toast(), "", "{seed}: {text}");
     }
 }
 
@@ -119,76 +122,74 @@ fn a_save_with_bookmarks_plays_from_one_to_the_next() {
     let mut teacher = Learner::new(folder.path());
     let mut marked = Vec::new();
     for (line, name) in [("elect 2", "elected"), ("crash 2", "crashed")] {
-        let cluster = teacher
-            .command(line)
-            .run(30)
-            .command(&format!("bookmark {name}"))
-            .app
-            .scene()
-            .snapshot;
-        marked.push((name.to_owned(), cluster.now.nanos(), cluster.trace_hash));
+        teacher
+            .send_command(line)
+            .run_frames(30)
+            .send_command(&format!("bookmark {name}"));
+        marked.push(SlideState::capture(name, &teacher));
     }
 
     let path = folder.path().join("run.ron");
-    teacher.command(&format!("save {}", path.display()));
+    teacher.send_command(&format!("save {}", path.display()));
     drop(teacher);
 
-    let played = slides(&mut presents_file(&path), true);
-    assert_eq!((played[0].1, &played[1..]), (0, &marked[..]));
+    let played = collect_slides(&mut present_file(&path), true);
+    assert_eq!((played[0].nanos, &played[1..]), (0, &marked[..]));
 }
 
 #[test]
-fn waiting_in_vain_leaves_the_user_where_she_was() {
+fn an_until_that_times_out_leaves_the_time_unchanged() {
     let folder = tempfile::tempdir().unwrap();
     let mut teacher = Learner::new(folder.path());
-    teacher.command("wait 1.5s").command("until 3 leaders");
-    teacher.sees(&["1.500 s", "does not happen within 60 s"]);
+    teacher.send_command("wait 1.5s").send_command("until 3 leaders");
+    teacher.assert_shows(&["1.500 s", "does not happen within 60 s"]);
 }
 
 #[test]
 fn the_short_forms_of_notes_keep_their_meaning() {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = Learner::opens(folder.path(), Opening::Name("election".to_owned()), None);
-    assert!(teacher.command("note hide").app.scene().view.notes.hidden);
-    assert!(!teacher.command("not show").app.scene().view.notes.hidden);
+    let mut teacher = Learner::from_opening(folder.path(), Opening::Name("election".to_owned()), None);
+    assert!(teacher.send_command("note hide").app.scene().view.notes.hidden);
+    assert!(!teacher.send_command("not show").app.scene().view.notes.hidden);
 }
 
-/// Records a lesson whose slide is in the middle of routine messages, where no condition can stop.
-fn recorded_between_heartbeats() -> String {
+/// Records a lesson, and returns its Markdown. Its second slide is in the middle of routine
+/// messages, at a moment that no `until` condition can describe.
+fn record_lesson_between_heartbeats() -> String {
     let folder = tempfile::tempdir().unwrap();
-    let mut teacher = Learner::opens(folder.path(), Opening::New(Some(3), Some(7)), None);
-    teacher.command("until a leader").command("note First");
-    teacher.command("wait 37 events").command("note Second");
+    let mut teacher = Learner::from_opening(folder.path(), Opening::New(Some(3), Some(7)), None);
+    teacher.send_command("until a leader").send_command("note First");
+    teacher.send_command("wait 37 events").send_command("note Second");
 
     let path = folder.path().join("mine.md");
-    teacher.command(&format!("save {}", path.display()));
+    teacher.send_command(&format!("save {}", path.display()));
     fs::read_to_string(path).unwrap()
 }
 
 #[test]
 fn a_recorded_lesson_counts_only_the_events_of_one_instant() {
-    let text = recorded_between_heartbeats();
+    let text = record_lesson_between_heartbeats();
     assert!(text.contains("ms\nwait 1 event\n# recorded "), "{text}");
 }
 
 #[test]
 fn a_recorded_lesson_says_so_if_the_program_plays_it_differently() {
-    let text = recorded_between_heartbeats();
-    assert_eq!(read(&text).findings, []);
+    let text = record_lesson_between_heartbeats();
+    assert_eq!(compile_lesson(&text).findings, []);
 
     // Another release would reach another state with the same commands.
     let stamp = text.lines().find(|line| line.starts_with("# recorded ")).unwrap();
     let shifted = text.replace(stamp, &format!("{}-00000000", stamp.split_once('-').unwrap().0));
     let folder = tempfile::tempdir().unwrap();
-    let toast = presents(folder.path(), &shifted).toast();
+    let toast = present_lesson(folder.path(), &shifted).toast();
     assert!(
         toast.starts_with("1 recorded run plays differently now."),
         "{toast}"
     );
 
-    // An author who edits the commands wants another state.
+    // If the author edits the commands, a different state is intended.
     assert_eq!(
-        read(
+        compile_lesson(
             &text
                 .replace("seed 7", "seed 8")
                 .replace("until S", "until a leader # ")
