@@ -1,4 +1,5 @@
-//! Test driver: the application as the program starts it, with its files in memory, controlled by key presses.
+//! Test driver. Starts the application as the program does, but with its files in memory, and
+//! controls it with key presses.
 
 pub(crate) mod fixture;
 mod store;
@@ -13,26 +14,36 @@ pub(crate) use self::store::MemoryStore;
 use crate::app::{App, Start};
 use crate::cluster::simulated::NarratedWorld;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
+use crate::state::action::{Action, Place, Size};
 use crate::state::opening::Opening;
 use crate::state::view::Overlay;
 use crate::store::begin::blank_desk;
 
-pub(crate) type Played = NarratedWorld<KeyValue>;
+/// Wall-clock time between two frames.
+const FRAME_MILLIS: u64 = 33;
 
-pub(crate) fn fresh(nodes: u64, seed: u64) -> Played {
-    let world = World::new(WorldOptions {
+pub(crate) type TestWorld = NarratedWorld<KeyValue>;
+
+/// Returns the options of an in-memory cluster with the default settings.
+pub(crate) fn world_options(nodes: u64, seed: u64) -> WorldOptions {
+    WorldOptions {
         nodes,
         seed,
         settings: Settings::default(),
         host: HostKind::Inline,
         data_dir: None,
-    });
+    }
+}
+
+/// Creates a simulated cluster with a narrator, but without an application around it.
+pub(crate) fn new_world(nodes: u64, seed: u64) -> TestWorld {
+    let world = World::new(world_options(nodes, seed));
     NarratedWorld::from_the_start(world.expect("a world in memory starts"))
 }
 
-/// An application, controlled by key presses.
+/// The application under test and its files. The methods simulate a user's input.
 pub(crate) struct Keyboard {
-    pub(crate) app: App<Played>,
+    pub(crate) app: App<TestWorld>,
     pub(crate) store: MemoryStore,
 }
 
@@ -47,6 +58,7 @@ impl Keyboard {
         Self::showing(Opening::Name(name.to_owned()))
     }
 
+    /// Starts the application, paused, with the cluster, lecture or course that `opening` names.
     pub(crate) fn showing(opening: Opening) -> Self {
         let start = Start {
             is_paused: true,
@@ -65,7 +77,7 @@ impl Keyboard {
         Self { app, store }
     }
 
-    /// Creates a cluster and runs it until some time after the first election.
+    /// Creates a cluster, runs it until some time after the first election, and pauses it.
     pub(crate) fn with_leader(nodes: u64, seed: u64) -> Self {
         let mut keyboard = Self::new(nodes, seed);
         keyboard
@@ -78,7 +90,7 @@ impl Keyboard {
         keyboard
     }
 
-    /// Presses keys. `keys` contains their names in the help, separated by spaces.
+    /// Presses a sequence of keys, e.g. `Esc 1 p Enter`. The names are those in the help.
     pub(crate) fn press(&mut self, keys: &str) -> &mut Self {
         for name in keys.split(' ') {
             self.press_key(key(name));
@@ -90,23 +102,51 @@ impl Keyboard {
         self.app.press_key(key);
     }
 
-    /// Types a text.
+    /// Presses the key of each character in `text`.
     pub(crate) fn type_in(&mut self, text: &str) -> &mut Self {
-        for letter in text.chars() {
-            self.press_key(KeyPress::plain(KeyCode::Char(letter)));
+        for character in text.chars() {
+            self.press_key(KeyPress::plain(KeyCode::Char(character)));
         }
         self
     }
 
-    /// Advances the wall clock frame by frame.
+    /// Opens the palette with `:`, types a command such as `crash 1`, and presses `Enter`.
+    pub(crate) fn type_command(&mut self, line: &str) {
+        self.press(":").type_in(line).press("Enter");
+    }
+
+    /// Runs a command such as `crash 1` without opening the palette, as a key binding does.
+    pub(crate) fn run_command(&mut self, line: &str) {
+        self.app.update(Action::Words(line.to_owned()));
+    }
+
+    /// Runs each command, and ignores refusals.
+    pub(crate) fn run_commands(&mut self, lines: &[&str]) {
+        for line in lines {
+            self.run_command(line);
+        }
+    }
+
+    /// Presses and releases the mouse button on a cell.
+    pub(crate) fn click(&mut self, place: Place) {
+        self.app.update(Action::Press(place));
+        self.app.update(Action::Release(place));
+    }
+
+    /// Tells the application the size of its terminal.
+    pub(crate) fn resize(&mut self, width: u16, height: u16) {
+        self.app.update(Action::Resize(Size { width, height }));
+    }
+
+    /// Advances the wall clock frame by frame, for at least `millis` milliseconds.
     pub(crate) fn wait(&mut self, millis: u64) -> &mut Self {
-        for _ in 0..millis.div_ceil(33) {
-            self.app.tick(Duration::from_millis(33));
+        for _ in 0..millis.div_ceil(FRAME_MILLIS) {
+            self.app.tick(Duration::from_millis(FRAME_MILLIS));
         }
         self
     }
 
-    /// Returns the text of the toast, or the error of the palette.
+    /// Returns the text of the toast, or else the palette's error, or else an empty string.
     pub(crate) fn toast(&self) -> &str {
         let view = self.app.scene().view;
         match (&view.toast, &view.overlay) {
@@ -116,12 +156,22 @@ impl Keyboard {
         }
     }
 
+    /// Returns the short text of the newest story line, or an empty string if there is none.
     pub(crate) fn last_line(&self) -> &str {
         self.app.scene().story.last().map_or("", |line| &line.short)
     }
 }
 
+/// Parses the name of a key, e.g. `x`, `Enter`, `↑` or `Ctrl-C`.
 pub(crate) fn key(name: &str) -> KeyPress {
+    if let Some(letter) = name.strip_prefix("Ctrl-") {
+        let letter = letter.chars().next().unwrap().to_ascii_lowercase();
+        return KeyPress {
+            code: KeyCode::Char(letter),
+            modifiers: Modifiers::CONTROL,
+        };
+    }
+
     let code = match name {
         "Space" => KeyCode::Char(' '),
         "Enter" => KeyCode::Enter,
@@ -137,16 +187,7 @@ pub(crate) fn key(name: &str) -> KeyPress {
         "F5" => KeyCode::F(5),
         "PgUp" => KeyCode::PageUp,
         "PgDn" => KeyCode::PageDown,
-        letter => match letter.strip_prefix("Ctrl-") {
-            Some(letter) => {
-                let letter = letter.chars().next().unwrap().to_ascii_lowercase();
-                return KeyPress {
-                    code: KeyCode::Char(letter),
-                    modifiers: Modifiers::CONTROL,
-                };
-            }
-            None => KeyCode::Char(letter.chars().next().unwrap()),
-        },
+        _ => KeyCode::Char(name.chars().next().unwrap()),
     };
     KeyPress::plain(code)
 }

@@ -1,4 +1,5 @@
-//! Cluster states for tests and benchmarks: all situations that the screen must show well.
+//! Hand-built cluster states, stories and views for tests. They cover the situations that the
+//! screen must show well, and need no simulator.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -34,7 +35,7 @@ pub fn index(number: u64) -> LogIndex {
     LogIndex::new(number)
 }
 
-/// Returns this time since the start, in microseconds.
+/// Returns the time `number` microseconds after the start.
 pub fn micros(number: u64) -> VirtualTime {
     VirtualTime::from_nanos(number * 1000)
 }
@@ -48,17 +49,27 @@ fn entry(term: u64, command: &str) -> Entry {
     }
 }
 
-fn log(entries: &[(u64, &str)]) -> Log {
-    let entries: Vec<Entry> = entries
+/// Builds consecutive entries from pairs of term and command.
+fn entries_from(first_index: u64, terms_and_commands: &[(u64, &str)]) -> Entries {
+    let entries: Vec<Entry> = terms_and_commands
         .iter()
         .map(|&(term, command)| entry(term, command))
         .collect();
-    Log::of(Configuration::default(), Entries::new(index(1), entries))
+    Entries::new(index(first_index), entries)
 }
 
-fn follower(number: u64, term: u64, leader: Option<u64>, log: Log, now: VirtualTime) -> NodeView {
+/// Builds a log from pairs of term and command.
+fn build_log(terms_and_commands: &[(u64, &str)]) -> Log {
+    Log::of(Configuration::default(), entries_from(1, terms_and_commands))
+}
+
+/// Builds a running follower whose whole log is durable, committed and applied.
+fn build_follower(number: u64, term: u64, leader: Option<u64>, log: Log, now: VirtualTime) -> NodeView {
+    // Each server gets a different election timeout, and a different elapsed share of it.
     let duration = Duration::from_millis(180 + 20 * number);
-    let gone = duration * u32::try_from((number * 37) % 90).unwrap() / 100;
+    let elapsed_percent = u32::try_from((number * 37) % 90).unwrap();
+    let elapsed = duration * elapsed_percent / 100;
+
     let last = log.last_index();
     NodeView {
         id: id(number),
@@ -77,7 +88,7 @@ fn follower(number: u64, term: u64, leader: Option<u64>, log: Log, now: VirtualT
         incoming: None,
         writes: Vec::new(),
         timer: Some(TimerView {
-            deadline: now.after(duration.checked_sub(gone).unwrap()),
+            deadline: now.after(duration.checked_sub(elapsed).unwrap()),
             duration,
         }),
         contents: vec![("x".to_owned(), "2".to_owned())],
@@ -92,27 +103,35 @@ fn follower(number: u64, term: u64, leader: Option<u64>, log: Log, now: VirtualT
     }
 }
 
-fn lead(node: &mut NodeView, peers: &[(u64, u64, u64, bool)], now: VirtualTime) {
-    node.vote = Some(node.id);
-    let peer = |&(number, matched, next, probing): &(u64, u64, u64, bool)| {
-        let flow = if probing {
-            ReplicationState::Probe(Probe::Awaiting)
-        } else {
-            ReplicationState::Replicate {
-                in_flight: VecDeque::new(),
-            }
-        };
-        let view = PeerView {
-            matched: index(matched),
-            next: index(next),
-            flow,
-        };
-        (id(number), view)
+/// Returns a leader's view of a follower to which it streams entries.
+fn replicating_peer(number: u64, match_index: u64, next_index: u64) -> (NodeId, PeerView) {
+    let view = PeerView {
+        matched: index(match_index),
+        next: index(next_index),
+        flow: ReplicationState::Replicate {
+            in_flight: VecDeque::new(),
+        },
     };
+    (id(number), view)
+}
+
+/// Returns a leader's view of a follower that hasn't answered its probe yet.
+fn probed_peer(number: u64, match_index: u64, next_index: u64) -> (NodeId, PeerView) {
+    let view = PeerView {
+        matched: index(match_index),
+        next: index(next_index),
+        flow: ReplicationState::Probe(Probe::Awaiting),
+    };
+    (id(number), view)
+}
+
+/// Turns `node` into a leader whose next heartbeat is due in 20 ms.
+fn make_leader(node: &mut NodeView, peers: impl IntoIterator<Item = (NodeId, PeerView)>, now: VirtualTime) {
+    node.vote = Some(node.id);
     node.role = RoleView::Leader {
         transfer: None,
         lease_end: None,
-        peers: peers.iter().map(peer).collect::<BTreeMap<_, _>>(),
+        peers: peers.into_iter().collect(),
     };
     node.timer = Some(TimerView {
         deadline: now.after(Duration::from_millis(20)),
@@ -120,7 +139,8 @@ fn lead(node: &mut NodeView, peers: &[(u64, u64, u64, bool)], now: VirtualTime) 
     });
 }
 
-fn snapshot(now: VirtualTime, nodes: Vec<NodeView>) -> ClusterView {
+/// Builds a cluster of these nodes, with a healthy network and no messages.
+fn build_cluster(now: VirtualTime, nodes: Vec<NodeView>) -> ClusterView {
     ClusterView {
         now,
         seed: 42,
@@ -141,8 +161,11 @@ fn snapshot(now: VirtualTime, nodes: Vec<NodeView>) -> ClusterView {
 
 /// Adds a message in flight. `permille` is how much of its way it has travelled, in thousandths.
 pub fn send(cluster: &mut ClusterView, from: u64, to: u64, term: u64, message: Message, permille: u64) {
-    let whole = 13_000_000;
-    let sent = cluster.now.nanos().saturating_sub(whole * permille / 1000);
+    let latency_nanos = 13_000_000;
+    let sent = cluster
+        .now
+        .nanos()
+        .saturating_sub(latency_nanos * permille / 1000);
     cluster.messages.push(MessageView {
         id: MessageId(cluster.messages.len() as u64),
         envelope: Envelope {
@@ -152,33 +175,32 @@ pub fn send(cluster: &mut ClusterView, from: u64, to: u64, term: u64, message: M
             message,
         },
         sent: VirtualTime::from_nanos(sent),
-        due: VirtualTime::from_nanos(sent + whole),
+        due: VirtualTime::from_nanos(sent + latency_nanos),
         whereabouts: Whereabouts::OnTheWire,
     });
 }
 
-fn append(previous: (u64, u64), entries: &[(u64, &str)]) -> Message {
-    let entries: Vec<Entry> = entries
-        .iter()
-        .map(|&(term, command)| entry(term, command))
-        .collect();
+/// Builds a request whose entries, pairs of term and command, follow the given previous entry.
+fn append_entries((previous_index, previous_term): (u64, u64), entries: &[(u64, &str)]) -> Message {
     Message::AppendEntries(AppendEntries {
-        previous: LogPosition::new(index(previous.0), Term::new(previous.1)),
-        entries: Entries::new(index(previous.0 + 1), entries),
-        commit: index(previous.0),
+        previous: LogPosition::new(index(previous_index), Term::new(previous_term)),
+        entries: entries_from(previous_index + 1, entries),
+        commit: index(previous_index),
         round: Round::default(),
     })
 }
 
 /// Partitions the cluster and cuts all links between the groups, as the simulator does.
-fn part(cluster: &mut ClusterView, groups: &[&[u64]]) {
+fn partition_cluster(cluster: &mut ClusterView, groups: &[&[u64]]) {
     cluster.partition = groups.iter().map(|group| ids(group.iter().copied())).collect();
     for group in &cluster.partition {
         for other in &cluster.partition {
-            let apart = group
-                .iter()
-                .flat_map(|&one| other.iter().map(move |&another| (one, another)));
-            cluster.cut.extend(apart.filter(|_| group != other));
+            if group == other {
+                continue;
+            }
+            for &from in group {
+                cluster.cut.extend(other.iter().map(|&to| (from, to)));
+            }
         }
     }
 }
@@ -186,12 +208,12 @@ fn part(cluster: &mut ClusterView, groups: &[&[u64]]) {
 /// A cluster that has just started.
 pub fn fresh(count: u64) -> ClusterView {
     let now = micros(42_000);
-    let nodes = (1..=count).map(|number| follower(number, 0, None, Log::default(), now));
+    let nodes = (1..=count).map(|number| build_follower(number, 0, None, Log::default(), now));
     let mut nodes: Vec<_> = nodes.collect();
     for node in &mut nodes {
         node.contents.clear();
     }
-    snapshot(now, nodes)
+    build_cluster(now, nodes)
 }
 
 /// S1 leads, everything is committed, and heartbeats are in flight.
@@ -199,18 +221,19 @@ pub fn stable(count: u64) -> ClusterView {
     let now = micros(3_400_000);
     let entries = [(1, "-"), (1, "x=1"), (1, "y=2")];
     let mut nodes: Vec<_> = (1..=count)
-        .map(|number| follower(number, 1, Some(1), log(&entries), now))
+        .map(|number| build_follower(number, 1, Some(1), build_log(&entries), now))
         .collect();
-    let peers: Vec<_> = (2..=count).map(|number| (number, 3, 4, false)).collect();
-    lead(&mut nodes[0], &peers, now);
-    let mut cluster = snapshot(now, nodes);
+    let peers = (2..=count).map(|number| replicating_peer(number, 3, 4));
+    make_leader(&mut nodes[0], peers, now);
+
+    let mut cluster = build_cluster(now, nodes);
     for number in 2..=count {
         send(
             &mut cluster,
             1,
             number,
             1,
-            append((3, 1), &[]),
+            append_entries((3, 1), &[]),
             150 * number % 1000,
         );
     }
@@ -267,42 +290,43 @@ pub fn minority_leader() -> ClusterView {
     let old = [(1, "-"), (1, "x=1"), (3, "-"), (3, "x=2"), (3, "x=3")];
     let new = [(1, "-"), (1, "x=1"), (3, "-"), (3, "x=2"), (4, "-"), (4, "x=4")];
     let mut nodes = vec![
-        follower(1, 3, None, log(&old), now),
-        follower(2, 3, Some(1), log(&old), now),
-        follower(3, 4, None, log(&new), now),
-        follower(4, 4, Some(3), log(&new[..5]), now),
-        follower(5, 4, Some(3), log(&new[..5]), now),
+        build_follower(1, 3, None, build_log(&old), now),
+        build_follower(2, 3, Some(1), build_log(&old), now),
+        build_follower(3, 4, None, build_log(&new), now),
+        build_follower(4, 4, Some(3), build_log(&new[..5]), now),
+        build_follower(5, 4, Some(3), build_log(&new[..5]), now),
     ];
     for node in &mut nodes {
-        (node.commit, node.applied) = (index(4), index(4));
+        node.commit = index(4);
+        node.applied = index(4);
     }
-    lead(
-        &mut nodes[0],
-        &[
-            (2, 5, 6, false),
-            (3, 4, 6, true),
-            (4, 4, 6, true),
-            (5, 4, 6, true),
-        ],
-        now,
-    );
-    lead(
-        &mut nodes[2],
-        &[
-            (1, 0, 5, true),
-            (2, 0, 5, true),
-            (4, 5, 7, false),
-            (5, 5, 7, false),
-        ],
-        now,
-    );
-    (nodes[2].commit, nodes[2].applied, nodes[2].durable) = (index(5), index(5), index(5));
+
+    let old_leader_peers = [
+        replicating_peer(2, 5, 6),
+        probed_peer(3, 4, 6),
+        probed_peer(4, 4, 6),
+        probed_peer(5, 4, 6),
+    ];
+    make_leader(&mut nodes[0], old_leader_peers, now);
+
+    // S3 has committed its no-op, and is still writing entry 6 to its disk.
+    let new_leader_peers = [
+        probed_peer(1, 0, 5),
+        probed_peer(2, 0, 5),
+        replicating_peer(4, 5, 7),
+        replicating_peer(5, 5, 7),
+    ];
+    make_leader(&mut nodes[2], new_leader_peers, now);
+    nodes[2].commit = index(5);
+    nodes[2].applied = index(5);
+    nodes[2].durable = index(5);
     nodes[2].writes = vec![(WriteSequence::new(9), now.after(Duration::from_micros(600)))];
-    let mut cluster = snapshot(now, nodes);
-    part(&mut cluster, &[&[1, 2], &[3, 4, 5]]);
-    send(&mut cluster, 3, 4, 4, append((5, 4), &[(4, "x=4")]), 400);
-    send(&mut cluster, 3, 5, 4, append((5, 4), &[(4, "x=4")]), 300);
-    send(&mut cluster, 1, 2, 3, append((5, 3), &[]), 500);
+
+    let mut cluster = build_cluster(now, nodes);
+    partition_cluster(&mut cluster, &[&[1, 2], &[3, 4, 5]]);
+    send(&mut cluster, 3, 4, 4, append_entries((5, 4), &[(4, "x=4")]), 400);
+    send(&mut cluster, 3, 5, 4, append_entries((5, 4), &[(4, "x=4")]), 300);
+    send(&mut cluster, 1, 2, 3, append_entries((5, 3), &[]), 500);
     let through = index(5);
     send(
         &mut cluster,
@@ -339,24 +363,24 @@ pub fn hurt() -> ClusterView {
 /// A partition into three groups. One of them is a single server.
 pub fn three_groups() -> ClusterView {
     let mut cluster = stable(7);
-    part(&mut cluster, &[&[1, 2, 3], &[4], &[5, 6, 7]]);
+    partition_cluster(&mut cluster, &[&[1, 2, 3], &[4], &[5, 6, 7]]);
     cluster
 }
 
 /// Logs with many entries, and values that don't fit into a cell.
 pub fn long_logs(length: u64) -> ClusterView {
     let now = micros(99_000_000);
-    let of = |number: u64| match number % 10 {
+    let entry_at = |number: u64| match number % 10 {
         0 => entry(number / 10 + 1, "-"),
         7 => entry(number / 10 + 1, "name=a-value-that-goes-on-and-on"),
         _ => entry(number / 10 + 1, &format!("k={number}")),
     };
-    let entries: Vec<Entry> = (0..length).map(of).collect();
+    let entries: Vec<Entry> = (0..length).map(entry_at).collect();
     let entries = Entries::new(index(1), entries);
     let term = length / 10 + 1;
     let mut nodes: Vec<_> = (1..=5)
         .map(|number| {
-            follower(
+            build_follower(
                 number,
                 term,
                 Some(1),
@@ -365,32 +389,42 @@ pub fn long_logs(length: u64) -> ClusterView {
             )
         })
         .collect();
+
+    // S5 lags behind, and the last two entries aren't committed.
     nodes[4].log.truncate_from(index(length.saturating_sub(8).max(1)));
     nodes[4].durable = nodes[4].log.last_index();
     for node in &mut nodes {
         node.commit = node.commit.min(index(length.saturating_sub(2)));
     }
-    let peers: Vec<_> = (2..=5)
-        .map(|number| (number, length, length + 1, false))
-        .collect();
-    lead(&mut nodes[0], &peers, now);
-    snapshot(now, nodes)
+
+    let peers = (2..=5).map(|number| replicating_peer(number, length, length + 1));
+    make_leader(&mut nodes[0], peers, now);
+    build_cluster(now, nodes)
 }
 
 /// A cluster with many messages in flight.
 pub fn busy(count: u64, messages: u64) -> ClusterView {
     let mut cluster = stable(count);
     for number in 0..messages {
-        let (from, to) = (number % count + 1, (number * 7 + 1) % count + 1);
+        let from = number % count + 1;
+        let to = (number * 7 + 1) % count + 1;
         if from != to {
-            let message = append((2, 1), &[(1, "y=2")]);
+            let message = append_entries((2, 1), &[(1, "y=2")]);
             send(&mut cluster, from, to, 1, message, number * 131 % 1000);
         }
     }
     cluster
 }
 
-fn line(at_millis: u64, node: u64, short: &str, long: &str, mark: Option<Mark>, weight: Weight) -> StoryLine {
+/// Builds a story line. All lines get the same "Why?" explanation.
+fn build_story_line(
+    at_millis: u64,
+    node: u64,
+    short: &str,
+    long: &str,
+    mark: Option<Mark>,
+    weight: Weight,
+) -> StoryLine {
     StoryLine {
         at: micros(at_millis * 1000),
         ordinal: at_millis,
@@ -414,12 +448,12 @@ fn line(at_millis: u64, node: u64, short: &str, long: &str, mark: Option<Mark>, 
     }
 }
 
-/// A line of the story without details.
+/// A routine story line of S1 with this time and text.
 #[cfg(test)]
 pub fn story_line(at_nanos: u64, text: &str) -> StoryLine {
     StoryLine {
         at: VirtualTime::from_nanos(at_nanos),
-        ..line(0, 1, text, text, None, Weight::Routine)
+        ..build_story_line(0, 1, text, text, None, Weight::Routine)
     }
 }
 
@@ -429,7 +463,7 @@ pub static UNTOLD: Story = Story::new();
 /// The story of [`minority_leader`].
 pub fn story() -> Story {
     let lines = vec![
-        line(
+        build_story_line(
             312,
             1,
             "S1 leads term 1: votes S1 S2 S5",
@@ -437,7 +471,7 @@ pub fn story() -> Story {
             Some(Mark::Leader),
             Weight::Turn,
         ),
-        line(
+        build_story_line(
             4_120,
             1,
             "S1 commits 2: 3 of 5 voters",
@@ -445,7 +479,7 @@ pub fn story() -> Story {
             Some(Mark::Commit),
             Weight::Turn,
         ),
-        line(
+        build_story_line(
             8_000,
             1,
             "you partition S1 S2 | S3 S4 S5",
@@ -453,7 +487,7 @@ pub fn story() -> Story {
             Some(Mark::Cut),
             Weight::Act,
         ),
-        line(
+        build_story_line(
             12_303,
             3,
             "S3 timed out: candidate, term 4",
@@ -461,7 +495,7 @@ pub fn story() -> Story {
             Some(Mark::Election),
             Weight::Turn,
         ),
-        line(
+        build_story_line(
             12_329,
             4,
             "S4 votes for S3: equal logs",
@@ -469,7 +503,7 @@ pub fn story() -> Story {
             None,
             Weight::Step,
         ),
-        line(
+        build_story_line(
             12_330,
             3,
             "S3 leads term 4: votes S3 S4 S5",
@@ -477,7 +511,7 @@ pub fn story() -> Story {
             Some(Mark::Leader),
             Weight::Turn,
         ),
-        line(
+        build_story_line(
             12_330,
             3,
             "S3 appends 5 (no-op, term 4)",
@@ -485,7 +519,7 @@ pub fn story() -> Story {
             None,
             Weight::Step,
         ),
-        line(
+        build_story_line(
             12_356,
             4,
             "S4 has 5 (no-op) on disk",
@@ -493,7 +527,7 @@ pub fn story() -> Story {
             None,
             Weight::Step,
         ),
-        line(
+        build_story_line(
             12_357,
             3,
             "S3 commits 5: 3 of 5 voters",
@@ -501,7 +535,7 @@ pub fn story() -> Story {
             Some(Mark::Commit),
             Weight::Turn,
         ),
-        line(
+        build_story_line(
             12_402,
             3,
             "you propose x=4 at S3",
@@ -509,7 +543,7 @@ pub fn story() -> Story {
             None,
             Weight::Act,
         ),
-        line(
+        build_story_line(
             12_402,
             3,
             "S3 appends 6 (x=4), not on disk",
@@ -553,10 +587,10 @@ pub fn violated() -> View {
     }
 }
 
-fn hint(keys: &str, what: &str, group: KeyGroup) -> KeyHint {
+fn hint(keys: &str, description: &str, group: KeyGroup) -> KeyHint {
     KeyHint {
         keys: keys.to_owned(),
-        what: what.to_owned(),
+        what: description.to_owned(),
         group,
     }
 }
@@ -611,7 +645,7 @@ pub fn keys() -> Vec<KeyHint> {
     ]
 }
 
-/// Combines a cluster state, a story and a view into a scene.
+/// Combines a cluster state, a story and a view into the input for drawing the present moment.
 pub fn scene<'a>(cluster: &'a ClusterView, story: &'a Story, view: &'a View) -> PaneInput<'a> {
     PaneInput {
         snapshot: cluster,

@@ -1,4 +1,4 @@
-//! The files of a host, in memory. They hold the same texts as files on a disk.
+//! An in-memory file store for tests. Its files have the same contents as files on a disk.
 
 #![expect(
     clippy::disallowed_types,
@@ -18,24 +18,26 @@ use crate::state::view::OpenRow;
 use crate::store::history::Slots;
 use crate::store::host::{Overwrite, Refusal, Store};
 
-/// Texts by their names. Clones share them.
+/// Maps file names to their contents. Clones share the same files.
 #[derive(Clone, Default)]
 pub(crate) struct MemoryStore(Arc<Mutex<BTreeMap<String, String>>>);
 
 impl MemoryStore {
-    fn texts(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
+    fn lock_files(&self) -> MutexGuard<'_, BTreeMap<String, String>> {
         self.0.lock().unwrap()
     }
 
+    /// Returns the contents of a file, or `None` if it doesn't exist.
     pub(crate) fn text(&self, name: &str) -> Option<String> {
-        self.texts().get(name).cloned()
+        self.lock_files().get(name).cloned()
     }
 
+    /// Creates or overwrites a file.
     pub(crate) fn put(&self, name: &str, text: &str) {
-        self.texts().insert(name.to_owned(), text.to_owned());
+        self.lock_files().insert(name.to_owned(), text.to_owned());
     }
 
-    fn replace(&mut self, name: &str, save: &Save) -> Result<PathBuf, String> {
+    fn overwrite_save(&mut self, name: &str, save: &Save) -> Result<PathBuf, String> {
         self.save_automatic(name, &save.clone().into())
     }
 }
@@ -47,7 +49,7 @@ impl Store for MemoryStore {
             title: "a save".to_owned(),
             origin: "memory".to_owned(),
         };
-        self.texts().keys().map(row).collect()
+        self.lock_files().keys().map(row).collect()
     }
 
     fn load(&self, name: &str) -> Result<Save, String> {
@@ -68,12 +70,19 @@ impl Store for MemoryStore {
     }
 
     fn __private_lesson(&self, name: &str) -> Option<Result<String, String>> {
-        self.text(name).filter(|_| is_lesson_name(name)).map(Ok)
+        if !is_lesson_name(name) {
+            return None;
+        }
+        self.text(name).map(Ok)
     }
 
     fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
         let is_automatic = name == "last" || name.starts_with("previous");
-        let text = self.text(name).filter(|_| !is_automatic)?;
+        if is_automatic {
+            return None;
+        }
+
+        let text = self.text(name)?;
         Some((name.to_owned(), raft_play_files::digest::digest(&text)))
     }
 
@@ -91,11 +100,11 @@ impl Store for MemoryStore {
     }
 
     fn save_last(&mut self, save: &Save) -> Result<PathBuf, String> {
-        self.replace("last", save)
+        self.overwrite_save("last", save)
     }
 
     fn save_previous(&mut self, save: &Save) -> Result<(), String> {
-        self.replace("previous", save).map(drop)
+        self.overwrite_save("previous", save).map(drop)
     }
 
     fn path(&self, name: &str, extension: &str) -> PathBuf {
@@ -122,11 +131,11 @@ impl Store for MemoryStore {
 
 impl Slots for MemoryStore {
     fn size(&self, name: &str) -> Option<u64> {
-        self.texts().get(name).map(|text| text.len() as u64)
+        self.lock_files().get(name).map(|text| text.len() as u64)
     }
 
-    fn read(&self, name: &str, most: usize) -> Option<String> {
-        Some(self.texts().get(name)?.chars().take(most).collect())
+    fn read(&self, name: &str, max_length: usize) -> Option<String> {
+        Some(self.lock_files().get(name)?.chars().take(max_length).collect())
     }
 
     fn write(&self, name: &str, text: &str) -> Result<(), String> {
@@ -135,13 +144,13 @@ impl Slots for MemoryStore {
     }
 
     fn rename(&self, from: &str, to: &str) -> Result<(), String> {
-        let text = self.texts().remove(from).ok_or("no such save")?;
+        let text = self.lock_files().remove(from).ok_or("no such save")?;
         self.put(to, &text);
         Ok(())
     }
 
     fn remove(&self, name: &str) {
-        self.texts().remove(name);
+        self.lock_files().remove(name);
     }
 
     fn limits(&self) -> (u64, u64) {

@@ -1,35 +1,17 @@
-//! Explanations of things on the screen.
+//! Explanations of the servers, entries, votes and messages on the screen.
 
 use raft_consensus::types::{LogIndex, Message, NodeId};
 use raft_simulator::playground::{Choice, ClusterView};
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
 
+use super::{because_overlay, render_plain_text};
 use crate::draw::{self, Hit};
-use crate::export::picture;
-use crate::input::keymap::{self, Mode};
-use crate::state::action::{Action, Place, Size};
+use crate::input::keymap::Mode;
+use crate::state::action::{Action, Place};
 use crate::state::explanation::{Because, Cause, Explainable, explain};
-use crate::state::view::Overlay;
 use crate::testing::Keyboard;
 
-fn screen(keyboard: &Keyboard) -> String {
-    let mut terminal = Terminal::new(TestBackend::new(80, 24)).unwrap();
-    terminal
-        .draw(|frame| keyboard.app.draw(&keymap::help(), frame))
-        .unwrap();
-    picture::text(terminal.backend().buffer())
-}
-
-fn explained(keyboard: &Keyboard) -> Because {
-    match &keyboard.app.scene().view.overlay {
-        Some(Overlay::Because(because)) => because.as_ref().clone(),
-        other => panic!("nothing is explained: {other:?} {}", keyboard.toast()),
-    }
-}
-
-/// Returns the story line that is the cause.
-fn line(keyboard: &Keyboard, because: &Because) -> String {
+/// Returns the text of the story line that `because` names as the cause.
+fn cause_text(keyboard: &Keyboard, because: &Because) -> String {
     match &because.cause {
         Cause::Line(line) => keyboard.app.scene().story[*line].short.clone(),
         Cause::Untold(sentence) => panic!("{}: {sentence}", because.thing),
@@ -37,18 +19,19 @@ fn line(keyboard: &Keyboard, because: &Because) -> String {
 }
 
 /// Runs until a matching message is in flight. Returns the story line that caused it.
-fn sent_by(keyboard: &mut Keyboard, is_it: fn(&Message) -> bool) -> String {
-    let found = |cluster: &ClusterView| {
+fn explain_next_message(keyboard: &mut Keyboard, is_wanted: fn(&Message) -> bool) -> String {
+    let find_message = |cluster: &ClusterView| {
         let mut messages = cluster.messages.iter();
-        let found = messages.find(|message| is_it(&message.envelope.message));
-        found.map(|message| message.id)
+        let message = messages.find(|message| is_wanted(&message.envelope.message))?;
+        Some(message.id)
     };
+
     for _ in 0..3_000 {
-        if let Some(id) = found(keyboard.app.scene().snapshot) {
+        if let Some(id) = find_message(keyboard.app.scene().snapshot) {
             keyboard.app.update(Action::WhyOf(Explainable::Message(id)));
-            let because = explained(keyboard);
+            let because = because_overlay(keyboard);
             keyboard.press("Esc");
-            return line(keyboard, &because);
+            return cause_text(keyboard, &because);
         }
         keyboard.press("Space").wait(33).press("Space");
     }
@@ -59,27 +42,27 @@ fn sent_by(keyboard: &mut Keyboard, is_it: fn(&Message) -> bool) -> String {
 fn a_message_is_explained_by_the_line_that_sent_it() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.type_in(":speed 1/8").press("Enter");
-    let asks = sent_by(&mut keyboard, |message| {
+    let asks = explain_next_message(&mut keyboard, |message| {
         matches!(message, Message::RequestVote(_))
     });
     assert!(asks.contains("timed out: candidate"), "{asks}");
-    let votes = sent_by(&mut keyboard, |message| {
+    let votes = explain_next_message(&mut keyboard, |message| {
         matches!(message, Message::RequestVoteResponse(_))
     });
     assert!(votes.contains("votes for"), "{votes}");
-    let opens = sent_by(
+    let opens = explain_next_message(
         &mut keyboard,
         |message| matches!(message, Message::AppendEntries(request) if !request.entries.is_empty()),
     );
     assert!(opens.contains("appends entry 1"), "{opens}");
-    let stored = sent_by(&mut keyboard, |message| {
+    let stored = explain_next_message(&mut keyboard, |message| {
         matches!(message, Message::AppendEntriesResponse(_))
     });
     assert!(stored.contains("on disk"), "{stored}");
 }
 
 #[test]
-fn enter_in_the_list_explains_and_comes_back_to_the_list() {
+fn enter_explains_a_listed_message_and_esc_returns_to_the_list() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
     let is_sent = |keyboard: &Keyboard| {
@@ -94,18 +77,18 @@ fn enter_in_the_list_explains_and_comes_back_to_the_list() {
     let count = keyboard.app.scene().snapshot.messages.len();
     keyboard.press("m Enter");
     assert_eq!(keyboard.app.mode(), Mode::Why);
-    let because = explained(&keyboard);
+    let because = because_overlay(&keyboard);
     assert!(
         because.thing.starts_with("AppendEntries from S1 to S"),
         "{}",
         because.thing
     );
-    let told = line(&keyboard, &because);
-    assert!(told.contains("S1 appends"), "{told}");
-    let seen = screen(&keyboard);
+    let cause = cause_text(&keyboard, &because);
+    assert!(cause.contains("S1 appends"), "{cause}");
+    let screen = render_plain_text(&keyboard, 80, 24);
     assert!(
-        seen.contains("Why?") && seen.contains("AppendEntries from S1 to S"),
-        "{seen}"
+        screen.contains("Why?") && screen.contains("AppendEntries from S1 to S"),
+        "{screen}"
     );
     keyboard.press("Esc");
     assert_eq!(keyboard.app.mode(), Mode::Messages);
@@ -119,20 +102,20 @@ fn enter_in_the_list_explains_and_comes_back_to_the_list() {
 }
 
 #[test]
-fn nodes_entries_and_votes_are_explained_by_words() {
+fn the_why_command_explains_nodes_entries_and_votes() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let mut told = |words: &str| {
-        keyboard.type_in(words).press("Enter");
-        let because = explained(&keyboard);
-        let told = line(&keyboard, &because);
+    let mut ask = |command: &str| {
+        keyboard.type_in(command).press("Enter");
+        let because = because_overlay(&keyboard);
+        let cause = cause_text(&keyboard, &because);
         keyboard.press("Esc");
-        told
+        cause
     };
-    assert!(told(":why 1").contains("S1 leads term 1"));
-    assert!(told(":why S1 1").contains("S1 appends entry 1"));
-    let stored = told(":why 2 1");
+    assert!(ask(":why 1").contains("S1 leads term 1"));
+    assert!(ask(":why S1 1").contains("S1 appends entry 1"));
+    let stored = ask(":why 2 1");
     assert!(stored.starts_with("S2 has entry 1 (t1)"), "{stored}");
-    let vote = told(":why vote 2");
+    let vote = ask(":why vote 2");
     assert!(vote.contains("S2 votes for S1"), "{vote}");
     keyboard.type_in(":why 2 99").press("Enter");
     assert!(keyboard.toast().contains("no entry 99"), "{}", keyboard.toast());
@@ -141,17 +124,18 @@ fn nodes_entries_and_votes_are_explained_by_words() {
 /// A second click on a selected server or entry explains it. Dragging to another server still cuts
 /// the link.
 #[test]
-fn a_second_click_explains() {
+fn a_second_click_explains_the_selected_entry_or_server() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let (width, height) = (80, 24);
-    keyboard.app.update(Action::Resize(Size { width, height }));
+    let width = 80;
+    let height = 24;
+    keyboard.resize(width, height);
     let place_of = |keyboard: &Keyboard, wanted: Hit| {
         let area = ratatui::layout::Rect::new(0, 0, width, height);
         let input = keyboard.app.scene();
-        let found = area.positions().find(|place| {
+        let position = area.positions().find(|place| {
             draw::hit_in(&crate::state::frame::FrameInput::plain(input), area, *place) == wanted
         });
-        found.map(|place| Place {
+        position.map(|place| Place {
             column: place.x,
             row: place.y,
         })
@@ -159,21 +143,18 @@ fn a_second_click_explains() {
     let node = NodeId::new(1);
     let index = LogIndex::new(1);
     let cell = place_of(&keyboard, Hit::Entry { node, index }).expect("a cell is seen");
-    keyboard.app.update(Action::Press(cell));
-    keyboard.app.update(Action::Release(cell));
+    keyboard.click(cell);
     assert_eq!(keyboard.app.mode(), Mode::Main, "the first selects");
-    keyboard.app.update(Action::Press(cell));
-    keyboard.app.update(Action::Release(cell));
-    assert!(explained(&keyboard).thing.starts_with("entry 1 of S1"));
+    keyboard.click(cell);
+    assert!(because_overlay(&keyboard).thing.starts_with("entry 1 of S1"));
     keyboard.press("Esc");
     let place = place_of(&keyboard, Hit::Node(node)).expect("it is seen");
-    keyboard.app.update(Action::Press(place));
-    keyboard.app.update(Action::Release(place));
-    assert!(explained(&keyboard).thing.starts_with("S1: leader"));
+    keyboard.click(place);
+    assert!(because_overlay(&keyboard).thing.starts_with("S1: leader"));
 }
 
 #[test]
-fn where_no_line_tells_a_sentence_does() {
+fn a_cause_without_a_story_line_is_given_as_a_sentence() {
     let keyboard = Keyboard::new(3, 1);
     let input = keyboard.app.scene();
     let because = explain(

@@ -1,5 +1,5 @@
-//! Causes are true: the simulator, which knows nothing about them, has each step, and does not repeat an
-//! outcome without the blamed command.
+//! Checks "Why?" explanations against the simulator, which knows nothing about them. Each step must
+//! be in the simulator's trace, and a replay without the blamed command must not repeat the outcome.
 
 use std::time::Duration;
 
@@ -9,9 +9,7 @@ use raft_server::machine::KeyValue;
 use raft_simulator::__private::explain::{RequestContent, StoryEvent};
 use raft_simulator::__private::story::{RequestStatus, RowContent, RowEventKind};
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{
-    ClusterView, HostKind, Record, Rewind as _, Settings, TimedCommand, TraceEvent, World, WorldOptions,
-};
+use raft_simulator::playground::{ClusterView, Record, Rewind as _, TimedCommand, TraceEvent, World};
 
 use super::outcomes::actions::action;
 use crate::cluster::details::{ClusterDetails as _, drain_told};
@@ -19,12 +17,13 @@ use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
 use crate::describe::why::RowExplanation;
 use crate::state::action::Action;
-use crate::testing::{Keyboard, fresh};
+use crate::testing::{Keyboard, new_world, world_options};
 
-/// Without a command, the same outcome can come a little later. That does not count as gone.
+/// Without the blamed command, the same outcome can occur a little later. Within this time, it
+/// still counts as repeated.
 const SLACK: Duration = Duration::from_millis(100);
 
-/// A run of a user who gives twelve random commands.
+/// A recorded run with twelve random commands.
 struct Run {
     nodes: u64,
     seed: u64,
@@ -51,12 +50,13 @@ impl Run {
         }
     }
 
-    /// Plays the commands that are chosen by their times, and returns the Story and the last state.
-    fn story(&self, is_given: impl Fn(VirtualTime) -> bool, end: VirtualTime) -> (Story, ClusterView) {
-        let mut world = fresh(self.nodes, self.seed);
-        for timed in self.commands.iter().filter(|timed| is_given(timed.at)) {
+    /// Replays the run until `end`, with only the commands whose time satisfies `is_included`.
+    /// Returns the Story and the final state.
+    fn replay(&self, is_included: impl Fn(VirtualTime) -> bool, end: VirtualTime) -> (Story, ClusterView) {
+        let mut world = new_world(self.nodes, self.seed);
+        for timed in self.commands.iter().filter(|timed| is_included(timed.at)) {
             world.run_into(timed.at, timed.after);
-            // Without the crash, the restart is refused.
+            // A command may be refused, e.g. a restart whose crash was left out.
             let _ = world.command(timed.command.clone());
         }
         world.run_until(end);
@@ -67,15 +67,9 @@ impl Run {
         (story, world.snapshot())
     }
 
-    fn trace(&self) -> Vec<Record> {
-        let options = WorldOptions {
-            nodes: self.nodes,
-            seed: self.seed,
-            settings: Settings::default(),
-            host: HostKind::Inline,
-            data_dir: None,
-        };
-        let mut world = World::<KeyValue>::new(options).unwrap();
+    /// Replays the whole run without a narrator, and returns the simulator's trace.
+    fn record_trace(&self) -> Vec<Record> {
+        let mut world = World::<KeyValue>::new(world_options(self.nodes, self.seed)).unwrap();
         for timed in &self.commands {
             world.run_into(timed.at, timed.after);
             world.command(timed.command.clone()).unwrap();
@@ -85,70 +79,75 @@ impl Run {
     }
 }
 
-/// An outcome that a student asks about, by facts that another run can have, too.
+/// An outcome that a student would ask about. It has no time, so it can be found in another run.
 #[derive(Clone, Debug, PartialEq)]
-enum Trouble {
-    Win(NodeId, Term),
-    Fall(Option<NodeId>),
-    Lost(RequestContent),
-    Waits(RequestContent),
+enum Outcome {
+    /// A server wins an election other than the first.
+    LeaderChange(NodeId, Term),
+    /// A leader steps down, or a server fails.
+    StepDownOrFailure(Option<NodeId>),
+    LostWrite(RequestContent),
+    PendingWrite(RequestContent),
 }
 
-/// Returns the trouble of a row after `passed` lines.
-fn trouble_of(story: &Story, place: usize, passed: usize) -> Option<Trouble> {
-    let row = &story.rows().all()[place];
-    let content = row.after(passed);
+/// Returns the outcome that a row shows after the first `line_count` lines of the story.
+fn outcome_of_row(story: &Story, row_index: usize, line_count: usize) -> Option<Outcome> {
+    let row = &story.rows().all()[row_index];
+    let content = row.after(line_count);
     if let Some(winner) = content.winner() {
-        let has_had_leader = story.rows().all()[..place]
+        let has_had_leader = story.rows().all()[..row_index]
             .iter()
             .any(|row| row.latest().winner().is_some());
-        return has_had_leader.then_some(Trouble::Win(winner.id, winner.term));
+        return has_had_leader.then_some(Outcome::LeaderChange(winner.id, winner.term));
     }
     if let RowContent::Event(RowEventKind::Deposed | RowEventKind::Failure, _) = content {
-        return Some(Trouble::Fall(row.head.node));
+        return Some(Outcome::StepDownOrFailure(row.head.node));
     }
 
-    let request = content
+    let write = content
         .requests()
         .last()
-        .filter(|own| matches!(own.content, RequestContent::Write(_)))?;
-    match request.status() {
-        RequestStatus::Doomed | RequestStatus::Lost => Some(Trouble::Lost(request.content.clone())),
-        RequestStatus::Waits => Some(Trouble::Waits(request.content.clone())),
+        .filter(|request| matches!(request.content, RequestContent::Write(_)))?;
+    match write.status() {
+        RequestStatus::Doomed | RequestStatus::Lost => Some(Outcome::LostWrite(write.content.clone())),
+        RequestStatus::Waits => Some(Outcome::PendingWrite(write.content.clone())),
         _ => None,
     }
 }
 
-/// True if a story has the trouble. A server can fall several times, so that counts only after `since`.
-fn has(story: &Story, trouble: &Trouble, since: VirtualTime) -> bool {
+/// Returns true if `story` contains `outcome`. A server can step down several times, so outcomes of
+/// servers only count if they occur at most [`SLACK`] before `since`, or later.
+fn has_outcome(story: &Story, outcome: &Outcome, since: VirtualTime) -> bool {
     let rows = story.rows().all();
     let status_of = |content: &RequestContent| {
         let mut requests = rows.iter().rev().flat_map(|row| row.latest().requests());
         requests
-            .find(|own| own.content == *content)
+            .find(|request| request.content == *content)
             .map(raft_simulator::__private::story::TrackedRequest::status)
     };
-    match trouble {
-        Trouble::Lost(content) => matches!(
+
+    match outcome {
+        Outcome::LostWrite(content) => matches!(
             status_of(content),
             Some(RequestStatus::Doomed | RequestStatus::Lost)
         ),
-        Trouble::Waits(content) => status_of(content) == Some(RequestStatus::Waits),
-        Trouble::Win(..) | Trouble::Fall(_) => (0..rows.len()).any(|place| {
-            rows[place].place(story.len()).0.after(SLACK) >= since
-                && trouble_of(story, place, story.len()).as_ref() == Some(trouble)
+        Outcome::PendingWrite(content) => status_of(content) == Some(RequestStatus::Waits),
+        Outcome::LeaderChange(..) | Outcome::StepDownOrFailure(_) => (0..rows.len()).any(|row_index| {
+            let is_recent = rows[row_index].place(story.len()).0.after(SLACK) >= since;
+            is_recent && outcome_of_row(story, row_index, story.len()).as_ref() == Some(outcome)
         }),
     }
 }
 
-fn assert_steps_are_real(story: &Story, explanation: &RowExplanation, trace: &[Record]) {
-    let records = explanation.steps.iter().map(|step| {
+/// Asserts that each step of the explanation has a matching record in `trace`, in the same order.
+fn assert_steps_match_trace(story: &Story, explanation: &RowExplanation, trace: &[Record]) {
+    let ordinals = explanation.steps.iter().map(|step| {
         let line = &story[step.line];
         let record = &trace[usize::try_from(line.ordinal).unwrap()];
         assert_eq!((record.ordinal, record.at), (line.ordinal, line.at));
 
         let is_same = match (&story.meaning(step.line).event, &record.what) {
-            (StoryEvent::Action(told), TraceEvent::Commanded(given)) => told == given,
+            (StoryEvent::Action(narrated), TraceEvent::Commanded(executed)) => narrated == executed,
             (StoryEvent::Won { term, .. }, TraceEvent::Node { event, .. }) => {
                 matches!(event, Event::BecameLeader { tally, .. } if tally.term == *term)
             }
@@ -164,69 +163,80 @@ fn assert_steps_are_real(story: &Story, explanation: &RowExplanation, trace: &[R
         assert!(is_same, "{step:?} {record:?}");
         record.ordinal
     });
-    assert!(records.is_sorted_by(|one, next| one < next), "{explanation:?}");
+    assert!(
+        ordinals.is_sorted_by(|earlier, later| earlier < later),
+        "{explanation:?}"
+    );
 }
 
-/// The numbers of troubles.
+/// Counts the outcomes of several runs.
 #[derive(Debug, Default)]
 struct Tally {
     all: usize,
+    /// Outcomes whose explanation blames a command.
     blamed: usize,
+    /// Outcomes that don't occur in a replay without the blamed command.
     gone: usize,
 }
 
 impl Tally {
-    fn check(&mut self, run: &Run) {
-        let (story, last) = run.story(|_| true, run.end);
-        let trace = run.trace();
-        let rows = story.rows().all();
-        for (place, row) in rows.iter().enumerate() {
-            assert_steps_are_real(
-                &story,
-                &RowExplanation::of(&story, place, story.len(), &story.outlook(&last)),
-                &trace,
+    /// Checks the explanation of each row of the run against the trace, and counts its outcome.
+    fn add_run(&mut self, run: &Run) {
+        let (story, final_state) = run.replay(|_| true, run.end);
+        let trace = run.record_trace();
+        for (row_index, row) in story.rows().all().iter().enumerate() {
+            let final_explanation =
+                RowExplanation::of(&story, row_index, story.len(), &story.outlook(&final_state));
+            assert_steps_match_trace(&story, &final_explanation, &trace);
+
+            // Ask about a pending write just before the next command, and about any other row as
+            // soon as it is decided.
+            let is_pending = matches!(
+                outcome_of_row(&story, row_index, story.len()),
+                Some(Outcome::PendingWrite(_))
             );
-
-            // A write waits until the next command. A short wait has no cause.
-            let is_waiting = matches!(trouble_of(&story, place, story.len()), Some(Trouble::Waits(_)));
-            let next = run
-                .commands
-                .iter()
-                .map(|timed| timed.at)
-                .find(|at| *at > row.head.at);
-            let (at, passed) = if is_waiting {
-                let at = next.unwrap_or(run.end);
-                (at, story.partition_point(|line| line.at < at))
+            let (asked_at, line_count) = if is_pending {
+                let mut command_times = run.commands.iter().map(|timed| timed.at);
+                let asked_at = command_times.find(|time| *time > row.head.at).unwrap_or(run.end);
+                (asked_at, story.partition_point(|line| line.at < asked_at))
             } else {
-                let line = row.deciding_line(story.len());
-                (
-                    story[line].at,
-                    story.partition_point(|own| own.at <= story[line].at),
-                )
+                let asked_at = story[row.deciding_line(story.len())].at;
+                (asked_at, story.partition_point(|line| line.at <= asked_at))
             };
-            let then = is_waiting.then(|| run.story(|given| given < at, at));
-            let now = then
-                .as_ref()
-                .map_or(story.outlook(&last), |(story, state)| story.outlook(state));
-            let explanation = RowExplanation::of(&story, place, passed, &now);
-            assert_steps_are_real(&story, &explanation, &trace);
 
-            let is_short = is_waiting && (at.since(row.head.at) < SLACK || explanation.row != place);
-            if let Some(trouble) = trouble_of(&story, place, passed).filter(|_| !is_short) {
-                self.count(run, &story, &explanation, (trouble, at));
+            let partial_replay = is_pending.then(|| run.replay(|time| time < asked_at, asked_at));
+            let outlook = match &partial_replay {
+                Some((partial_story, state)) => partial_story.outlook(state),
+                None => story.outlook(&final_state),
+            };
+            let explanation = RowExplanation::of(&story, row_index, line_count, &outlook);
+            assert_steps_match_trace(&story, &explanation, &trace);
+
+            // A short wait has no cause.
+            let is_short_wait =
+                is_pending && (asked_at.since(row.head.at) < SLACK || explanation.row != row_index);
+            if let Some(outcome) = outcome_of_row(&story, row_index, line_count)
+                && !is_short_wait
+            {
+                self.add_outcome(run, &story, &explanation, &outcome, asked_at);
             }
         }
     }
 
-    fn count(
+    /// Counts an outcome, and replays the run without the blamed command to see if it is gone.
+    fn add_outcome(
         &mut self,
         run: &Run,
         story: &Story,
         explanation: &RowExplanation,
-        (trouble, at): (Trouble, VirtualTime),
+        outcome: &Outcome,
+        asked_at: VirtualTime,
     ) {
-        let show = |what: &str| {
-            println!("seed {}: {what}: {} at {at}", run.seed, explanation.titles[0]);
+        let print_result = |result: &str| {
+            println!(
+                "seed {}: {result}: {} at {asked_at}",
+                run.seed, explanation.titles[0]
+            );
             for step in &explanation.steps {
                 let sign = if explanation.blamed == Some(step.line) {
                     '*'
@@ -239,27 +249,32 @@ impl Tally {
         };
 
         self.all += 1;
-        let Some(blamed) = explanation.blamed.map(|line| story[line].at) else {
-            return show("no command is blamed");
+        let Some(blamed_at) = explanation.blamed.map(|line| story[line].at) else {
+            return print_result("no command is blamed");
         };
         self.blamed += 1;
 
-        let is_waiting = matches!(trouble, Trouble::Waits(_));
-        let is_given = |given| given != blamed && (given < at || (given == at && !is_waiting));
-        let end = if is_waiting { at } else { at.after(SLACK) };
-        if has(&run.story(is_given, end).0, &trouble, at) {
-            show("stays");
+        let is_pending = matches!(outcome, Outcome::PendingWrite(_));
+        let is_included = |time| time != blamed_at && (time < asked_at || (time == asked_at && !is_pending));
+        let end = if is_pending {
+            asked_at
+        } else {
+            asked_at.after(SLACK)
+        };
+        let (story_without_blamed, _) = run.replay(is_included, end);
+        if has_outcome(&story_without_blamed, outcome, asked_at) {
+            print_result("stays");
         } else {
             self.gone += 1;
-            show("is gone");
+            print_result("is gone");
         }
     }
 }
 
-fn tally_of(seeds: std::ops::Range<u64>) -> Tally {
+fn tally_random_runs(seeds: std::ops::Range<u64>) -> Tally {
     let mut tally = Tally::default();
     for seed in seeds {
-        tally.check(&Run::random(seed));
+        tally.add_run(&Run::random(seed));
     }
     println!("{tally:?}");
     tally
@@ -267,7 +282,7 @@ fn tally_of(seeds: std::ops::Range<u64>) -> Tally {
 
 #[test]
 fn outcomes_of_a_few_runs_are_gone_without_the_blamed_command() {
-    let tally = tally_of(0..12);
+    let tally = tally_random_runs(0..12);
     assert!(tally.all >= 20 && tally.blamed == tally.all, "{tally:?}");
     assert!(10 * tally.gone >= 8 * tally.all, "{tally:?}");
 }
@@ -275,7 +290,7 @@ fn outcomes_of_a_few_runs_are_gone_without_the_blamed_command() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn nine_of_ten_outcomes_are_gone_without_the_blamed_command() {
-    let tally = tally_of(0..200);
+    let tally = tally_random_runs(0..200);
     assert!(100 * tally.blamed >= 99 * tally.all, "{tally:?}");
     assert!(10 * tally.gone >= 9 * tally.all, "{tally:?}");
 }

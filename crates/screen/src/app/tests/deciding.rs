@@ -1,5 +1,5 @@
-//! The marks agree with what the servers did. The oracle knows no event: it applies Figure 2 to the
-//! logs, and reads the responses that the servers send.
+//! Checks that the marks of a decision in the logs agree with what the servers did. The oracle
+//! doesn't use the servers' events: it applies Figure 2 to the logs, and reads the messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,49 +16,50 @@ use crate::draw::text::width;
 use crate::state::action::Action;
 use crate::testing::Keyboard;
 
-/// A decision on the screen, with the moments before and after it.
-struct Step<'a> {
+/// A server's decision as the screen annotates it, with the cluster before and after it.
+struct AnnotatedDecision<'a> {
     before: &'a ClusterView,
     after: &'a ClusterView,
+    /// The server that decided.
     id: NodeId,
-    decision_annotations: DecisionAnnotations,
+    annotations: DecisionAnnotations,
 }
 
-impl Step<'_> {
+impl AnnotatedDecision<'_> {
+    /// Returns the server that decided, after its decision.
     fn node(&self) -> &NodeView {
         self.after.node(self.id).unwrap()
     }
 
-    fn mark(&self, server: NodeId) -> Option<LogIndex> {
-        let mark = self
-            .decision_annotations
-            .marks
-            .iter()
-            .find(|mark| mark.server == server);
+    /// Returns the index that is marked in the log of `server`.
+    fn marked_index(&self, server: NodeId) -> Option<LogIndex> {
+        let mark = self.annotations.marks.iter().find(|mark| mark.server == server);
         mark.map(|mark| mark.index)
     }
 
     fn term_at_mark(&self, server: NodeId) -> Option<Term> {
-        self.after.node(server)?.log.term_at(self.mark(server)?)
+        self.after.node(server)?.log.term_at(self.marked_index(server)?)
     }
 
     fn is_refusal(&self) -> bool {
-        self.decision_annotations
+        self.annotations
             .comparison
             .as_ref()
-            .is_some_and(|own| own.is_refusal)
+            .is_some_and(|comparison| comparison.is_refusal)
     }
 
-    /// Returns the messages of a sender that have arrived, if they were on their way before.
-    fn arrived_from(&self, sender: NodeId) -> Vec<&Message> {
+    /// Returns the messages from `sender` to the deciding server that were in flight before the
+    /// decision, but not after it.
+    fn messages_received_from(&self, sender: NodeId) -> Vec<&Message> {
         let messages = self.before.messages.iter();
-        let gone = messages.filter(|old| self.after.messages.iter().all(|new| new.id != old.id));
-        let own = gone.filter(|old| (old.envelope.from, old.envelope.to) == (sender, self.id));
-        own.map(|old| &old.envelope.message).collect()
+        let arrived = messages.filter(|old| self.after.messages.iter().all(|new| new.id != old.id));
+        let from_sender = arrived.filter(|old| (old.envelope.from, old.envelope.to) == (sender, self.id));
+        from_sender.map(|old| &old.envelope.message).collect()
     }
 
-    /// Returns the name of the case, or `None` if too little of it can be seen.
-    fn check(&self, decision: &ServerDecision) -> Option<&'static str> {
+    /// Asserts that the annotations match `decision`. Returns the name of the case that was checked,
+    /// or `None` if the two cluster states don't show enough to check it.
+    fn check_annotations(&self, decision: &ServerDecision) -> Option<&'static str> {
         match decision {
             ServerDecision::Check(check, result) => self.check_append(check.leader, result),
             ServerDecision::Vote { candidate, .. } => self.check_vote(*candidate),
@@ -67,35 +68,31 @@ impl Step<'_> {
                 Some("vote given")
             }
             ServerDecision::StaleTerm { theirs, .. } => {
-                assert!(
-                    *theirs < self.node().term
-                        && self.is_refusal()
-                        && self.decision_annotations.marks.is_empty()
-                );
+                assert!(*theirs < self.node().term && self.is_refusal() && self.annotations.marks.is_empty());
                 Some("stale term")
             }
             ServerDecision::Retry { follower, next, .. } => {
                 let RoleView::Leader { peers, .. } = &self.node().role else {
                     panic!("only a leader retries");
                 };
-                let pointed = self.decision_annotations.pointer.as_ref().unwrap().index;
-                (*next >= self.node().log.first_index())
-                    .then(|| assert_eq!(pointed, peers[follower].next))?;
+                let pointed = self.annotations.pointer.as_ref().unwrap().index;
+                if *next < self.node().log.first_index() {
+                    return None;
+                }
+                assert_eq!(pointed, peers[follower].next);
                 Some("retry")
             }
             ServerDecision::Count { .. } => self.check_count(),
         }
     }
 
+    /// Checks a follower's consistency check: it must refuse if the two marked terms differ.
     fn check_append(&self, leader: NodeId, result: &ConsistencyCheckResult) -> Option<&'static str> {
         let index = self
-            .mark(leader)
+            .marked_index(leader)
             .filter(|index| *index >= self.node().log.base().index)?;
-        assert_eq!(self.mark(self.id), Some(index));
-        assert_eq!(
-            self.decision_annotations.pointer.as_ref().unwrap().index,
-            index.next()
-        );
+        assert_eq!(self.marked_index(self.id), Some(index));
+        assert_eq!(self.annotations.pointer.as_ref().unwrap().index, index.next());
 
         let are_equal = self.term_at_mark(self.id) == self.term_at_mark(leader);
         if matches!(result, ConsistencyCheckResult::Saved(_)) {
@@ -103,8 +100,11 @@ impl Step<'_> {
         }
         assert_eq!(self.is_refusal(), !are_equal);
 
-        let is_it = |message: &&Message| matches!(message, Message::AppendEntries(own) if own.previous.index == index);
-        self.arrived_from(leader).iter().find(|message| is_it(message))?;
+        let is_checked_request = |message: &&Message| matches!(message, Message::AppendEntries(request) if request.previous.index == index);
+        if !self.messages_received_from(leader).iter().any(is_checked_request) {
+            return None;
+        }
+
         let is_unchanged = self.before.node(self.id)?.log.last_position() == self.node().log.last_position();
         assert_eq!(
             are_equal && is_unchanged,
@@ -113,43 +113,50 @@ impl Step<'_> {
         Some(if are_equal { "accepted" } else { "refused" })
     }
 
+    /// Checks a vote: the voter must refuse if its log is more up to date than the candidate's.
     fn check_vote(&self, candidate: NodeId) -> Option<&'static str> {
-        let position = |id| Some(LogPosition::new(self.mark(id)?, self.term_at_mark(id)?));
-        let (own, theirs) = (position(self.id)?, position(candidate)?);
-        assert_eq!(own, self.node().log.last_position());
+        let position = |id| Some(LogPosition::new(self.marked_index(id)?, self.term_at_mark(id)?));
+        let voter_last = position(self.id)?;
+        let candidate_last = position(candidate)?;
+
+        assert_eq!(voter_last, self.node().log.last_position());
         assert_eq!(
             self.is_refusal(),
-            (own.term, own.index) > (theirs.term, theirs.index)
+            (voter_last.term, voter_last.index) > (candidate_last.term, candidate_last.index)
         );
         assert_eq!(self.is_refusal(), self.node().vote != Some(candidate));
         Some(if self.is_refusal() { "denied" } else { "granted" })
     }
 
+    /// Checks a leader's count of acknowledgements: a majority only commits an entry of the
+    /// leader's term.
     fn check_count(&self) -> Option<&'static str> {
-        let (node, index) = (
-            self.node(),
-            self.decision_annotations.pointer.as_ref().unwrap().index,
-        );
+        let node = self.node();
+        let index = self.annotations.pointer.as_ref().unwrap().index;
         let voters = node.log.configuration().all_voters();
         if self.before.node(self.id)?.log.configuration() != node.log.configuration() {
             return None;
         }
 
         // A leader that has removed itself no longer knows its followers.
-        let known = Some(&acknowledged(node, index) & &voters).filter(|known| !known.is_empty())?;
+        let acknowledging_voters = &acknowledged(node, index) & &voters;
+        if acknowledging_voters.is_empty() {
+            return None;
+        }
+
         let term = node.log.term_at(index)?;
-        let has_it = |id: &&NodeId| {
+        let has_entry = |id: &&NodeId| {
             self.after
                 .node(**id)
-                .is_some_and(|own| own.log.term_at(index) == Some(term))
+                .is_some_and(|voter| voter.log.term_at(index) == Some(term))
         };
-        let expected: Vec<LogMark> = known
+        let expected: Vec<LogMark> = acknowledging_voters
             .iter()
-            .filter(has_it)
+            .filter(has_entry)
             .map(|&server| LogMark { server, index })
             .collect();
-        assert_eq!(self.decision_annotations.marks, expected);
-        assert!(known.len() > node.log.configuration().voters.len() / 2);
+        assert_eq!(self.annotations.marks, expected);
+        assert!(acknowledging_voters.len() > node.log.configuration().voters.len() / 2);
 
         assert_eq!(node.commit >= index, term == node.term);
         Some(if term == node.term {
@@ -184,25 +191,22 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
             }
 
             let input = app.scene();
-            let Some(decision_annotations) = input.decision_annotations() else {
+            let Some(annotations) = input.decision_annotations() else {
                 continue;
             };
             let line = app.session.here().unwrap();
             assert!(
-                decision_annotations
-                    .sentences
-                    .iter()
-                    .any(|text| width(text) <= 77),
-                "{decision_annotations:?}"
+                annotations.sentences.iter().any(|text| width(text) <= 77),
+                "{annotations:?}"
             );
-            let step = Step {
+            let annotated = AnnotatedDecision {
                 before: &before,
                 after: input.snapshot,
                 id: input.story[line].node.unwrap(),
-                decision_annotations,
+                annotations,
             };
             let decision = input.story.meaning(line).decision.as_ref().unwrap();
-            if let Some(case) = step.check(decision) {
+            if let Some(case) = annotated.check_annotations(decision) {
                 *counts.entry(case).or_default() += 1;
             }
         }

@@ -1,8 +1,9 @@
 //! The faults that "Why?" blames for a stuck write are the decisive ones.
 //!
-//! The judge replays the run with each subset of its faults. A subset is *sufficient* if the write is still not
-//! committed at the end. The blamed faults must be sufficient, and each must belong to some minimal sufficient
-//! subset. Each replay has several draws of delays and timeouts. If they disagree, the run can't be judged.
+//! The test replays the run with each subset of its faults. A subset is *sufficient* if the write
+//! is still not committed at the end. The blamed faults must be sufficient, and each must belong to
+//! some minimal sufficient subset. Each replay is repeated with several seeds for delays and
+//! timeouts. If the repetitions disagree, the run can't be judged.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -10,17 +11,19 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::explain::StoryEvent;
-use raft_simulator::__private::story::{RequestStatus, StoryRow};
+use raft_simulator::__private::story::RequestStatus;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     Command, DiskSettings, HostKind, LinkSettings, Span, TraceEvent, World, WorldImage,
 };
 
+use super::{propose_command, story_row_texts};
 use crate::describe::why::RowExplanation;
 use crate::state::action::Action;
 use crate::testing::Keyboard;
 
-const DRAWS: u64 = 3;
+/// Number of seeds with which each subset is replayed.
+const SEEDS_PER_SUBSET: u64 = 3;
 const WRITE: &str = "x=1";
 
 /// A set of faults. Bit `n` is set if it contains the fault with that index.
@@ -31,6 +34,7 @@ struct Case {
     start: WorldImage,
     faults: Vec<Command>,
     write: Command,
+    /// How long the cluster runs after the write.
     wait: Duration,
 }
 
@@ -80,11 +84,11 @@ fn random_fault(random: &mut Random, servers: &[NodeId], leader: NodeId) -> Comm
 }
 
 impl Case {
-    /// Plays a random case on the screen. Returns it with the time of each fault.
-    fn play(seed: u64, keyboard: &mut Keyboard) -> Option<(Self, Vec<VirtualTime>)> {
+    /// Plays a random case in the application. Returns it with the time of each fault, or `None` if
+    /// the cluster has no leader or can't be saved.
+    fn play_random(seed: u64, keyboard: &mut Keyboard) -> Option<(Self, Vec<VirtualTime>)> {
         let mut random = Random::new(seed, 128);
-        let wait =
-            |keyboard: &mut Keyboard, millis| keyboard.app.update(Action::Words(format!("wait {millis}ms")));
+        let wait = |keyboard: &mut Keyboard, millis| keyboard.run_command(&format!("wait {millis}ms"));
         wait(keyboard, 600);
 
         let cluster = keyboard.app.session.snapshot();
@@ -103,10 +107,7 @@ impl Case {
             wait(keyboard, 1);
         }
 
-        let write = Command::Propose {
-            to: Some(leader),
-            command: WRITE.to_owned(),
-        };
+        let write = propose_command(Some(leader), WRITE);
         keyboard.app.update(Action::Do(write.clone()));
         let millis = random.one_of(&[110, 110, 300, 700]);
         wait(keyboard, millis);
@@ -123,9 +124,10 @@ impl Case {
         ))
     }
 
-    fn is_stuck(&self, subset: FaultSet, draw: u64) -> bool {
+    /// Replays the case with only the faults in `subset`. Returns true if no server applies the write.
+    fn is_write_stuck(&self, subset: FaultSet, seed_offset: u64) -> bool {
         let mut image = self.start.clone();
-        image.seed += draw;
+        image.seed += seed_offset;
         let mut world = World::<KeyValue>::restore(image, HostKind::Inline, None).unwrap();
         for (index, fault) in self.faults.iter().enumerate() {
             if subset & (1 << index) != 0 {
@@ -145,13 +147,13 @@ impl Case {
         })
     }
 
-    /// Returns for each subset whether it is sufficient, or `None` if chance decides that.
+    /// Returns for each subset whether it is sufficient, or `None` if that depends on the seed.
     fn sufficient_subsets(&self) -> Option<Vec<bool>> {
         let judge = |subset| {
-            let first = self.is_stuck(subset, 0);
-            (1..DRAWS)
-                .all(|draw| self.is_stuck(subset, draw) == first)
-                .then_some(first)
+            let is_stuck = self.is_write_stuck(subset, 0);
+            let seeds_agree =
+                (1..SEEDS_PER_SUBSET).all(|offset| self.is_write_stuck(subset, offset) == is_stuck);
+            seeds_agree.then_some(is_stuck)
         };
         (0..1 << self.faults.len()).map(judge).collect()
     }
@@ -173,6 +175,7 @@ fn explain_stuck_write(keyboard: &Keyboard) -> Option<RowExplanation> {
     Some(RowExplanation::of(story, row, story.len(), &input.outlook()))
 }
 
+/// Returns the faults that are steps of the explanation. `times` has the time of each fault.
 fn blamed_faults(keyboard: &Keyboard, explanation: &RowExplanation, times: &[VirtualTime]) -> FaultSet {
     let story = keyboard.app.scene().story;
     let is_blamed = |at: &VirtualTime| {
@@ -196,12 +199,15 @@ fn relevant_faults(is_sufficient: &[bool]) -> FaultSet {
         .fold(0, |all, subset| all | subset)
 }
 
-fn judge_runs(seeds: Range<u64>) {
-    let (mut stuck, mut judged) = (0, 0);
+/// Plays one case per seed, and asserts that the right faults are blamed for each stuck write. At
+/// least 70 % of the stuck writes must be judged.
+fn assert_decisive_faults_are_blamed(seeds: Range<u64>) {
+    let mut stuck = 0;
+    let mut judged = 0;
     let mut wrong = Vec::new();
     for seed in seeds {
         let mut keyboard = Keyboard::new(if seed % 2 == 0 { 3 } else { 5 }, seed);
-        let Some((case, times)) = Case::play(seed, &mut keyboard) else {
+        let Some((case, times)) = Case::play_random(seed, &mut keyboard) else {
             continue;
         };
         let Some(explanation) = explain_stuck_write(&keyboard) else {
@@ -217,15 +223,7 @@ fn judge_runs(seeds: Range<u64>) {
         let relevant = relevant_faults(&is_sufficient);
         if !is_sufficient[blamed] || blamed & !relevant != 0 {
             let steps: Vec<&str> = explanation.steps.iter().map(|step| step.text.as_str()).collect();
-            let rows: Vec<String> = keyboard
-                .app
-                .scene()
-                .story
-                .rows()
-                .all()
-                .iter()
-                .map(StoryRow::text)
-                .collect();
+            let rows = story_row_texts(&keyboard);
             wrong.push(format!(
                 "seed {seed}: blamed {blamed:04b}, relevant {relevant:04b}, after {:?}\n  {rows:?}\n  {steps:?} {:?}",
                 case.wait, explanation.verdict
@@ -243,17 +241,17 @@ fn judge_runs(seeds: Range<u64>) {
 
 #[test]
 fn the_blamed_faults_are_the_decisive_ones() {
-    judge_runs(0..60);
+    assert_decisive_faults_are_blamed(0..60);
 }
 
 #[test]
 fn a_slow_disk_is_blamed_if_it_only_prevents_the_next_election() {
-    judge_runs(607..608);
-    judge_runs(1222..1223);
+    assert_decisive_faults_are_blamed(607..608);
+    assert_decisive_faults_are_blamed(1222..1223);
 }
 
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
 fn the_blamed_faults_are_the_decisive_ones_in_two_thousand_runs() {
-    judge_runs(0..2000);
+    assert_decisive_faults_are_blamed(0..2000);
 }

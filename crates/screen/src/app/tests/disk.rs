@@ -1,27 +1,27 @@
 //! The disk tab of the inspector.
 
-use super::leader;
+use super::{leader_id, render_screen};
 use crate::state::action::Action;
 use crate::state::view::Tab;
 use crate::testing::Keyboard;
 
-fn shows(keyboard: &mut Keyboard, size: (u16, u16), wanted: &[&str]) {
-    let screen = super::screen(keyboard, size.0, size.1);
-    for wanted in wanted {
-        assert!(screen.contains(wanted), "{wanted} in\n{screen}");
+fn assert_screen_shows(keyboard: &mut Keyboard, (width, height): (u16, u16), texts: &[&str]) {
+    let screen = render_screen(keyboard, width, height);
+    for text in texts {
+        assert!(screen.contains(text), "{text} in\n{screen}");
     }
 }
 
 /// The tab predicts what a power failure loses. The prediction must match what is lost.
 #[test]
-fn what_a_power_cut_would_take_is_what_it_takes() {
+fn the_disk_tab_predicts_what_a_power_failure_loses() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let lead = leader(&keyboard);
+    let lead = leader_id(&keyboard);
     keyboard.app.update(Action::ShowTab(Tab::Disk));
     keyboard.press("0");
     for size in [(120, 34), (80, 24)] {
         keyboard.app.update(Action::ShowTab(Tab::Disk));
-        shows(
+        assert_screen_shows(
             &mut keyboard,
             size,
             &[
@@ -34,17 +34,17 @@ fn what_a_power_cut_would_take_is_what_it_takes() {
     let title = format!("Disk of {lead}");
     let wanted = ["entry 2: not synced yet", "Answers wait for it", title.as_str()];
     for size in [(120, 34), (80, 24)] {
-        shows(&mut keyboard, size, &wanted);
+        assert_screen_shows(&mut keyboard, size, &wanted);
     }
     let below = ["A power failure now can lose", "entry 2: x=1 (term 1)"];
-    shows(&mut keyboard, (80, 24), &below);
-    insta::assert_snapshot!("disk_80x24", super::screen(&mut keyboard, 80, 24));
-    insta::assert_snapshot!("disk_200x50", super::screen(&mut keyboard, 200, 50));
+    assert_screen_shows(&mut keyboard, (80, 24), &below);
+    insta::assert_snapshot!("disk_80x24", render_screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("disk_200x50", render_screen(&mut keyboard, 200, 50));
     keyboard.press("C");
     let input = keyboard.app.scene();
     let node = input.snapshot.node(lead).unwrap();
     assert_eq!((node.log.last_index().number(), node.disk.unsynced), (1, 0));
-    shows(
+    assert_screen_shows(
         &mut keyboard,
         (80, 24),
         &[
@@ -55,11 +55,11 @@ fn what_a_power_cut_would_take_is_what_it_takes() {
 }
 
 #[test]
-fn a_disk_that_is_ill_is_seen_on_the_ring_and_in_its_tab() {
+fn a_disk_fault_is_shown_in_the_cluster_and_in_the_disk_tab() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let lead = leader(&keyboard);
+    let lead = leader_id(&keyboard);
     let other = if lead.number() == 2 { 3 } else { 2 };
-    super::screen(&mut keyboard, 200, 50);
+    render_screen(&mut keyboard, 200, 50);
     for (fault, word, sentence) in [
         ("fails", "disk fails", "syncs fail: the next write stops"),
         ("repaired", "", "yes. Try :disk"),
@@ -68,15 +68,15 @@ fn a_disk_that_is_ill_is_seen_on_the_ring_and_in_its_tab() {
         keyboard.press(&format!("{other} :"));
         keyboard.type_in(&format!("disk {other} {fault}")).press("Enter");
         keyboard.app.update(Action::ShowTab(Tab::Disk));
-        shows(&mut keyboard, (200, 50), &[word, sentence]);
+        assert_screen_shows(&mut keyboard, (200, 50), &[word, sentence]);
     }
 }
 
 /// A power failure loses exactly the records below the mark, byte for byte.
 #[test]
-fn what_stands_above_the_line_survives() {
+fn synced_records_survive_a_power_failure() {
     let mut keyboard = Keyboard::with_leader(3, 4);
-    let lead = leader(&keyboard);
+    let lead = leader_id(&keyboard);
     for _ in 0..3 {
         keyboard
             .press("n")
@@ -130,12 +130,12 @@ fn records_scroll_to_the_first_and_back() {
         keyboard.press("Space");
     }
     for size in [(80, 24), (120, 15), (120, 34), (200, 50)] {
-        super::screen(&mut keyboard, size.0, size.1);
+        render_screen(&mut keyboard, size.0, size.1);
         keyboard.app.update(Action::ShowTab(Tab::Disk));
         keyboard.press("0");
-        shows(&mut keyboard, size, &["x=12", "everything above is synced"]);
+        assert_screen_shows(&mut keyboard, size, &["x=12", "everything above is synced"]);
         let mut turns = 0;
-        while !super::screen(&mut keyboard, size.0, size.1).contains("term 1, vote for") {
+        while !render_screen(&mut keyboard, size.0, size.1).contains("term 1, vote for") {
             keyboard.press("[");
             turns += 1;
             assert!(turns < 20, "the vote of term 1 is the first record");
@@ -143,7 +143,7 @@ fn records_scroll_to_the_first_and_back() {
         for _ in 0..turns {
             keyboard.press("]");
         }
-        shows(&mut keyboard, size, &["x=12", "everything above is synced"]);
+        assert_screen_shows(&mut keyboard, size, &["x=12", "everything above is synced"]);
         keyboard.press("Esc");
         keyboard.app.update(Action::Zoom(None));
     }

@@ -5,24 +5,24 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{ClusterView, RoleView};
 
-use super::knowledge::{card, cells, does};
-use super::screen;
+use super::knowledge::{card_text, render_buffer};
+use super::{render_screen, run_without_toasts};
 use crate::describe::election::{is_about_votes, link_of};
 use crate::export::picture::text;
 use crate::testing::Keyboard;
 
-/// Starts a cluster in which these servers time out together.
-fn tie(nodes: u64, before: &[&str], candidates: &[u64]) -> Keyboard {
+/// Starts a cluster, runs the `setup` commands, and makes the `candidates` time out together.
+fn start_tied_election(nodes: u64, setup: &[&str], candidates: &[u64]) -> Keyboard {
     let mut keyboard = Keyboard::new(nodes, 3);
-    does(&mut keyboard, &["notes hide"]);
-    does(&mut keyboard, before);
+    run_without_toasts(&mut keyboard, &["notes hide"]);
+    run_without_toasts(&mut keyboard, setup);
     for id in candidates {
-        does(&mut keyboard, &[&format!("elect {id}")]);
+        run_without_toasts(&mut keyboard, &[&format!("elect {id}")]);
     }
     keyboard
 }
 
-/// Calls a function for each frame of several ties.
+/// Plays several tied elections, and calls `check` after every 3 ms.
 fn for_each_frame(mut check: impl FnMut(&mut Keyboard)) {
     let ties: [(u64, &[&str], &[u64]); 8] = [
         (4, &[], &[1, 2]),
@@ -34,17 +34,17 @@ fn for_each_frame(mut check: impl FnMut(&mut Keyboard)) {
         (9, &[], &[1, 5]),
         (9, &["loss 10%"], &[1, 4, 7]),
     ];
-    for (nodes, before, candidates) in ties {
-        let mut keyboard = tie(nodes, before, candidates);
+    for (nodes, setup, candidates) in ties {
+        let mut keyboard = start_tied_election(nodes, setup, candidates);
         for _ in 0..12 {
-            does(&mut keyboard, &["wait 3ms"]);
+            run_without_toasts(&mut keyboard, &["wait 3ms"]);
             check(&mut keyboard);
         }
     }
 }
 
-/// Returns the servers that a text names: `S1 S3`, or `S1,3`.
-fn named(text: &str) -> BTreeSet<u64> {
+/// Returns the numbers of the servers that a text lists, e.g. `S1 S3` or `S1,3`.
+fn parse_server_numbers(text: &str) -> BTreeSet<u64> {
     let (_, list) = text.split_once('S').unwrap_or_default();
     list.split([' ', ',', 'S'])
         .filter_map(|word| word.parse().ok())
@@ -53,9 +53,10 @@ fn named(text: &str) -> BTreeSet<u64> {
 
 #[test]
 fn candidates_list_their_voters_and_voters_name_their_candidate() {
-    let (mut lists, mut votes) = (0, 0);
+    let mut lists = 0;
+    let mut votes = 0;
     for_each_frame(|keyboard| {
-        let buffer = cells(keyboard, (200, 50));
+        let buffer = render_buffer(keyboard, (200, 50));
         for node in &keyboard.app.scene().snapshot.nodes {
             let expected: BTreeSet<u64> = match &node.role {
                 RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
@@ -69,14 +70,21 @@ fn candidates_list_their_voters_and_voters_name_their_candidate() {
                 }
                 RoleView::Follower { .. } | RoleView::Leader { .. } => continue,
             };
-            let inside = card(&buffer, &node.id.to_string());
-            assert_eq!(named(&inside), expected, "{}\n{}", node.id, text(&buffer));
+            let inside = card_text(&buffer, &node.id.to_string());
+            assert_eq!(
+                parse_server_numbers(&inside),
+                expected,
+                "{}\n{}",
+                node.id,
+                text(&buffer)
+            );
         }
     });
     assert!(lists > 20 && votes > 20, "{lists} {votes}");
 }
 
-fn links_of_election(cluster: &ClusterView) -> BTreeSet<(NodeId, NodeId)> {
+/// Returns the links that carry a vote request or its response.
+fn links_with_vote_messages(cluster: &ClusterView) -> BTreeSet<(NodeId, NodeId)> {
     let messages = cluster.messages.iter().filter(|message| is_about_votes(message));
     messages.map(link_of).collect()
 }
@@ -91,7 +99,7 @@ fn a_link_of_an_election_has_at_most_one_label() {
             .iter()
             .flat_map(|group| input.yielding(&group.servers))
             .collect();
-        for link in links_of_election(input.snapshot) {
+        for link in links_with_vote_messages(input.snapshot) {
             let mut messages = input.messages();
             messages.retain(|message| link_of(message) == link && !input.is_dot(message));
             shared_links += usize::from(messages.len() > 1);
@@ -105,16 +113,16 @@ fn a_link_of_an_election_has_at_most_one_label() {
 
 #[test]
 fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
-    let mut keyboard = tie(7, &[], &[1, 3, 6]);
-    does(&mut keyboard, &["wait 5ms", "zoom cluster"]);
-    let asking = screen(&mut keyboard, 200, 50);
+    let mut keyboard = start_tied_election(7, &[], &[1, 3, 6]);
+    run_without_toasts(&mut keyboard, &["wait 5ms", "zoom cluster"]);
+    let asking = render_screen(&mut keyboard, 200, 50);
     for label in ["S1: vote?", "S3: vote?", "S6: vote?"] {
         assert_eq!(asking.matches(label).count(), 1, "{asking}");
     }
     assert_eq!(asking.matches("vote?").count(), 3, "{asking}");
 
-    does(&mut keyboard, &["wait 13ms"]);
-    let answering = screen(&mut keyboard, 200, 50);
+    run_without_toasts(&mut keyboard, &["wait 13ms"]);
+    let answering = render_screen(&mut keyboard, 200, 50);
     let results = keyboard.app.scene().snapshot.messages.iter();
     let results: Vec<_> = results
         .filter_map(|message| message.envelope.message.result())
@@ -124,7 +132,7 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
         "{answering}"
     );
 
-    // Only the votes of one server are drawn. The header has one more check.
+    // Only the votes of one server are drawn. The header has one more check mark.
     let shown = keyboard.app.scene().messages();
     let votes = shown
         .iter()
@@ -135,9 +143,9 @@ fn a_crowded_election_shows_one_request_of_each_candidate_and_no_refusal() {
 
 #[test]
 fn a_card_of_one_line_names_its_candidate() {
-    let mut keyboard = tie(9, &[], &[1, 4, 7]);
-    does(&mut keyboard, &["wait 18ms"]);
-    let screen = screen(&mut keyboard, 80, 24);
+    let mut keyboard = start_tied_election(9, &[], &[1, 4, 7]);
+    run_without_toasts(&mut keyboard, &["wait 18ms"]);
+    let screen = render_screen(&mut keyboard, 80, 24);
 
     let nodes = keyboard.app.scene().snapshot.nodes.iter();
     let votes: Vec<String> = nodes
@@ -150,8 +158,8 @@ fn a_card_of_one_line_names_its_candidate() {
 
 #[test]
 fn a_tie_of_nine_servers_has_three_labels() {
-    let mut keyboard = tie(9, &[], &[1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    does(&mut keyboard, &["wait 8ms", "zoom cluster"]);
-    let asking = screen(&mut keyboard, 200, 50);
+    let mut keyboard = start_tied_election(9, &[], &[1, 2, 3, 4, 5, 6, 7, 8, 9]);
+    run_without_toasts(&mut keyboard, &["wait 8ms", "zoom cluster"]);
+    let asking = render_screen(&mut keyboard, 200, 50);
     assert_eq!(asking.matches("vote?").count(), 3, "{asking}");
 }

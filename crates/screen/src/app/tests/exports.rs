@@ -9,30 +9,26 @@ const SIZE: Size = Size {
     height: 36,
 };
 
-fn does(keyboard: &mut Keyboard, lines: &str) {
-    keyboard.app.update(Action::Resize(SIZE));
-    for line in lines.split("; ") {
-        keyboard.app.update(Action::Words(line.to_owned()));
-        let toast = keyboard.app.scene().view.toast.as_ref();
-        assert!(!toast.is_some_and(|toast| toast.is_error), "{line}: {toast:?}");
-    }
+fn resize_and_run_script(keyboard: &mut Keyboard, script: &str) {
+    keyboard.resize(SIZE.width, SIZE.height);
+    run_script(keyboard, script);
 }
 
-/// Exports the screen, and checks that the file is the picture of the terminal.
-fn exported(keyboard: &mut Keyboard) -> String {
+/// Exports the screen, asserts that the file matches what the terminal shows, and returns the SVG.
+fn export_svg(keyboard: &mut Keyboard) -> String {
     keyboard.type_in(":export picture.svg").press("Enter");
     keyboard.app.view.toast = None;
 
     let app = &keyboard.app;
-    let shown = screenshot::svg(SIZE, app.view.theme, |canvas| app.draw(&app.keys(), canvas));
-    assert_eq!(keyboard.store.text("picture.svg").as_ref(), Some(&shown));
-    shown
+    let svg = screenshot::svg(SIZE, app.view.theme, |canvas| app.draw(&app.keys(), canvas));
+    assert_eq!(keyboard.store.text("picture.svg").as_ref(), Some(&svg));
+    svg
 }
 
-/// Records the run, and returns the last picture that a player shows.
-fn recorded(keyboard: &mut Keyboard) -> String {
+/// Records the run, plays the recording in a terminal emulator, and returns the last frame.
+fn record_last_frame(keyboard: &mut Keyboard) -> String {
     let now = keyboard.app.scene().snapshot.now;
-    does(keyboard, &format!("record film.cast 0..{now} steps"));
+    resize_and_run_script(keyboard, &format!("record film.cast 0..{now} steps"));
 
     let mut player = vt100::Parser::new(SIZE.height.try_into().unwrap(), SIZE.width.try_into().unwrap(), 0);
     for line in keyboard.store.text("film.cast").unwrap().lines().skip(1) {
@@ -45,10 +41,10 @@ fn recorded(keyboard: &mut Keyboard) -> String {
 #[test]
 fn pictures_show_the_fault_of_one_disk() {
     let mut keyboard = Keyboard::new(3, 1);
-    does(&mut keyboard, "disk 2 50..80; elect 1; wait 100ms");
+    resize_and_run_script(&mut keyboard, "disk 2 50..80; elect 1; wait 100ms");
 
-    assert!(exported(&mut keyboard).contains("S2 disk 80 ms"));
-    assert!(recorded(&mut keyboard).contains("S2 disk 80 ms"));
+    assert!(export_svg(&mut keyboard).contains("S2 disk 80 ms"));
+    assert!(record_last_frame(&mut keyboard).contains("S2 disk 80 ms"));
 }
 
 #[test]
@@ -56,22 +52,22 @@ fn pictures_show_the_heading_of_a_lesson() {
     let mut keyboard = Keyboard::new(3, 1);
     let lesson = "# Raft\n\n## Quorums\n\n```raft\nnodes 3\nelect 1\nwait 50ms\n```\n\nLook.\n";
     keyboard.store.put("talk.md", lesson);
-    does(&mut keyboard, "open talk.md");
+    resize_and_run_script(&mut keyboard, "open talk.md");
     keyboard.press("PgDn").wait(5_000);
 
-    assert!(exported(&mut keyboard).contains("Quorums"));
-    assert!(recorded(&mut keyboard).contains("Quorums"));
+    assert!(export_svg(&mut keyboard).contains("Quorums"));
+    assert!(record_last_frame(&mut keyboard).contains("Quorums"));
 }
 
 #[test]
 fn a_picture_of_a_comparison_shows_the_requests_of_both_branches() {
     let mut keyboard = Keyboard::new(3, 1);
-    does(
+    resize_and_run_script(
         &mut keyboard,
         "elect 1; wait 100ms; write first=1; wait 100ms; undo; write second=2; wait 100ms",
     );
-    does(&mut keyboard, "compare main");
+    resize_and_run_script(&mut keyboard, "compare main");
 
-    let picture = exported(&mut keyboard);
+    let picture = export_svg(&mut keyboard);
     assert!(picture.contains("Comparison") && picture.contains("first=1") && picture.contains("second=2"));
 }

@@ -1,12 +1,9 @@
-//! Each fault can be seen, and one command ends them all.
+//! The header shows each active fault, and `heal all` ends them all.
 
-use raft_simulator::__private::story::text_of;
-
-use super::screen;
-use crate::state::action::Action;
+use super::{headline_text, render_screen, run_without_toasts};
 use crate::testing::Keyboard;
 
-/// Commands, and the words that show them.
+/// Each fault's command, and the text that the header shows for it.
 const FAULTS: [(&str, &str); 9] = [
     ("loss 60%", "loss 60 %"),
     ("loss 5>1 30%", "S5→S1 loss 30 %"),
@@ -19,60 +16,53 @@ const FAULTS: [(&str, &str); 9] = [
     ("drift 3 -50%", "S3 clock 50 % slow"),
 ];
 
-fn does(keyboard: &mut Keyboard, lines: &[&str]) {
-    for line in lines {
-        keyboard.app.update(Action::Words((*line).to_owned()));
-        let toast = keyboard.app.view.toast.take();
-        assert!(
-            !toast.as_ref().is_some_and(|toast| toast.is_error),
-            "{line}: {toast:?}"
-        );
-    }
-}
-
-fn header(keyboard: &mut Keyboard, width: u16) -> String {
-    screen(keyboard, width, 24).lines().next().unwrap().to_owned()
+fn render_header(keyboard: &mut Keyboard, width: u16) -> String {
+    render_screen(keyboard, width, 24)
+        .lines()
+        .next()
+        .unwrap()
+        .to_owned()
 }
 
 #[test]
 fn the_header_names_each_fault_and_the_command_that_ends_it() {
     for (command, words) in FAULTS {
         let mut keyboard = Keyboard::with_leader(5, 42);
-        does(&mut keyboard, &[command]);
+        run_without_toasts(&mut keyboard, &[command]);
         for width in [80, 120] {
-            let header = header(&mut keyboard, width);
+            let header = render_header(&mut keyboard, width);
             assert!(header.contains(words), "{header}");
             assert!(
-                screen(&mut keyboard, width, 24).contains(":heal all"),
+                render_screen(&mut keyboard, width, 24).contains(":heal all"),
                 "{command}"
             );
         }
 
-        does(&mut keyboard, &["heal all"]);
-        assert!(!header(&mut keyboard, 120).contains(words), "{command}");
+        run_without_toasts(&mut keyboard, &["heal all"]);
+        assert!(!render_header(&mut keyboard, 120).contains(words), "{command}");
     }
 }
 
 #[test]
 fn after_all_faults_at_once_the_cluster_works_again() {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    does(&mut keyboard, &FAULTS.map(|(command, _)| command));
-    does(
+    run_without_toasts(&mut keyboard, &FAULTS.map(|(command, _)| command));
+    run_without_toasts(
         &mut keyboard,
         &["crash 1", "freeze 4", "isolate 5", "heal all", "speed 1", "run"],
     );
 
-    let sentence = text_of(&keyboard.wait(1_000).app.scene().situation());
+    let sentence = headline_text(keyboard.wait(1_000));
     assert!(sentence.ends_with("and can reach all voters."), "{sentence}");
-    assert!(!screen(&mut keyboard, 120, 36).contains(":heal all"));
+    assert!(!render_screen(&mut keyboard, 120, 36).contains(":heal all"));
 }
 
 #[test]
-fn one_sentence_states_the_situation() {
+fn the_headline_states_the_situation_in_one_sentence() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     let mut after = |lines: &[&str], millis| {
-        does(&mut keyboard, lines);
-        text_of(&keyboard.wait(millis).app.scene().situation())
+        run_without_toasts(&mut keyboard, lines);
+        headline_text(keyboard.wait(millis))
     };
 
     assert_eq!(

@@ -4,7 +4,7 @@ use super::*;
 use crate::app::overlay::OverlayInput;
 
 #[test]
-fn overwriting_asks_once() {
+fn overwriting_a_save_asks_for_confirmation_once() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard
         .press("s")
@@ -33,8 +33,8 @@ fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
     keyboard.type_in(":open start").press("Enter");
     keyboard.type_in(":elect 1").press("Enter");
     keyboard.press("n s").type_in("mine").press("Enter").wait(33);
-    let given = commands(&keyboard);
-    let then = keyboard.app.scene().snapshot.trace_hash;
+    let saved_commands = recorded_commands(&keyboard);
+    let saved_hash = keyboard.app.scene().snapshot.trace_hash;
     keyboard
         .press("Space")
         .wait(1_000)
@@ -42,30 +42,26 @@ fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
         .type_in("min")
         .press("Enter");
     let input = keyboard.app.scene();
-    assert_eq!(input.snapshot.trace_hash, then);
+    assert_eq!(input.snapshot.trace_hash, saved_hash);
     assert_eq!(input.view.pace, Pace::Paused);
     assert_eq!(input.view.notes.steps, ["Look at it", "Run it"].map(Into::into));
     assert_eq!(input.view.title.as_deref(), Some("mine"));
-    assert_eq!(commands(&keyboard), given);
+    assert_eq!(recorded_commands(&keyboard), saved_commands);
     keyboard.press("PgDn PgDn");
     assert_eq!(keyboard.app.scene().view.notes.current, 1);
 }
 
 #[test]
 fn a_click_in_the_open_dialog_previews_the_clicked_row() {
-    let preview = |keyboard: &Keyboard| match &keyboard.app.scene().view.overlay {
-        Some(Overlay::Open(dialog)) => dialog.preview.clone(),
-        other => panic!("the open dialog is closed: {other:?}"),
-    };
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.store.put("three", "(nodes: 3)");
     keyboard.store.put("seven", "(nodes: 7)");
-    let first = preview(keyboard.press("o"));
-    let second = preview(keyboard.press("↓"));
+    let first = selected_save_preview(keyboard.press("o"));
+    let second = selected_save_preview(keyboard.press("↓"));
     assert_ne!(first, second);
 
     keyboard.app.handle_overlay_input(OverlayInput::Row(0));
-    assert_eq!(preview(&keyboard), first);
+    assert_eq!(selected_save_preview(&keyboard), first);
 }
 
 #[test]
@@ -78,7 +74,7 @@ fn a_save_that_can_not_be_opened_changes_nothing() {
 }
 
 #[test]
-fn scripts_hold_what_was_done_and_when() {
+fn an_exported_script_has_the_commands_and_their_times() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let at = keyboard.app.scene().snapshot.now;
     keyboard.press("n").type_in(":script homework.ron").press("Enter");
@@ -102,19 +98,18 @@ fn a_changed_run_is_saved_when_another_one_is_opened() {
     assert!(!is_saved(&keyboard), "nothing was opened");
     keyboard.press("Esc");
 
-    let hash = |keyboard: &Keyboard| keyboard.app.scene().snapshot.trace_hash;
-    let before = hash(&keyboard);
+    let before = trace_hash(&keyboard);
     keyboard.type_in(":open start").press("Enter");
     assert!(is_saved(&keyboard));
-    assert_ne!(hash(&keyboard), before);
+    assert_ne!(trace_hash(&keyboard), before);
 
     keyboard.type_in(":open start").press("Enter");
     keyboard.type_in(":open previous").press("Enter");
-    assert_eq!(hash(&keyboard), before, "an unchanged run replaces nothing");
+    assert_eq!(trace_hash(&keyboard), before, "an unchanged run replaces nothing");
 }
 
 #[test]
-fn leaving_and_sleeping_are_requests_to_the_owner_of_the_terminal() {
+fn quit_and_suspend_keys_become_requests_to_the_host() {
     let mut keyboard = Keyboard::new(3, 1);
     for (name, request) in [
         ("q", AppRequest::Leave(Exit::Quit)),

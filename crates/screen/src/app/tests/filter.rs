@@ -1,28 +1,16 @@
 //! The story filter, and moving between the lines that it shows.
 
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
-
-use crate::export::picture;
-use crate::input::keymap::{self, Mode};
+use super::{current_line_index, render_plain_text};
+use crate::input::keymap::Mode;
 use crate::testing::Keyboard;
 
-fn screen(keyboard: &Keyboard, width: u16, height: u16) -> String {
-    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal
-        .draw(|frame| keyboard.app.draw(&keymap::help(), frame))
-        .unwrap();
-    picture::text(terminal.backend().buffer())
-}
-
-fn here(keyboard: &Keyboard) -> Option<String> {
-    let input = keyboard.app.scene();
-    let line = input.journey.here(input.story.len())?;
-    Some(input.story[line].short.clone())
+fn current_line_text(keyboard: &Keyboard) -> Option<String> {
+    let line = current_line_index(keyboard)?;
+    Some(keyboard.app.scene().story[line].short.clone())
 }
 
 #[test]
-fn only_what_is_typed_is_shown_and_walked_along() {
+fn the_filter_limits_the_lines_that_are_shown_and_stepped_through() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.type_in(":notes hide").press("Enter");
     keyboard.press("n").type_in(":go 10").press("Enter End");
@@ -31,19 +19,19 @@ fn only_what_is_typed_is_shown_and_walked_along() {
     assert_eq!(keyboard.app.mode(), Mode::Filter);
     let some = keyboard.app.scene().story.shown_len();
     assert!(0 < some && some < all, "{some} of {all}");
-    let seen = screen(&keyboard, 80, 24);
-    assert!(seen.contains("Show only: s2"), "{seen}");
+    let screen = render_plain_text(&keyboard, 80, 24);
+    assert!(screen.contains("Show only: s2"), "{screen}");
     keyboard.press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Main);
     for (width, height) in [(80, 24), (120, 34), (120, 15)] {
-        let seen = screen(&keyboard, width, height);
-        assert!(seen.contains(&format!("only s2 · {some} of {all}")), "{seen}");
-        assert!(seen.contains("Esc all events"), "{seen}");
-        assert!(!seen.contains("S1 leads term 1:"), "{seen}");
+        let screen = render_plain_text(&keyboard, width, height);
+        assert!(screen.contains(&format!("only s2 · {some} of {all}")), "{screen}");
+        assert!(screen.contains("Esc all events"), "{screen}");
+        assert!(!screen.contains("S1 leads term 1:"), "{screen}");
     }
     for step in 0..some {
         keyboard.press("↑");
-        let here = here(&keyboard);
+        let here = current_line_text(&keyboard);
         let is_last = step + 1 == some && here.is_none();
         assert!(
             is_last || here.is_some_and(|here| here.starts_with("S2 ")),
@@ -51,7 +39,7 @@ fn only_what_is_typed_is_shown_and_walked_along() {
         );
     }
     keyboard.press("Home ↓");
-    assert!(here(&keyboard).is_some_and(|here| here.starts_with("S2 ")));
+    assert!(current_line_text(&keyboard).is_some_and(|here| here.starts_with("S2 ")));
     keyboard.press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Why);
     keyboard.press("Esc Esc");
@@ -62,11 +50,11 @@ fn only_what_is_typed_is_shown_and_walked_along() {
 }
 
 #[test]
-fn marks_that_are_not_shown_are_passed_by_and_not_drawn() {
+fn filtered_marks_are_skipped_and_not_drawn() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let marks = |keyboard: &Keyboard| {
-        let seen = screen(keyboard, 80, 24);
-        let line = seen.lines().nth(22).unwrap_or_default().to_owned();
+        let screen = render_plain_text(keyboard, 80, 24);
+        let line = screen.lines().nth(22).unwrap_or_default().to_owned();
         // Cut off the legend at the end of the row, which contains each symbol once.
         line.split("now").next().unwrap_or_default().to_owned()
     };
@@ -74,20 +62,20 @@ fn marks_that_are_not_shown_are_passed_by_and_not_drawn() {
     keyboard.type_in(":filter commit").press("Enter");
     assert!(!marks(&keyboard).contains('★'), "{}", marks(&keyboard));
     keyboard.press("<");
-    let at = here(&keyboard);
+    let at = current_line_text(&keyboard);
     assert!(at.as_ref().is_none_or(|line| line.contains("commit")), "{at:?}");
     keyboard.type_in(":filter no such thing").press("Enter");
-    let seen = screen(&keyboard, 80, 24);
-    assert!(seen.contains("No event matches. Esc shows all"), "{seen}");
+    let screen = render_plain_text(&keyboard, 80, 24);
+    assert!(screen.contains("No event matches. Esc shows all"), "{screen}");
     keyboard.press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Main, "{}", keyboard.toast());
     keyboard.type_in(":filter off").press("Enter");
-    assert!(screen(&keyboard, 80, 24).contains("Enter: why"));
+    assert!(render_plain_text(&keyboard, 80, 24).contains("Enter: why"));
 }
 
 /// `Esc` in the prompt clears the filter. Running to the next line skips hidden lines.
 #[test]
-fn the_next_line_is_the_next_that_is_shown() {
+fn running_to_the_next_line_skips_filtered_lines() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.type_in(":speed 10").press("Enter");
     keyboard.type_in(":filter leads").press("Enter ↓").wait(4_000);

@@ -1,43 +1,32 @@
 //! The message list and manual mode, with the keyboard.
 
 use raft_simulator::playground::{Choice, Whereabouts};
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
 
-use crate::export::picture;
+use super::render_screen;
 use crate::input::keymap::{self, Mode};
-use crate::state::action::{Action, Size};
 use crate::state::view::Overlay;
 use crate::testing::Keyboard;
 
-fn screen(keyboard: &mut Keyboard, width: u16, height: u16) -> String {
-    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    keyboard.app.update(Action::Resize(Size { width, height }));
-    terminal
-        .draw(|frame| keyboard.app.draw(&keymap::help(), frame))
-        .unwrap();
-    picture::text(terminal.backend().buffer())
-}
-
-/// A paused cluster in which the leader's value is in flight.
-fn a_value_under_way() -> Keyboard {
+/// Returns a paused cluster in which the leader's new entry is in flight.
+fn start_with_entry_in_flight() -> Keyboard {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
-    while !has(&keyboard, |label| label.starts_with("append")) {
+    while !has_message_titled(&keyboard, |label| label.starts_with("append")) {
         keyboard.press("Space").wait(33).press("Space");
     }
     keyboard
 }
 
-fn has(keyboard: &Keyboard, wanted: impl Fn(&str) -> bool) -> bool {
+fn has_message_titled(keyboard: &Keyboard, is_wanted: impl Fn(&str) -> bool) -> bool {
     let input = keyboard.app.scene();
     let labels = input.snapshot.messages.iter().map(|message| {
         crate::describe::message::title(message, raft_simulator::__private::ServerNames::usual())
     });
-    labels.into_iter().any(|label| wanted(&label))
+    labels.into_iter().any(|label| is_wanted(&label))
 }
 
-fn chosen(keyboard: &Keyboard) -> Option<Choice> {
+/// Returns the selected row of the message list, or `None` if the list is closed or empty.
+fn selected_choice(keyboard: &Keyboard) -> Option<Choice> {
     let input = keyboard.app.scene();
     match &input.view.overlay {
         Some(Overlay::Messages(hand)) => hand.chosen(&hand.rows(input.snapshot)).map(|(_, choice)| choice),
@@ -45,16 +34,16 @@ fn chosen(keyboard: &Keyboard) -> Option<Choice> {
     }
 }
 
-fn whereabouts(keyboard: &Keyboard, choice: Choice) -> Option<Whereabouts> {
+fn message_whereabouts(keyboard: &Keyboard, choice: Choice) -> Option<Whereabouts> {
     let input = keyboard.app.scene();
     crate::state::message_list::message_of(input.snapshot, choice).map(|message| message.whereabouts)
 }
 
 #[test]
 fn a_message_is_chosen_held_released_and_dropped() {
-    let mut keyboard = a_value_under_way();
+    let mut keyboard = start_with_entry_in_flight();
     keyboard.press("m");
-    let first = chosen(&keyboard).expect("an append is on its way");
+    let first = selected_choice(&keyboard).expect("an append is on its way");
     keyboard.press("f");
     assert!(
         keyboard.last_line().starts_with("you hold"),
@@ -62,14 +51,21 @@ fn a_message_is_chosen_held_released_and_dropped() {
         keyboard.last_line()
     );
     assert!(matches!(
-        whereabouts(&keyboard, first),
+        message_whereabouts(&keyboard, first),
         Some(Whereabouts::Held { .. })
     ));
-    assert_eq!(chosen(&keyboard), Some(first), "the cursor stays with it");
+    assert_eq!(
+        selected_choice(&keyboard),
+        Some(first),
+        "the cursor stays with it"
+    );
     keyboard.press("f");
     assert!(keyboard.toast().contains("already held"), "{}", keyboard.toast());
     keyboard.press("r");
-    assert_eq!(whereabouts(&keyboard, first), Some(Whereabouts::OnTheWire));
+    assert_eq!(
+        message_whereabouts(&keyboard, first),
+        Some(Whereabouts::OnTheWire)
+    );
     keyboard.press("d");
     let count = keyboard.app.scene().snapshot.messages.len();
     keyboard.press("x");
@@ -79,9 +75,9 @@ fn a_message_is_chosen_held_released_and_dropped() {
         "{}",
         keyboard.last_line()
     );
-    let next = chosen(&keyboard).expect("another is chosen");
+    let next = selected_choice(&keyboard).expect("another is chosen");
     keyboard.press("g");
-    assert_eq!(whereabouts(&keyboard, next), None, "it has arrived");
+    assert_eq!(message_whereabouts(&keyboard, next), None, "it has arrived");
     keyboard.press("u");
     assert!(keyboard.toast().contains("you deliver"), "{}", keyboard.toast());
     keyboard.press("Esc");
@@ -90,7 +86,7 @@ fn a_message_is_chosen_held_released_and_dropped() {
 
 #[test]
 fn the_list_is_filtered_by_node_and_by_what_is_new() {
-    let mut keyboard = a_value_under_way();
+    let mut keyboard = start_with_entry_in_flight();
     keyboard.press("m 9");
     assert!(
         keyboard.toast().contains("There is no S9"),
@@ -116,7 +112,7 @@ fn events_are_chosen_one_by_one_in_manual_mode() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.press("M");
     assert_eq!(keyboard.app.mode(), Mode::Messages);
-    assert!(matches!(chosen(&keyboard), Some(Choice::Timer(_))));
+    assert!(matches!(selected_choice(&keyboard), Some(Choice::Timer(_))));
     keyboard.press("x");
     assert!(keyboard.toast().contains("not a message"), "{}", keyboard.toast());
     let now = keyboard.app.scene().snapshot.now;
@@ -140,27 +136,30 @@ fn events_are_chosen_one_by_one_in_manual_mode() {
 }
 
 #[test]
-fn the_list_is_seen_at_every_size() {
-    let mut keyboard = a_value_under_way();
+fn the_message_list_is_visible_at_every_size() {
+    let mut keyboard = start_with_entry_in_flight();
     keyboard.press("m f ↓");
     for (width, height) in [(80, 24), (120, 34), (200, 50), (120, 15), (40, 12)] {
-        let seen = screen(&mut keyboard, width, height);
-        assert!(seen.contains("Messages on their way"), "{seen}");
+        let screen = render_screen(&mut keyboard, width, height);
+        assert!(screen.contains("Messages on their way"), "{screen}");
         assert!(
-            seen.contains("S1 → S") && seen.contains("AppendEntries"),
-            "{seen}"
+            screen.contains("S1 → S") && screen.contains("AppendEntries"),
+            "{screen}"
         );
     }
-    let seen = screen(&mut keyboard, 80, 24);
-    assert!(seen.contains("held, ") && seen.contains("ms left"), "{seen}");
+    let screen = render_screen(&mut keyboard, 80, 24);
     assert!(
-        seen.contains("You hold S1's x=1"),
-        "the newest line stays in sight: {seen}"
+        screen.contains("held, ") && screen.contains("ms left"),
+        "{screen}"
+    );
+    assert!(
+        screen.contains("You hold S1's x=1"),
+        "the newest line stays in sight: {screen}"
     );
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.press("M g");
     for (width, height) in [(80, 24), (120, 34)] {
-        let seen = screen(&mut keyboard, width, height);
+        let screen = render_screen(&mut keyboard, width, height);
         for part in [
             "MANUAL",
             "What can happen next · 4",
@@ -168,7 +167,7 @@ fn the_list_is_seen_at_every_size() {
             "S2's timer",
             "You make S1 time out",
         ] {
-            assert!(seen.contains(part), "{part}: {seen}");
+            assert!(screen.contains(part), "{part}: {screen}");
         }
     }
     keyboard.press("Esc");

@@ -1,19 +1,19 @@
-//! The help and its search, and the first views of `:` and `b`.
+//! The help, its search, and the initial lists that `:` and `b` show.
 
 use raft_consensus::__private::AnyRule;
 
-use super::screen;
+use super::render_screen;
 use crate::input::palette;
 use crate::state::view::Overlay;
 use crate::testing::Keyboard;
 
-fn help_for(subject: &str) -> String {
+fn render_help_for(subject: &str) -> String {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_in(&format!(":help {subject}")).press("Enter");
-    screen(&mut keyboard, 80, 24)
+    render_screen(&mut keyboard, 80, 24)
 }
 
-fn listed(keyboard: &Keyboard) -> Vec<String> {
+fn palette_candidates(keyboard: &Keyboard) -> Vec<String> {
     let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
         panic!("the palette is not open");
     };
@@ -38,8 +38,8 @@ fn help_answers_for_a_command_a_synonym_a_key_and_a_topic() {
         ("commands", ":previous-mark"),
         ("zzz", "Nothing mentions “zzz”"),
     ] {
-        let shown = help_for(subject);
-        assert!(shown.contains(answer), "{subject}\n{shown}");
+        let screen = render_help_for(subject);
+        assert!(screen.contains(answer), "{subject}\n{screen}");
     }
 }
 
@@ -48,9 +48,9 @@ fn the_search_finds_each_command_first_by_its_name() {
     let keyboard = Keyboard::new(5, 1);
     for [usage, ..] in palette::reference().flat_map(|(_, rows)| rows) {
         let name = usage.split(' ').next().unwrap();
-        let found = palette::found(name, &[], &keyboard.app.scope());
+        let results = palette::found(name, &[], &keyboard.app.scope());
         let [syntax, _] = palette::syntax_of(name).unwrap();
-        assert_eq!(found[0].title, format!(":{syntax}"));
+        assert_eq!(results[0].title, format!(":{syntax}"));
     }
 }
 
@@ -58,32 +58,32 @@ fn the_search_finds_each_command_first_by_its_name() {
 fn esc_returns_to_where_the_search_began() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_in("?/snapshot");
-    assert!(screen(&mut keyboard, 80, 24).contains(":snapshot NODES"));
+    assert!(render_screen(&mut keyboard, 80, 24).contains(":snapshot NODES"));
     assert!(keyboard.press("Esc").app.view.overlay.is_some());
 
     keyboard.press("Esc").type_in(":help commands").press("Enter");
     keyboard.press("↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓ ↓");
-    assert!(screen(&mut keyboard, 80, 24).contains(":quit"));
+    assert!(render_screen(&mut keyboard, 80, 24).contains(":quit"));
     assert!(keyboard.press("Esc").app.view.overlay.is_none());
 }
 
 #[test]
-fn the_first_commands_lead_to_all_others() {
+fn the_initial_palette_leads_to_the_list_of_all_commands() {
     let mut keyboard = Keyboard::new(5, 1);
-    let rows = listed(keyboard.press(":"));
+    let rows = palette_candidates(keyboard.press(":"));
     assert!(rows.len() <= 10, "{rows:?}");
 
     for _ in &rows {
         keyboard.press("↓");
     }
-    assert!(screen(keyboard.press("Enter"), 80, 24).contains(":previous-mark"));
+    assert!(render_screen(keyboard.press("Enter"), 80, 24).contains(":previous-mark"));
 }
 
 #[test]
-fn b_lists_each_rule_once_and_leads_to_its_harm() {
+fn b_lists_each_rule_once_and_opens_its_counterexample() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.type_in(":break one-vote-per-term").press("Enter");
-    let rows = listed(keyboard.press("b"));
+    let rows = palette_candidates(keyboard.press("b"));
     assert_eq!(rows.len(), AnyRule::all().count());
     for rule in AnyRule::all() {
         let is_its_row = |row: &&String| row.split(' ').nth(1) == Some(rule.word());

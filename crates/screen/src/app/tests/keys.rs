@@ -1,35 +1,37 @@
-//! Pasted text and random keys.
+//! Input handling: pasted text, the key bar, random keys, two-digit servers and keyboard layouts.
 
 use super::*;
 use crate::state::action::Place;
 
 #[test]
-fn pasted_text_is_typed_into_prompts_and_never_taken_for_keys() {
+fn pasted_text_goes_into_prompts_and_never_triggers_keys() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.app.update(Action::Paste("q".to_owned()));
-    assert!(commands(&keyboard).is_empty());
+    assert!(recorded_commands(&keyboard).is_empty());
     keyboard.press("N");
     keyboard.app.update(Action::Paste("x=\u{1b}9\nq".to_owned()));
     assert!(keyboard.press("Enter").toast().contains("takes one line"));
     keyboard.app.update(Action::Paste("9".repeat(25_000)));
     assert!(keyboard.toast().starts_with("Nothing is pasted"));
     keyboard.press("Backspace Backspace Enter");
-    assert!(matches!(&commands(&keyboard)[..], [Command::Propose { command, .. }] if command == "x=9"));
+    assert!(
+        matches!(&recorded_commands(&keyboard)[..], [Command::Propose { command, .. }] if command == "x=9")
+    );
 }
 
 #[test]
 fn a_click_on_the_key_bar_presses_the_key() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let click = |keyboard: &mut Keyboard, text: &str| {
-        let shown = screen(keyboard, 80, 24);
-        let bar = shown.lines().last().unwrap().trim_matches('"').to_owned();
+        let screen = render_screen(keyboard, 80, 24);
+        let bar = screen.lines().last().unwrap().trim_matches('"').to_owned();
         let place = bar.find(text).unwrap_or_else(|| panic!("no `{text}` in {bar}"));
         let column = u16::try_from(bar[..place].chars().count()).unwrap();
         keyboard.app.update(Action::Press(Place { column, row: 23 }));
     };
-    let leads = leader(&keyboard);
+    let leads = leader_id(&keyboard);
     click(&mut keyboard, "crash");
-    assert_eq!(commands(&keyboard), [Command::Crash(leads)]);
+    assert_eq!(recorded_commands(&keyboard), [Command::Crash(leads)]);
     click(&mut keyboard, "?");
     assert!(matches!(keyboard.app.view.overlay, Some(Overlay::Help(0))));
     click(&mut keyboard, "Esc");
@@ -112,6 +114,7 @@ fn assert_random_keys_do_no_harm(count: usize) {
     let mut longest = 0;
     let mut state: u64 = 0x9e37_79b9_7f4a_7c15;
     for _ in 0..count {
+        // A linear congruential generator. Its high bits are the most random ones.
         state = state
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1_442_695_040_888_963_407);
@@ -128,7 +131,7 @@ fn assert_random_keys_do_no_harm(count: usize) {
         if place % 50 == 0 {
             // Try all sizes, including the smallest.
             let cells = |count: usize| u16::try_from(count).unwrap();
-            screen(&mut keyboard, cells(1 + place % 211), cells(1 + place % 61));
+            render_screen(&mut keyboard, cells(1 + place % 211), cells(1 + place % 61));
         }
     }
     assert!(longest > 20, "{longest} lines, {}", keyboard.last_line());
@@ -164,21 +167,21 @@ fn two_digits_name_a_server_if_it_exists() {
 #[test]
 fn the_help_can_be_searched() {
     let mut keyboard = Keyboard::new(3, 1);
-    let found = super::screen(keyboard.press("? /").type_in("quix").press("Backspace"), 80, 24);
+    let screen = render_screen(keyboard.press("? /").type_in("quix").press("Backspace"), 80, 24);
     assert!(
-        found.contains("quit (saved") && !found.contains("run or pause"),
-        "{found}"
+        screen.contains("quit (saved") && !screen.contains("run or pause"),
+        "{screen}"
     );
-    assert!(super::screen(keyboard.press("Esc"), 80, 24).contains("run or pause"));
+    assert!(render_screen(keyboard.press("Esc"), 80, 24).contains("run or pause"));
     assert!(keyboard.press("Esc").app.scene().view.overlay.is_none());
 }
 
 #[test]
 fn a_link_waits_for_the_second_digit_of_its_other_end() {
     let mut keyboard = Keyboard::with_leader(12, 1);
-    let waiting = super::screen(keyboard.press("3 x 1"), 80, 24);
+    let waiting = render_screen(keyboard.press("3 x 1"), 80, 24);
     assert!(waiting.contains("Enter for S1, or a second digit"), "{waiting}");
-    assert!(commands(&keyboard).is_empty());
+    assert!(recorded_commands(&keyboard).is_empty());
     // No server begins with 2, and a colon leaves the dialog.
     keyboard
         .press("2 x 1 Enter x 2 p :")
@@ -193,12 +196,13 @@ fn a_link_waits_for_the_second_digit_of_its_other_end() {
 
 #[test]
 fn the_letters_of_a_russian_layout_are_keys_but_stay_letters_in_a_text() {
-    let (mut russian, mut latin) = (Keyboard::with_leader(5, 42), Keyboard::with_leader(5, 42));
+    let mut russian = Keyboard::with_leader(5, 42);
+    let mut latin = Keyboard::with_leader(5, 42);
     russian.type_in("т1с1к2СЖ").type_in("x=да").press("Enter");
     latin.type_in("n1c1r2C:").type_in("x=да").press("Enter");
 
-    assert_eq!(commands(&russian), commands(&latin));
+    assert_eq!(recorded_commands(&russian), recorded_commands(&latin));
     assert!(
-        matches!(&commands(&russian)[..], [_, _, _, _, Command::Propose { command, .. }] if command == "x=да")
+        matches!(&recorded_commands(&russian)[..], [_, _, _, _, Command::Propose { command, .. }] if command == "x=да")
     );
 }

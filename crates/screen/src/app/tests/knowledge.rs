@@ -1,83 +1,73 @@
-//! A card says only what its owner knows, and a picture has one count of an entry's copies.
+//! A card shows only what its server or client knows. Facts that only an observer knows appear
+//! outside the card, as verdicts in italics. All counts of an entry's copies on one screen agree.
 
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_simulator::playground::{ClusterView, NodeView};
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use super::screen;
-use crate::state::action::{Action, Size};
+use super::{draw_in_terminal, leader_id, render_screen, run_without_toasts};
+use crate::state::action::Action;
 use crate::state::view::ThemeName;
 use crate::testing::Keyboard;
 
-/// Runs commands at a cluster that S5 leads.
-fn after(lines: &[&str]) -> Keyboard {
+/// Starts five servers with S5 as the leader, hides the notes, and runs the commands.
+fn play_without_notes(lines: &[&str]) -> Keyboard {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    assert_eq!(super::leader(&keyboard), NodeId::new(5));
-    does(&mut keyboard, &["notes hide"]);
-    does(&mut keyboard, lines);
+    assert_eq!(leader_id(&keyboard), NodeId::new(5));
+    run_without_toasts(&mut keyboard, &["notes hide"]);
+    run_without_toasts(&mut keyboard, lines);
     keyboard
 }
 
-pub(super) fn does(keyboard: &mut Keyboard, lines: &[&str]) {
-    for line in lines {
-        keyboard.app.update(Action::Words((*line).to_owned()));
-        // Time can need several frames for a wait.
-        keyboard.wait(if line.starts_with("wait") { 100 } else { 0 });
-        let toast = keyboard.app.view.toast.take();
-        assert!(
-            !toast.as_ref().is_some_and(|toast| toast.is_error),
-            "{line}: {toast:?}"
-        );
-    }
-}
-
-pub(super) fn cells(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> Buffer {
-    keyboard.app.update(Action::Resize(Size { width, height }));
-    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| keyboard.app.draw(&[], frame)).unwrap();
+/// Resizes the application, draws it, and returns the cells with their styles.
+pub(super) fn render_buffer(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> Buffer {
+    keyboard.resize(width, height);
+    let terminal = draw_in_terminal(keyboard, &[], width, height);
     terminal.backend().buffer().clone()
 }
 
-/// Returns the words inside the card with this title.
-pub(super) fn card(buffer: &Buffer, title: &str) -> String {
-    let is_among = |x, y, signs: &str| {
+/// Returns the text inside the card with this title, as one line with single spaces.
+pub(super) fn card_text(buffer: &Buffer, title: &str) -> String {
+    let cell_is_one_of = |x, y, symbols: &str| {
         buffer
             .cell((x, y))
-            .is_some_and(|cell| signs.contains(cell.symbol()))
+            .is_some_and(|cell| symbols.contains(cell.symbol()))
     };
-    let row = |area: Rect| {
+    let text_in = |area: Rect| {
         area.positions()
             .map(|cell| buffer[cell].symbol())
             .collect::<String>()
     };
 
+    // Follow the border from each top left corner. The title is part of the top edge.
     let corners = buffer
         .area
         .positions()
-        .filter(|cell| is_among(cell.x, cell.y, "╭┏+#"));
-    let mut cards = corners.filter_map(|corner| {
-        let (x, y) = (corner.x, corner.y);
-        let right = (x + 1..buffer.area.width).find(|x| is_among(*x, y, "╮┓+#"))?;
-        let bottom = (y + 1..buffer.area.height).find(|y| !is_among(x, *y, "│┃|"))?;
-        let edge = row(Rect::new(x + 1, y, right - x - 1, 1));
-        let is_named = edge
+        .filter(|cell| cell_is_one_of(cell.x, cell.y, "╭┏+#"));
+    let mut matching_cards = corners.filter_map(|corner| {
+        let left = corner.x;
+        let top = corner.y;
+        let right = (left + 1..buffer.area.width).find(|x| cell_is_one_of(*x, top, "╮┓+#"))?;
+        let bottom = (top + 1..buffer.area.height).find(|y| !cell_is_one_of(left, *y, "│┃|"))?;
+        let top_edge = text_in(Rect::new(left + 1, top, right - left - 1, 1));
+        let has_title = top_edge
             .trim_start_matches([' ', '▸', '>'])
             .starts_with(&format!("{title} "));
-        is_named.then(|| row(Rect::new(x + 1, y + 1, right - x - 1, bottom - y - 1)))
+        has_title.then(|| text_in(Rect::new(left + 1, top + 1, right - left - 1, bottom - top - 1)))
     });
-    let inside = cards.next();
-    let inside = inside.unwrap_or_else(|| panic!("no {title}\n{}", crate::export::picture::text(buffer)));
-    inside.split_whitespace().collect::<Vec<_>>().join(" ")
+
+    let Some(text) = matching_cards.next() else {
+        panic!("no {title}\n{}", crate::export::picture::text(buffer));
+    };
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Returns the texts in italics.
-fn verdicts(buffer: &Buffer) -> Vec<String> {
+/// Returns the verdicts on the screen, which are the texts in italics, e.g. `(S5 is stale)`.
+fn find_verdicts(buffer: &Buffer) -> Vec<String> {
     let is_italic = |cell: &ratatui::buffer::Cell| cell.modifier.contains(Modifier::ITALIC);
     let runs = buffer.content.split(|cell| !is_italic(cell));
     let texts = runs.map(|run| run.iter().map(ratatui::buffer::Cell::symbol).collect::<String>());
@@ -87,8 +77,8 @@ fn verdicts(buffer: &Buffer) -> Vec<String> {
         .collect()
 }
 
-/// Commands, the title of a card, its words, and the verdict outside it.
-const IGNORANCE: [(&[&str], &str, &str, &str); 7] = [
+/// Each case has the commands, the title of a card, the text inside it, and the verdict outside it.
+const VERDICT_CASES: [(&[&str], &str, &str, &str); 7] = [
     (&["isolate 5", "wait 1s"], "S5", "leader", "(S5 is stale)"),
     (
         &["isolate 5", "wait 1s", "propose 5 x=2", "wait 50ms"],
@@ -114,29 +104,30 @@ const IGNORANCE: [(&[&str], &str, &str, &str); 7] = [
 ];
 
 #[test]
-fn a_verdict_stands_outside_its_card_in_one_style() {
-    for (lines, title, words, verdict) in IGNORANCE {
-        let mut keyboard = after(lines);
+fn a_verdict_appears_outside_its_card_in_italics_and_parentheses() {
+    for (lines, title, words, verdict) in VERDICT_CASES {
+        let mut keyboard = play_without_notes(lines);
         for (is_ascii, theme) in [(false, ThemeName::Dark), (true, ThemeName::Mono)] {
-            (keyboard.app.view.ascii, keyboard.app.view.theme) = (is_ascii, theme);
-            let buffer = cells(&mut keyboard, (160, 40));
+            keyboard.app.view.ascii = is_ascii;
+            keyboard.app.view.theme = theme;
+            let buffer = render_buffer(&mut keyboard, (160, 40));
             let text = crate::export::picture::text(&buffer);
 
-            // The sign of a role comes before its word.
-            let inside = card(&buffer, title);
+            // The role's symbol and a space may precede the text.
+            let inside = card_text(&buffer, title);
             assert!(
                 inside.ends_with(words) && inside.chars().count() <= words.len() + 2,
                 "{inside}\n{text}"
             );
-            let verdicts = verdicts(&buffer);
+            let verdicts = find_verdicts(&buffer);
             assert!(
-                verdicts.iter().any(|own| own.ends_with(verdict)),
+                verdicts.iter().any(|italic| italic.ends_with(verdict)),
                 "{verdicts:?}\n{text}"
             );
             assert!(
                 verdicts
                     .iter()
-                    .all(|own| own.starts_with('(') && own.ends_with(')')),
+                    .all(|italic| italic.starts_with('(') && italic.ends_with(')')),
                 "{verdicts:?}"
             );
         }
@@ -145,14 +136,14 @@ fn a_verdict_stands_outside_its_card_in_one_style() {
 
 #[test]
 fn a_healthy_cluster_has_no_verdict() {
-    let mut keyboard = after(&["x=1", "wait 200ms", "join", "wait 1s", "remove 2", "wait 1s"]);
-    assert_eq!(verdicts(&cells(&mut keyboard, (160, 40))), [""; 0]);
+    let mut keyboard = play_without_notes(&["x=1", "wait 200ms", "join", "wait 1s", "remove 2", "wait 1s"]);
+    assert_eq!(find_verdicts(&render_buffer(&mut keyboard, (160, 40))), [""; 0]);
 }
 
 #[test]
 fn a_small_screen_keeps_the_verdicts() {
-    let mut keyboard = after(&["isolate 5", "wait 1s", "propose 5 x=2", "wait 50ms"]);
-    let screen = screen(&mut keyboard, 80, 24);
+    let mut keyboard = play_without_notes(&["isolate 5", "wait 1s", "propose 5 x=2", "wait 50ms"]);
+    let screen = render_screen(&mut keyboard, 80, 24);
     for words in [
         "(S5: stale)",
         "x=2 → S5: pending (will be lost)",
@@ -164,32 +155,34 @@ fn a_small_screen_keeps_the_verdicts() {
 
 #[test]
 fn a_new_server_does_not_know_that_it_was_added() {
-    let mut keyboard = after(&["join"]);
+    let mut keyboard = play_without_notes(&["join"]);
     for _ in 0..100 {
         if keyboard.app.scene().snapshot.nodes.len() == 5 {
-            does(&mut keyboard, &["wait 1ms"]);
+            run_without_toasts(&mut keyboard, &["wait 1ms"]);
         }
     }
-    does(&mut keyboard, &["isolate 6", "wait 100ms"]);
+    run_without_toasts(&mut keyboard, &["isolate 6", "wait 100ms"]);
 
-    let buffer = cells(&mut keyboard, (200, 50));
-    assert_eq!(card(&buffer, "S6"), "○ not a member");
-    assert!(verdicts(&buffer).contains(&"(S6 was added)".to_owned()));
+    let buffer = render_buffer(&mut keyboard, (200, 50));
+    assert_eq!(card_text(&buffer, "S6"), "○ not a member");
+    assert!(find_verdicts(&buffer).contains(&"(S6 was added)".to_owned()));
 }
 
-/// Counts the voters of a leader that have its entry on disk: first the old ones, then the new ones.
-fn copies(leader: &NodeView, index: LogIndex, cluster: &ClusterView) -> Vec<usize> {
-    let has_it = |id: &&NodeId| {
+/// Counts the voters that have the leader's entry at `index` on disk. For a joint configuration,
+/// returns two counts: first of the old voters, then of the new ones.
+fn count_durable_copies(leader: &NodeView, index: LogIndex, cluster: &ClusterView) -> Vec<usize> {
+    let has_entry = |id: &&NodeId| {
         let node = cluster.node(**id).unwrap();
         node.durable >= index && node.log.term_at(index) == leader.log.term_at(index)
     };
     let configuration = leader.log.configuration();
     let sets = configuration.outgoing.iter().chain([&configuration.voters]);
-    sets.map(|voters| voters.iter().filter(has_it).count()).collect()
+    sets.map(|voters| voters.iter().filter(has_entry).count())
+        .collect()
 }
 
-/// Returns the numbers of copies in a text: `3 copies`, `2/3>1/2` or `2/3 of old, 1/2 of new`.
-fn numbers(text: &str) -> Vec<usize> {
+/// Parses the numbers of copies in a text such as `3 copies` or `2/3 of old, 1/2 of new`.
+fn parse_copy_counts(text: &str) -> Vec<usize> {
     let text = text.replace(" of ", "/");
     let words = text.split(' ');
     let numbers = words.filter_map(|word| word.replace("no", "0").split('/').next()?.parse().ok());
@@ -197,7 +190,7 @@ fn numbers(text: &str) -> Vec<usize> {
 }
 
 #[test]
-fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
+fn the_remark_and_the_row_below_the_logs_count_the_same_copies() {
     let runs: [&[&str]; 5] = [
         &["x=1"],
         &["cut 1>5", "cut 2>5", "cut 3>5", "x=1"],
@@ -214,14 +207,14 @@ fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
         ],
         &["crash 1,2", "voters 1,2,5 force"],
     ];
-    let mut seen = BTreeSet::new();
+    let mut covered_cases = BTreeSet::new();
     for lines in runs {
-        let mut keyboard = after(lines);
+        let mut keyboard = play_without_notes(lines);
         for _ in 0..8 {
-            // A follower can have another configuration than its leader.
+            // A follower's configuration can differ from its leader's.
             for selected in ["node 5", "node 4"] {
-                does(&mut keyboard, &[selected]);
-                let screen = screen(&mut keyboard, 200, 50);
+                run_without_toasts(&mut keyboard, &[selected]);
+                let screen = render_screen(&mut keyboard, 200, 50);
                 let cluster = keyboard.app.scene().snapshot;
                 let leader = cluster.node(NodeId::new(5)).unwrap();
                 let last = leader.log.last_index();
@@ -232,7 +225,7 @@ fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
                     continue;
                 }
 
-                let expected = copies(leader, last, cluster);
+                let expected = count_durable_copies(leader, last, cluster);
                 let labels: &[&str] = if expected.len() == 2 {
                     &["│ old: ", "│ new: "]
                 } else {
@@ -240,7 +233,7 @@ fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
                 };
                 let cells = labels.iter().map(|label| {
                     let (_, row) = screen.split_once(label).expect(&screen);
-                    numbers(row.split('│').next().unwrap()).pop().unwrap()
+                    parse_copy_counts(row.split('│').next().unwrap()).pop().unwrap()
                 });
                 assert_eq!(cells.collect::<Vec<_>>(), expected, "{screen}");
 
@@ -250,18 +243,22 @@ fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
                     .expect(&screen);
                 let (_, fact) = remark.split_once(" has ").unwrap();
                 let fact = fact.split(", but").next().unwrap().split(", and").next().unwrap();
-                assert_eq!(numbers(fact), expected, "{screen}");
-                seen.insert((expected.len(), remark.contains(", but S5 knows of")));
+                assert_eq!(parse_copy_counts(fact), expected, "{screen}");
+                covered_cases.insert((expected.len(), remark.contains(", but S5 knows of")));
             }
-            does(&mut keyboard, &["wait 4ms"]);
+            run_without_toasts(&mut keyboard, &["wait 4ms"]);
         }
     }
-    assert_eq!(seen.len(), 4, "plain and joint, known and unknown: {seen:?}");
+    assert_eq!(
+        covered_cases.len(),
+        4,
+        "plain and joint, known and unknown: {covered_cases:?}"
+    );
 }
 
 #[test]
 fn a_joint_configuration_is_committed_by_old_and_new_voters() {
-    let mut keyboard = after(&["voters 1,2,5 force"]);
+    let mut keyboard = play_without_notes(&["voters 1,2,5 force"]);
     let commits = (0..60).find_map(|_| {
         keyboard.app.update(Action::NextLine);
         let decision_annotations = keyboard.wait(1_000).app.scene().decision_annotations()?;

@@ -3,20 +3,21 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, LinkSettings};
 
-use super::super::App;
+use super::render_screen;
 use crate::state::action::{Action, Place};
 use crate::state::servers::Servers;
 use crate::state::view::{LinkChoice, Overlay, Pane, Tab};
 use crate::testing::Keyboard;
 
-fn chosen(keyboard: &Keyboard) -> (u64, u64) {
+/// Returns the sender and the receiver of the link that is selected in the table.
+fn selected_link(keyboard: &Keyboard) -> (u64, u64) {
     match keyboard.app.scene().view.overlay {
         Some(Overlay::Links(LinkChoice { from, to })) => (from.number(), to.number()),
         _ => panic!("the table of links is open"),
     }
 }
 
-fn link(keyboard: &Keyboard, from: u64, to: u64) -> LinkSettings {
+fn link_settings(keyboard: &Keyboard, from: u64, to: u64) -> LinkSettings {
     keyboard
         .app
         .scene()
@@ -33,22 +34,26 @@ fn is_cut(keyboard: &Keyboard, from: u64, to: u64) -> bool {
 fn links_are_changed_by_keys() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard.press("2 l");
-    assert_eq!(chosen(&keyboard), (2, 1));
+    assert_eq!(selected_link(&keyboard), (2, 1));
     keyboard.press("→ → →");
-    assert_eq!(chosen(&keyboard), (2, 4));
-    let before = link(&keyboard, 2, 4);
+    assert_eq!(selected_link(&keyboard), (2, 4));
+    let before = link_settings(&keyboard, 2, 4);
     keyboard.press("- ] ]");
-    let after = link(&keyboard, 2, 4);
+    let after = link_settings(&keyboard, 2, 4);
     assert_eq!(after.latency.min(), before.latency.min() * 2);
     assert_eq!(after.loss_ppm, 200_000);
-    assert_eq!(link(&keyboard, 4, 2), before, "the way back is as it was");
+    assert_eq!(
+        link_settings(&keyboard, 4, 2),
+        before,
+        "the way back is as it was"
+    );
     keyboard.press("+ [ [ [");
-    assert_eq!(link(&keyboard, 2, 4), before);
+    assert_eq!(link_settings(&keyboard, 2, 4), before);
     keyboard.press("x");
     assert!(is_cut(&keyboard, 2, 4) && !is_cut(&keyboard, 4, 2));
     keyboard.press("X");
     assert!(is_cut(&keyboard, 2, 4) && is_cut(&keyboard, 4, 2));
-    insta::assert_snapshot!("links_80x24", super::screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("links_80x24", render_screen(&mut keyboard, 80, 24));
     keyboard.press("h ← ← x");
     assert_eq!(keyboard.toast(), "S2 has no link to itself");
     keyboard.press("Esc");
@@ -60,24 +65,28 @@ fn links_are_changed_by_keys() {
 #[test]
 fn links_are_changed_by_mouse() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    super::screen(&mut keyboard, 80, 24);
+    render_screen(&mut keyboard, 80, 24);
     keyboard.press("3 l");
-    let before = chosen(&keyboard);
-    let click = |app: &mut App<_>, column, row| {
-        app.update(Action::Press(Place { column, row }));
-        app.update(Action::Release(Place { column, row }));
+    let before = selected_link(&keyboard);
+    keyboard.click(Place { column: 40, row: 20 });
+    assert_eq!(
+        selected_link(&keyboard),
+        before,
+        "below the table nothing is chosen"
+    );
+    let cell = Place {
+        column: 2 + 5 + 20 + 1,
+        row: 2,
     };
-    click(&mut keyboard.app, 40, 20);
-    assert_eq!(chosen(&keyboard), before, "below the table nothing is chosen");
-    click(&mut keyboard.app, 2 + 5 + 20 + 1, 2);
-    assert_eq!(chosen(&keyboard), (1, 2));
+    keyboard.click(cell);
+    assert_eq!(selected_link(&keyboard), (1, 2));
     assert!(!is_cut(&keyboard, 1, 2));
-    click(&mut keyboard.app, 2 + 5 + 20 + 1, 2);
+    keyboard.click(cell);
     assert!(is_cut(&keyboard, 1, 2));
 }
 
 #[test]
-fn twenty_five_nodes_have_room_in_the_table() {
+fn the_link_table_fits_twenty_five_nodes() {
     let mut keyboard = Keyboard::with_leader(25, 1);
     keyboard.app.update(Action::Do(Command::CutOnly(vec![
         (NodeId::new(3), NodeId::new(24)),
@@ -87,15 +96,15 @@ fn twenty_five_nodes_have_room_in_the_table() {
     for _ in 0..30 {
         keyboard.press("↓ →");
     }
-    assert_eq!(chosen(&keyboard), (25, 25));
+    assert_eq!(selected_link(&keyboard), (25, 25));
     keyboard.press("←");
-    insta::assert_snapshot!("links_of_25_80x24", super::screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("links_of_25_80x24", render_screen(&mut keyboard, 80, 24));
 }
 
 #[test]
-fn the_inspector_turns_its_tabs_and_fills_a_small_screen() {
+fn the_inspector_cycles_through_its_tabs_and_fills_a_small_screen() {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    super::screen(&mut keyboard, 120, 34);
+    render_screen(&mut keyboard, 120, 34);
     assert!(!keyboard.app.has_inspector() && keyboard.press("Tab").app.has_inspector());
     keyboard.press("Tab");
     assert_eq!(
@@ -103,12 +112,12 @@ fn the_inspector_turns_its_tabs_and_fills_a_small_screen() {
         (Tab::Branches, None)
     );
     keyboard.press("n < < f < < c");
-    insta::assert_snapshot!("branches_120x34", super::screen(&mut keyboard, 120, 34));
-    super::screen(&mut keyboard, 80, 24);
+    insta::assert_snapshot!("branches_120x34", render_screen(&mut keyboard, 120, 34));
+    render_screen(&mut keyboard, 80, 24);
     keyboard.press("Tab");
     let view = keyboard.app.scene().view;
     assert_eq!((view.tab, view.zoom), (Tab::Branches, Some(Pane::Inspector)));
-    insta::assert_snapshot!("branches_80x24", super::screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("branches_80x24", render_screen(&mut keyboard, 80, 24));
     keyboard.press("Esc");
     assert_eq!(keyboard.app.scene().view.zoom, None);
     keyboard.press("Tab");
@@ -122,25 +131,25 @@ fn the_inspector_turns_its_tabs_and_fills_a_small_screen() {
 
 /// On a small screen the inspector is zoomed. Answers then get as many rows as they need.
 #[test]
-fn what_can_be_said_about_a_node_is_said_whole() {
+fn the_node_tab_truncates_no_answer_on_a_small_screen() {
     let mut keyboard = Keyboard::with_leader(5, 42);
-    super::screen(&mut keyboard, 80, 24);
+    render_screen(&mut keyboard, 80, 24);
     keyboard.press("n Tab");
     assert_eq!(keyboard.app.scene().view.tab, Tab::Node);
-    let shown = super::screen(&mut keyboard, 80, 24);
-    let inside: Vec<&str> = shown.lines().filter(|line| line.contains("│ ")).collect();
-    assert!(inside.iter().all(|line| !line.contains('…')), "{shown}");
+    let screen = render_screen(&mut keyboard, 80, 24);
+    let inside: Vec<&str> = screen.lines().filter(|line| line.contains("│ ")).collect();
+    assert!(inside.iter().all(|line| !line.contains('…')), "{screen}");
     let questions = inside.iter().filter(|line| line.contains("? "));
-    assert!(questions.count() >= 5, "{shown}");
-    insta::assert_snapshot!("node_80x24", shown);
+    assert!(questions.count() >= 5, "{screen}");
+    insta::assert_snapshot!("node_80x24", screen);
 }
 
 #[test]
-fn all_words_and_all_keys_can_be_reached_from_what_lies_over_the_screen() {
+fn the_palette_and_the_help_open_from_other_overlays() {
     for over in ["m", "l", "e", "Enter"] {
         for (key, name) in [(":", "Palette"), ("?", "Help")] {
             let mut keyboard = Keyboard::with_leader(5, 42);
-            super::screen(&mut keyboard, 80, 24);
+            render_screen(&mut keyboard, 80, 24);
             keyboard.press(over).press(key);
             let overlay = format!("{:?}", keyboard.app.scene().view.overlay);
             assert!(overlay.contains(name), "{over} {key}: {overlay}");
@@ -152,12 +161,12 @@ fn all_words_and_all_keys_can_be_reached_from_what_lies_over_the_screen() {
 fn if_half_of_the_links_are_cut_only_the_others_are_drawn() {
     let mut keyboard = Keyboard::new(5, 1);
     let mut cut = |link: &str| {
-        keyboard.app.update(Action::Words(format!("cut {link}")));
-        let screen = super::screen(&mut keyboard, 120, 36);
+        keyboard.run_command(&format!("cut {link}"));
+        let screen = render_screen(&mut keyboard, 120, 36);
         let cluster = screen.lines().filter_map(|line| line.split_once("││"));
         let signs: usize = cluster.map(|(cluster, _)| cluster.matches('✗').count()).sum();
         (signs, screen.contains("only these links work"))
     };
-    let seen = ["1-2", "1-4", "1-5", "2-4", "2-5", "4-5"].map(&mut cut);
-    assert_eq!(seen[3..], [(4, false), (0, true), (0, true)]);
+    let results = ["1-2", "1-4", "1-5", "2-4", "2-5", "4-5"].map(&mut cut);
+    assert_eq!(results[3..], [(4, false), (0, true), (0, true)]);
 }

@@ -1,82 +1,60 @@
 //! A long Story drops routine events, and keeps its actions and outcomes.
 
-use raft_simulator::__private::story::{LINES_MAX, RowContent, StoryRow};
+use raft_simulator::__private::story::{LINES_MAX, RowContent};
 
-use super::reasons::typed;
-use super::screen;
+use super::{play_script, render_screen, story_row_texts};
 use crate::state::action::Action;
-use crate::testing::Keyboard;
-
-fn rows(keyboard: &Keyboard) -> Vec<String> {
-    keyboard
-        .app
-        .scene()
-        .story
-        .rows()
-        .all()
-        .iter()
-        .map(StoryRow::text)
-        .collect()
-}
-
-fn type_lines(keyboard: &mut Keyboard, lines: &[&str]) {
-    for line in lines {
-        keyboard.app.update(Action::Words((*line).to_owned()));
-    }
-}
 
 #[test]
 fn the_beginning_of_a_long_run_is_still_explained() {
-    let mut keyboard = typed("crash 5; wait 1s; workload 50; wait 110s");
+    let mut keyboard = play_script("crash 5; wait 1s; workload 50; wait 110s");
     let story = keyboard.app.scene().story;
     assert!(story.len() <= LINES_MAX && story.history().told() > 30_000);
 
-    let all = rows(&keyboard);
+    let all = story_row_texts(&keyboard);
     assert_eq!(all[..3], ["S5 wins term 1", "You crash S5", "S4 wins term 2"]);
     assert_eq!(all.len(), 5, "{all:?}");
 
-    type_lines(&mut keyboard, &["go 1"]);
-    assert!(screen(&mut keyboard, 80, 24).contains("routine events are left out"));
-    let explained = screen(keyboard.press("Enter"), 200, 50);
+    keyboard.run_commands(&["go 1"]);
+    assert!(render_screen(&mut keyboard, 80, 24).contains("routine events are left out"));
+    let explained = render_screen(keyboard.press("Enter"), 200, 50);
     assert!(explained.contains("S5 has stopped"), "{explained}");
 
     keyboard.press("Esc End");
-    assert_eq!(rows(&keyboard), all);
+    assert_eq!(story_row_texts(&keyboard), all);
 }
 
 #[test]
 fn a_branch_can_begin_in_the_shortened_part() {
-    let mut keyboard = typed("isolate 5; write 5 x=1; partition 1,2|3,4|5; timeout 30..60; wait 100s");
+    let mut keyboard = play_script("isolate 5; write 5 x=1; partition 1,2|3,4|5; timeout 30..60; wait 100s");
     assert!(keyboard.app.scene().story.history().summary().is_some());
-    let main = rows(&keyboard);
+    let main = story_row_texts(&keyboard);
 
-    type_lines(
-        &mut keyboard,
-        &[
-            "go 10",
-            "timeout 150..300",
-            "partition 1,2,3,4|5",
-            "wait 2s",
-            "heal",
-            "wait 2s",
-        ],
-    );
-    let (name, branch) = (keyboard.app.scene().journey.branch.to_string(), rows(&keyboard));
+    keyboard.run_commands(&[
+        "go 10",
+        "timeout 150..300",
+        "partition 1,2,3,4|5",
+        "wait 2s",
+        "heal",
+        "wait 2s",
+    ]);
+    let name = keyboard.app.scene().journey.branch.to_string();
+    let branch = story_row_texts(&keyboard);
     assert_eq!(branch[..5], main[..5]);
     assert!(branch.iter().any(|row| row == "x=1 is lost"), "{branch:#?}");
 
     keyboard.app.update(Action::Branch(
         raft_simulator::playground::BranchId::MAIN.to_string(),
     ));
-    assert_eq!(rows(&keyboard), main);
+    assert_eq!(story_row_texts(&keyboard), main);
     keyboard.app.update(Action::Branch(name));
-    assert_eq!(rows(&keyboard), branch);
+    assert_eq!(story_row_texts(&keyboard), branch);
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn rows_that_do_not_fit_are_counted() {
-    let mut keyboard = typed("heartbeat 400; wait 200s; crash 1; wait 800s");
+    let mut keyboard = play_script("heartbeat 400; wait 200s; crash 1; wait 800s");
     let story = keyboard.app.scene().story;
     assert!(story.len() <= LINES_MAX);
     assert!(
@@ -86,9 +64,9 @@ fn rows_that_do_not_fit_are_counted() {
             .iter()
             .any(|row| matches!(row.latest(), RowContent::Omitted(100..)))
     );
-    assert!(rows(&keyboard).iter().any(|row| row == "You crash S1"));
+    assert!(story_row_texts(&keyboard).iter().any(|row| row == "You crash S1"));
 
-    type_lines(&mut keyboard, &["go 100"]);
-    assert!(screen(&mut keyboard, 80, 24).contains("rows are left out"));
+    keyboard.run_commands(&["go 100"]);
+    assert!(render_screen(&mut keyboard, 80, 24).contains("rows are left out"));
     keyboard.press("Enter Esc ↓ ↓ Enter");
 }

@@ -1,23 +1,20 @@
-//! A lecturer's names work in commands, in messages to the user, and in all files.
+//! Custom server names work in commands, in messages to the user, and in all files.
 
 use super::*;
 
-fn named(logs: &str) -> Keyboard {
+/// Starts a cluster from logs that name their servers, e.g. `Alice: 1 1 / Bob: 1`.
+fn start_with_logs(logs: &str) -> Keyboard {
     let mut keyboard = Keyboard::new(3, 1);
-    enter(&mut keyboard, &format!("logs {logs}"));
+    keyboard.type_command(&format!("logs {logs}"));
     keyboard
 }
 
-fn people() -> Keyboard {
-    named("Alice: 1 1 / Bob: 1 1 / Carol: 1")
+fn start_with_alice_bob_carol() -> Keyboard {
+    start_with_logs("Alice: 1 1 / Bob: 1 1 / Carol: 1")
 }
 
-fn enter(keyboard: &mut Keyboard, line: &str) {
-    keyboard.type_in(&format!(":{line}")).press("Enter");
-}
-
-/// True if a text has a usual name, except in the value that the tests write.
-fn has_usual_name(text: &str) -> bool {
+/// Returns true if `text` has a default server name, except in the written value `owner=S1`.
+fn has_default_name(text: &str) -> bool {
     let text = text.replace("=S1", "");
     ["S1", "S2", "S3"].iter().any(|name| text.contains(name))
 }
@@ -25,27 +22,31 @@ fn has_usual_name(text: &str) -> bool {
 #[test]
 fn a_command_finds_a_server_by_each_of_its_names() {
     for name in ["Bob", "bob", "Bo", "2", "S2"] {
-        let mut keyboard = people();
-        enter(&mut keyboard, &format!("crash {name}"));
-        assert_eq!(commands(&keyboard), [Command::Crash(NodeId::new(2))], "{name}");
+        let mut keyboard = start_with_alice_bob_carol();
+        keyboard.type_command(&format!("crash {name}"));
+        assert_eq!(
+            recorded_commands(&keyboard),
+            [Command::Crash(NodeId::new(2))],
+            "{name}"
+        );
     }
 }
 
 #[test]
-fn a_refusal_has_the_name() {
-    let mut keyboard = people();
-    enter(&mut keyboard, "restart Carol");
+fn a_refusal_uses_the_custom_name() {
+    let mut keyboard = start_with_alice_bob_carol();
+    keyboard.type_command("restart Carol");
     assert!(keyboard.toast().starts_with("Carol is"), "{}", keyboard.toast());
 }
 
 #[test]
 fn a_value_is_never_taken_for_a_name() {
-    let mut keyboard = people();
+    let mut keyboard = start_with_alice_bob_carol();
     for line in ["elect Bob", "wait 100ms", "write Alice=Carol"] {
-        enter(&mut keyboard, line);
+        keyboard.type_command(line);
     }
 
-    let last = commands(&keyboard).pop();
+    let last = recorded_commands(&keyboard).pop();
     assert!(
         matches!(&last, Some(Command::Propose { command, .. }) if command == "Alice=Carol"),
         "{last:?}"
@@ -53,7 +54,7 @@ fn a_value_is_never_taken_for_a_name() {
 }
 
 #[test]
-fn a_question_means_the_server_that_the_screen_calls_so() {
+fn the_possible_command_resolves_custom_names() {
     for (logs, name, answer) in [
         (
             "S0: 1 / S1: 1 2 / S2: 1 2",
@@ -76,23 +77,20 @@ fn a_question_means_the_server_that_the_screen_calls_so() {
             "Can Bob be the next leader? Yes",
         ),
     ] {
-        let mut keyboard = named(logs);
-        enter(&mut keyboard, &format!("possible {name} leads next"));
+        let mut keyboard = start_with_logs(logs);
+        keyboard.type_command(&format!("possible {name} leads next"));
         assert!(keyboard.toast().starts_with(answer), "{}", keyboard.toast());
     }
 }
 
 #[test]
 fn the_names_stay_through_saves_time_travel_and_exports() {
-    let mut keyboard = people();
+    let mut keyboard = start_with_alice_bob_carol();
     let lines = "elect Bob; wait 100ms; write owner=S1; wait 100ms; save mine; new 3; open mine; home; end; \
         lamport diagram.svg 0..1; record film.cast 0..0.2 steps; export picture.svg";
     for line in lines.split("; ") {
-        keyboard.app.update(Action::Resize(crate::state::action::Size {
-            width: 120,
-            height: 36,
-        }));
-        enter(&mut keyboard, line);
+        keyboard.resize(120, 36);
+        keyboard.type_command(line);
         assert_eq!(keyboard.app.mode(), Mode::Main, "{line}: {}", keyboard.toast());
     }
 
@@ -106,56 +104,60 @@ fn the_names_stay_through_saves_time_travel_and_exports() {
     let files = ["diagram.svg", "film.cast", "picture.svg"].map(|name| keyboard.store.text(name).unwrap());
     for text in files.iter().chain([&story]) {
         assert!(text.contains("Bob") && text.contains("owner=S1"), "{text}");
-        assert!(!has_usual_name(text), "{text}");
+        assert!(!has_default_name(text), "{text}");
     }
 }
 
 #[test]
-fn no_name_means_a_server_with_another_number() {
-    let mut keyboard = named("S0: 1 / S1: 1 / S2: 1");
-    enter(&mut keyboard, "crash S3");
+fn a_default_name_is_refused_if_the_servers_are_numbered_differently() {
+    let mut keyboard = start_with_logs("S0: 1 / S1: 1 / S2: 1");
+    keyboard.type_command("crash S3");
     assert_eq!(keyboard.toast(), "There is no S3. The servers are S0, S1, S2");
 }
 
 #[test]
-fn a_new_server_gets_a_name_of_its_own() {
-    let mut keyboard = named("S2: 1 / S3: 1 / S4: 1");
+fn a_new_server_gets_an_unused_name() {
+    let mut keyboard = start_with_logs("S2: 1 / S3: 1 / S4: 1");
     for line in ["elect S2", "wait 200ms", "join", "wait 200ms", "crash S5"] {
-        enter(&mut keyboard, line);
+        keyboard.type_command(line);
     }
 
-    assert_eq!(commands(&keyboard).pop(), Some(Command::Crash(NodeId::new(4))));
+    assert_eq!(
+        recorded_commands(&keyboard).pop(),
+        Some(Command::Crash(NodeId::new(4)))
+    );
     assert_eq!(keyboard.last_line(), "you crash S5");
 }
 
 #[test]
 fn long_names_stay_distinct() {
-    let mut keyboard = named("Frankfurt-am-Main-1: 1 / Frankfurt-am-Main-2: 1 / Ann: 1 / Bob: 1 / Eve: 1");
-    let picture = screen(&mut keyboard, 80, 24);
+    let mut keyboard =
+        start_with_logs("Frankfurt-am-Main-1: 1 / Frankfurt-am-Main-2: 1 / Ann: 1 / Bob: 1 / Eve: 1");
+    let picture = render_screen(&mut keyboard, 80, 24);
     assert!(picture.contains("…1") && picture.contains("…2"), "{picture}");
 }
 
 #[test]
 fn an_error_quotes_the_typed_name_and_lists_a_new_server() {
-    let mut keyboard = people();
+    let mut keyboard = start_with_alice_bob_carol();
     for line in ["elect Bob", "wait 200ms", "join", "wait 200ms", "crash Dave"] {
-        enter(&mut keyboard, line);
+        keyboard.type_command(line);
     }
     assert!(keyboard.toast().contains("Carol, S4 or"), "{}", keyboard.toast());
 
-    let mut keyboard = people();
-    enter(&mut keyboard, "until Alice leads and Bob is 1");
+    let mut keyboard = start_with_alice_bob_carol();
+    keyboard.type_command("until Alice leads and Bob is 1");
     assert!(keyboard.toast().starts_with("`Bob is 1`"), "{}", keyboard.toast());
 }
 
 #[test]
-fn a_configuration_has_the_names() {
-    let mut keyboard = named("S0: 1 / S1: 1 / S2: 1");
+fn a_configuration_entry_uses_the_custom_names() {
+    let mut keyboard = start_with_logs("S0: 1 / S1: 1 / S2: 1");
     for line in ["elect S1", "wait 200ms", "remove S0", "wait 200ms"] {
-        enter(&mut keyboard, line);
+        keyboard.type_command(line);
     }
 
-    let picture = screen(&mut keyboard, 200, 50);
+    let picture = render_screen(&mut keyboard, 200, 50);
     assert!(
         picture.contains("│remove S0") && !picture.contains("{2 3}"),
         "{picture}"

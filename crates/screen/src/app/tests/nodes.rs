@@ -4,23 +4,35 @@ use std::collections::BTreeSet;
 
 use super::*;
 
+fn node_ids(numbers: &[u64]) -> Vec<NodeId> {
+    numbers.iter().copied().map(NodeId::new).collect()
+}
+
+fn selected_server(keyboard: &Keyboard) -> Option<NodeId> {
+    let input = keyboard.app.scene();
+    input.view.selected(input.snapshot)
+}
+
+fn server_condition(keyboard: &Keyboard, id: NodeId) -> Condition {
+    keyboard.app.scene().snapshot.node(id).unwrap().condition
+}
+
 #[test]
-fn a_crashed_leader_stays_selected_and_is_brought_back() {
+fn a_crashed_leader_stays_selected_and_can_be_restarted() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let first = leader(&keyboard);
+    let first = leader_id(&keyboard);
     keyboard.press("c");
     let input = keyboard.app.scene();
     assert_eq!(input.snapshot.node(first).unwrap().condition, Condition::Down);
     assert_eq!(input.view.selected(input.snapshot), Some(first));
     keyboard.press("r f");
-    let condition = |keyboard: &Keyboard| keyboard.app.scene().snapshot.node(first).unwrap().condition;
-    assert_eq!(condition(&keyboard), Condition::Frozen);
+    assert_eq!(server_condition(&keyboard, first), Condition::Frozen);
     keyboard.press("r");
-    assert_eq!(condition(&keyboard), Condition::Up);
+    assert_eq!(server_condition(&keyboard, first), Condition::Up);
     keyboard.press("r");
     assert_eq!(keyboard.toast(), format!("{first} is already running"));
     assert_eq!(
-        commands(&keyboard),
+        recorded_commands(&keyboard),
         [
             Command::Crash(first),
             Command::Restart(first),
@@ -31,9 +43,10 @@ fn a_crashed_leader_stays_selected_and_is_brought_back() {
     );
 }
 
-/// A server that the user stops can't answer. The records of the answers come before that of the stop.
+/// A server that the user stops can't answer, although the trace records its answers before the
+/// stop.
 #[test]
-fn a_stopped_server_answers_nobody() {
+fn a_stopped_server_does_not_answer_its_client() {
     for key in ["c", "C"] {
         let mut keyboard = Keyboard::with_leader(5, 1);
         keyboard.press("n").press(key);
@@ -55,16 +68,16 @@ fn a_stopped_server_answers_nobody() {
 /// The leader's label and the inspector show the number of acknowledgements that the leader has
 /// received. The story shows the same number when the entry is committed.
 #[test]
-fn numbers_on_one_screen_agree() {
+fn the_label_and_the_inspector_show_the_same_acknowledgement_count() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.press("0 n");
-    let mut seen = BTreeSet::new();
+    let mut distinct_counts = BTreeSet::new();
     // If the leader knows of fewer copies than there are, its number is the last one.
     let is_count = |word: &str| word.parse::<u8>().is_ok() || word == "no" || word == "none";
     // A write needs fewer events, but there can be heartbeats in between.
     for _ in 0..100 {
-        let screen = super::screen(&mut keyboard, 200, 50);
-        // The inspector's answer can be wrapped, so it is read before that.
+        let screen = render_screen(&mut keyboard, 200, 50);
+        // The screen may wrap the inspector's answer, so take it from the inspector directly.
         let input = keyboard.app.scene();
         let label = screen
             .lines()
@@ -86,28 +99,27 @@ fn numbers_on_one_screen_agree() {
             .collect();
         assert!(matches!(counts[..], [] | [_, _]), "{screen}");
         assert!(counts.windows(2).all(|pair| pair[0] == pair[1]), "{screen}");
-        if counts.is_empty() && !seen.is_empty() {
+        if counts.is_empty() && !distinct_counts.is_empty() {
             break;
         }
-        seen.extend(counts.first().map(|count| (*count).to_owned()));
+        distinct_counts.extend(counts.first().map(|count| (*count).to_owned()));
         keyboard.press("↓").wait(1_000);
     }
     assert!(
-        seen.len() > 1,
-        "{seen:?}\n{}",
-        super::screen(&mut keyboard, 200, 50)
+        distinct_counts.len() > 1,
+        "{distinct_counts:?}\n{}",
+        render_screen(&mut keyboard, 200, 50)
     );
-    assert!(super::screen(&mut keyboard, 200, 50).contains(": 3 of 5 voters acknowledged it"));
+    assert!(render_screen(&mut keyboard, 200, 50).contains(": 3 of 5 voters acknowledged it"));
 }
 
 #[test]
-fn the_selected_node_is_parted_from_all_others_by_p_enter() {
+fn p_enter_isolates_the_selected_node() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.press("3 p Enter");
-    let ids = |numbers: &[u64]| numbers.iter().copied().map(NodeId::new).collect::<Vec<_>>();
     assert_eq!(
-        commands(&keyboard),
-        [Command::Partition(vec![ids(&[3]), ids(&[1, 2, 4, 5])])]
+        recorded_commands(&keyboard),
+        [Command::Partition(vec![node_ids(&[3]), node_ids(&[1, 2, 4, 5])])]
     );
     keyboard.press("h");
     assert!(keyboard.app.scene().snapshot.cut.is_empty());
@@ -117,15 +129,18 @@ fn the_selected_node_is_parted_from_all_others_by_p_enter() {
 fn digits_move_nodes_between_groups() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.press("1 p 2 | 5 9 Enter");
-    let ids = |numbers: &[u64]| numbers.iter().copied().map(NodeId::new).collect::<Vec<_>>();
     assert_eq!(
-        commands(&keyboard),
-        [Command::Partition(vec![ids(&[1, 2]), ids(&[3, 4]), ids(&[5])])]
+        recorded_commands(&keyboard),
+        [Command::Partition(vec![
+            node_ids(&[1, 2]),
+            node_ids(&[3, 4]),
+            node_ids(&[5])
+        ])]
     );
 }
 
 #[test]
-fn a_partition_that_parts_nobody_is_refused() {
+fn a_partition_with_one_group_is_refused() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("1 p 2 3 Enter");
     assert_eq!(
@@ -139,13 +154,14 @@ fn a_partition_that_parts_nobody_is_refused() {
 }
 
 #[test]
-fn x_cuts_and_mends_both_ways_and_shift_x_one_way() {
-    let (one, four) = (NodeId::new(1), NodeId::new(4));
+fn x_toggles_a_link_in_both_directions_and_shift_x_in_one() {
+    let one = NodeId::new(1);
+    let four = NodeId::new(4);
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.press("1 x 4 x 4 X 4 X 4 x 1");
     assert_eq!(keyboard.toast(), "S1 has no link to itself");
     assert_eq!(
-        commands(&keyboard),
+        recorded_commands(&keyboard),
         [
             Command::Cut { from: one, to: four },
             Command::Mend { from: one, to: four },
@@ -156,9 +172,9 @@ fn x_cuts_and_mends_both_ways_and_shift_x_one_way() {
 }
 
 #[test]
-fn zero_walks_through_several_leaders() {
+fn zero_cycles_through_the_leaders() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let old = leader(&keyboard);
+    let old = leader_id(&keyboard);
     keyboard
         .press("0 p Enter Space")
         .type_in(":speed 10")
@@ -174,28 +190,26 @@ fn zero_walks_through_several_leaders() {
         .map(|node| node.id)
         .collect::<Vec<_>>();
     assert_eq!(leaders.len(), 2);
-    let selected = |keyboard: &Keyboard| keyboard.app.scene().view.selected(keyboard.app.scene().snapshot);
-    assert_eq!(selected(&keyboard), Some(old));
+    assert_eq!(selected_server(&keyboard), Some(old));
     keyboard.press("0");
-    assert_eq!(selected(&keyboard), Some(leaders[0]));
+    assert_eq!(selected_server(&keyboard), Some(leaders[0]));
     keyboard.press("0");
-    assert_eq!(selected(&keyboard), Some(old));
+    assert_eq!(selected_server(&keyboard), Some(old));
     keyboard.press("Esc Esc");
     assert_eq!(
-        selected(&keyboard),
+        selected_server(&keyboard),
         Some(leaders[0]),
         "Esc follows the leader of the highest term"
     );
 }
 
 #[test]
-fn arrows_go_round_the_nodes() {
+fn arrows_wrap_around_the_nodes() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let selected = |keyboard: &Keyboard| keyboard.app.scene().view.selected(keyboard.app.scene().snapshot);
     keyboard.press("1 ←");
-    assert_eq!(selected(&keyboard), Some(NodeId::new(3)));
+    assert_eq!(selected_server(&keyboard), Some(NodeId::new(3)));
     keyboard.press("→");
-    assert_eq!(selected(&keyboard), Some(NodeId::new(1)));
+    assert_eq!(selected_server(&keyboard), Some(NodeId::new(1)));
 }
 
 /// `c`, `C` and `p` act on the current leader. `r` acts on the stopped server.
@@ -203,32 +217,35 @@ fn arrows_go_round_the_nodes() {
 fn keys_act_on_the_leader_until_a_server_is_chosen() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.type_in(":speed 10").press("Enter Space");
-    let condition = |keyboard: &Keyboard, id| keyboard.app.scene().snapshot.node(id).unwrap().condition;
-    let first = leader(&keyboard);
+    let first = leader_id(&keyboard);
     keyboard.press("c").wait(1_000);
-    let second = leader(&keyboard);
+    let second = leader_id(&keyboard);
     assert_ne!(first, second);
     keyboard.press("r");
     assert_eq!(
-        condition(&keyboard, first),
+        server_condition(&keyboard, first),
         Condition::Up,
         "r restarts what was stopped"
     );
     keyboard.press("C").wait(1_000);
-    assert_eq!(condition(&keyboard, second), Condition::Down, "the new leader");
-    let third = leader(&keyboard);
+    assert_eq!(
+        server_condition(&keyboard, second),
+        Condition::Down,
+        "the new leader"
+    );
+    let third = leader_id(&keyboard);
     keyboard.press("p Enter");
     let alone = Command::Partition(vec![
         vec![third],
         (1..=5).map(NodeId::new).filter(|id| *id != third).collect(),
     ]);
-    assert_eq!(commands(&keyboard).last(), Some(&alone));
+    assert_eq!(recorded_commands(&keyboard).last(), Some(&alone));
     let chosen = (1..=5)
         .map(NodeId::new)
         .find(|id| ![second, third].contains(id))
         .unwrap();
     keyboard.press(&format!("{} c r", chosen.number()));
-    let last = commands(&keyboard).split_off(commands(&keyboard).len() - 2);
+    let last = recorded_commands(&keyboard).split_off(recorded_commands(&keyboard).len() - 2);
     assert_eq!(last, [Command::Crash(chosen), Command::Restart(chosen)]);
 }
 
@@ -257,6 +274,9 @@ fn a_command_can_name_several_servers() {
         "This command would not change any server."
     );
     down_after(":partition 1-2|3-5");
-    let ids = crate::testing::fixture::ids;
-    assert_eq!(keyboard.app.scene().snapshot.partition, [ids(1..=2), ids(3..=5)]);
+    let id_set = crate::testing::fixture::ids;
+    assert_eq!(
+        keyboard.app.scene().snapshot.partition,
+        [id_set(1..=2), id_set(3..=5)]
+    );
 }

@@ -3,45 +3,49 @@
 use super::*;
 use crate::state::view::Notes;
 
+fn current_note_index(keyboard: &Keyboard) -> usize {
+    keyboard.app.scene().view.notes.current
+}
+
 #[test]
-fn first_steps_wait_for_what_they_ask_for() {
+fn first_steps_advance_when_the_user_follows_them() {
     let mut keyboard = Keyboard::new(5, 1);
-    let shown = |keyboard: &Keyboard| {
+    let note_text = |keyboard: &Keyboard| {
         let notes = &keyboard.app.scene().view.notes;
         notes.steps[notes.current].text.clone()
     };
-    assert!(shown(&keyboard).starts_with("Five servers, no leader."));
+    assert!(note_text(&keyboard).starts_with("Five servers, no leader."));
     keyboard
         .press("Space")
         .type_in(":speed 10")
         .press("Enter")
         .wait(2_000);
-    let leader = leader(&keyboard);
+    let leader = leader_id(&keyboard);
     assert!(
-        shown(&keyboard).starts_with(&format!("{leader} leads term 1.")),
+        note_text(&keyboard).starts_with(&format!("{leader} leads term 1.")),
         "{}",
-        shown(&keyboard)
+        note_text(&keyboard)
     );
     keyboard.press("n");
     assert!(
-        shown(&keyboard).starts_with(&format!("{leader} leads term 1.")),
+        note_text(&keyboard).starts_with(&format!("{leader} leads term 1.")),
         "the value is on no other server yet"
     );
     keyboard.wait(200);
-    assert!(shown(&keyboard).contains("to see why"));
+    assert!(note_text(&keyboard).contains("to see why"));
     keyboard.press("Enter").wait(99);
-    assert!(shown(&keyboard).contains("to see why"));
+    assert!(note_text(&keyboard).contains("to see why"));
     keyboard.press("Esc");
-    assert!(shown(&keyboard).contains("crash the leader"));
+    assert!(note_text(&keyboard).contains("crash the leader"));
     keyboard.press("c").wait(33);
-    assert!(shown(&keyboard).contains(&format!("restart {leader}")));
+    assert!(note_text(&keyboard).contains(&format!("restart {leader}")));
     keyboard.press("r");
-    assert!(shown(&keyboard).contains("partition"));
+    assert!(note_text(&keyboard).contains("partition"));
     keyboard.press("p Enter");
-    assert!(shown(&keyboard).contains("heal"));
+    assert!(note_text(&keyboard).contains("heal"));
     keyboard.press("PgUp").wait(99);
     assert!(
-        shown(&keyboard).contains("crash the leader"),
+        note_text(&keyboard).contains("crash the leader"),
         "an earlier hint stays while the user reads it"
     );
     keyboard.press("Esc");
@@ -49,7 +53,7 @@ fn first_steps_wait_for_what_they_ask_for() {
 }
 
 #[test]
-fn an_answer_is_held_until_somebody_wants_to_know() {
+fn a_note_hides_its_answer_until_the_user_advances() {
     let asks = Note {
         answer: Some("S3".to_owned()),
         ..Note::from("Who wins?")
@@ -58,8 +62,8 @@ fn an_answer_is_held_until_somebody_wants_to_know() {
         steps: vec![asks, "Run it".into()],
         ..Notes::default()
     };
-    let shown = |notes: &Notes| notes.steps[notes.current].shown(notes.is_answered).to_owned();
-    assert_eq!(shown(&notes), "Who wins?");
+    let note_text = |notes: &Notes| notes.steps[notes.current].shown(notes.is_answered).to_owned();
+    assert_eq!(note_text(&notes), "Who wins?");
     let turned = [
         (Step::Forward, "S3"),
         (Step::Back, "Who wins?"),
@@ -70,25 +74,24 @@ fn an_answer_is_held_until_somebody_wants_to_know() {
     ];
     for (step, expected) in turned {
         notes.turn(step);
-        assert_eq!(shown(&notes), expected);
+        assert_eq!(note_text(&notes), expected);
     }
 }
 
 #[test]
-fn a_step_that_waits_turns_when_what_it_waits_for_has_happened() {
+fn a_step_advances_when_its_condition_is_met() {
     let mut keyboard = Keyboard::new(3, 1);
     let waits = Note {
         until: Some("you crash and S1 is down".parse().unwrap()),
         ..Note::from("Crash S1")
     };
     keyboard.app.show_steps(vec![waits, "So".into()]);
-    let current = |keyboard: &Keyboard| keyboard.app.scene().view.notes.current;
     keyboard.press("2 c").wait(99);
-    assert_eq!(current(&keyboard), 0, "another one is down");
+    assert_eq!(current_note_index(&keyboard), 0, "another one is down");
     keyboard.press("1 c").wait(99);
-    assert_eq!(current(&keyboard), 1);
+    assert_eq!(current_note_index(&keyboard), 1);
     keyboard.press("PgUp").wait(99);
-    assert_eq!(current(&keyboard), 0, "the user returned to this step");
+    assert_eq!(current_note_index(&keyboard), 0, "the user returned to this step");
 }
 
 #[test]
@@ -101,18 +104,17 @@ fn a_step_still_waits_if_the_user_has_looked_at_later_ones() {
     keyboard
         .app
         .show_steps(vec![waits, "And now?".into(), "The end".into()]);
-    let current = |keyboard: &Keyboard| keyboard.app.scene().view.notes.current;
     keyboard.press("PgDn").wait(99).press("PgDn").wait(99);
-    assert_eq!(current(&keyboard), 2);
+    assert_eq!(current_note_index(&keyboard), 2);
     keyboard.press("PgUp").wait(99).press("PgUp").wait(99);
-    assert_eq!(current(&keyboard), 0);
+    assert_eq!(current_note_index(&keyboard), 0);
     keyboard.press("Space").wait(20_000);
-    assert_eq!(current(&keyboard), 1);
+    assert_eq!(current_note_index(&keyboard), 1);
 }
 
 /// The note may ask for a prediction, so the user needs time to read it.
 #[test]
-fn time_stands_where_a_note_turns_by_itself() {
+fn time_pauses_when_a_note_advances_automatically() {
     let mut keyboard = Keyboard::new(3, 1);
     let waits = Note {
         until: Some("a leader".parse().unwrap()),
@@ -155,6 +157,7 @@ fn first_steps_end_when_a_rule_is_broken() {
 impl<W: Playable> App<W> {
     /// Replaces the notes, as if a save with these steps was opened.
     fn show_steps(&mut self, steps: Vec<Note>) {
-        (self.activity, self.view.notes) = (UserActivity::default(), with_steps(steps));
+        self.activity = UserActivity::default();
+        self.view.notes = with_steps(steps);
     }
 }

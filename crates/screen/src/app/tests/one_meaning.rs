@@ -1,27 +1,27 @@
-//! The picture says each fact once, its fixed sentences are true, and "Why?" always shows the cause.
+//! The screen states each fact once, its fixed sentences are true, and "Why?" always shows the
+//! cause.
 
 use raft_consensus::Rule;
 use raft_simulator::playground::Command;
 
-use super::screen;
-use super::why::{chain, headline, played};
+use super::{format_explanation, headline_text, play_commands, render_screen};
 use crate::state::action::Action;
 use crate::testing::Keyboard;
 
 const LOST_WRITE: [&str; 5] = ["isolate 5", "write 5 x=1", "wait 600ms", "heal", "wait 300ms"];
 
-/// Returns the row and the column of each card's name.
+/// Returns the row and the column of the top left corner of each server's card.
 fn card_positions(screen: &str) -> Vec<(usize, usize)> {
     let mut positions = Vec::new();
     for (row, line) in screen.lines().enumerate() {
-        let letters: Vec<char> = line.chars().collect();
+        let characters: Vec<char> = line.chars().collect();
         let is_card = |column: &usize| {
-            "╭┏".contains(letters[*column])
-                && letters[column + 2] == 'S'
-                && letters[column + 3].is_ascii_digit()
+            "╭┏".contains(characters[*column])
+                && characters[column + 2] == 'S'
+                && characters[column + 3].is_ascii_digit()
         };
         positions.extend(
-            (0..letters.len().saturating_sub(3))
+            (0..characters.len().saturating_sub(3))
                 .filter(is_card)
                 .map(|column| (row, column)),
         );
@@ -40,11 +40,11 @@ fn each_size_shows_the_commands_at_each_step() {
         ),
     ];
     for (lines, causes) in runs {
-        let mut keyboard = played(lines);
+        let mut keyboard = play_commands(lines);
         keyboard.press("Enter");
         for _ in 0..6 {
             for (width, height) in [(80, 24), (120, 36), (60, 20), (100, 16)] {
-                let screen = screen(&mut keyboard, width, height);
+                let screen = render_screen(&mut keyboard, width, height);
                 assert!(causes.iter().all(|cause| screen.contains(cause)), "{screen}");
             }
             keyboard.press("↑");
@@ -60,9 +60,9 @@ fn the_cards_keep_their_places_when_an_explanation_opens() {
         &["x=1", "wait 200ms"],
     ] {
         for (width, height) in [(80, 24), (120, 36)] {
-            let mut keyboard = played(lines);
-            let before = card_positions(&screen(&mut keyboard, width, height));
-            let after = screen(keyboard.press("Enter"), width, height);
+            let mut keyboard = play_commands(lines);
+            let before = card_positions(&render_screen(&mut keyboard, width, height));
+            let after = render_screen(keyboard.press("Enter"), width, height);
             assert_eq!(before.len(), 5);
             assert_eq!(card_positions(&after), before, "{after}");
         }
@@ -71,8 +71,9 @@ fn the_cards_keep_their_places_when_an_explanation_opens() {
 
 #[test]
 fn a_stuck_write_blames_the_faults_that_it_needs_and_no_others() {
-    let needs_all =
-        chain(played(&["disk 1 2000", "disk 2 2000", "crash 3", "x=1", "wait 500ms"]).press("Enter"));
+    let needs_all = format_explanation(
+        play_commands(&["disk 1 2000", "disk 2 2000", "crash 3", "x=1", "wait 500ms"]).press("Enter"),
+    );
     let commands: Vec<&str> = needs_all
         .lines()
         .skip(1)
@@ -80,8 +81,8 @@ fn a_stuck_write_blames_the_faults_that_it_needs_and_no_others() {
         .collect();
     assert_eq!(commands.len(), 4, "{needs_all}");
 
-    let mut keyboard = played(&["crash 1", "isolate 5", "write 5 x=1", "wait 100ms"]);
-    let needs_the_cut = chain(keyboard.press("Enter"));
+    let mut keyboard = play_commands(&["crash 1", "isolate 5", "write 5 x=1", "wait 100ms"]);
+    let needs_the_cut = format_explanation(keyboard.press("Enter"));
     assert!(
         needs_the_cut.contains("You cut S5 off") && !needs_the_cut.contains("crash"),
         "{needs_the_cut}"
@@ -116,14 +117,14 @@ fn an_outcome_names_the_faults_that_led_to_it() {
         ),
     ] {
         let lines: Vec<&str> = lines.split("; ").collect();
-        let chain = chain(played(&lines).press("Enter"));
+        let chain = format_explanation(play_commands(&lines).press("Enter"));
         assert!(causes.iter().all(|cause| chain.contains(cause)), "{chain}");
     }
 }
 
 #[test]
 fn a_closed_row_says_nothing_that_a_later_one_contradicts() {
-    let screen = screen(&mut played(&LOST_WRITE), 120, 36);
+    let screen = render_screen(&mut play_commands(&LOST_WRITE), 120, 36);
     assert!(screen.contains("x=1 is lost"), "{screen}");
     assert!(
         !screen.contains("pending") && !screen.contains("will be lost"),
@@ -134,16 +135,16 @@ fn a_closed_row_says_nothing_that_a_later_one_contradicts() {
 #[test]
 fn a_stale_leader_is_called_stale_once() {
     for (width, height) in [(80, 24), (120, 36), (200, 50), (100, 16)] {
-        let screen = screen(&mut played(&LOST_WRITE[..3]), width, height);
+        let screen = render_screen(&mut play_commands(&LOST_WRITE[..3]), width, height);
         assert_eq!(screen.matches("stale").count(), 1, "{screen}");
         assert!(!screen.contains("x=1 has 1 copy"), "{screen}");
     }
 }
 
 #[test]
-fn a_remark_stands_in_the_row_of_its_request() {
-    let screen = screen(
-        &mut played(&["x=1", "wait 100ms", "isolate 5", "x=2", "wait 600ms"]),
+fn a_remark_appears_in_the_row_of_its_request() {
+    let screen = render_screen(
+        &mut play_commands(&["x=1", "wait 100ms", "isolate 5", "x=2", "wait 600ms"]),
         120,
         36,
     );
@@ -152,12 +153,12 @@ fn a_remark_stands_in_the_row_of_its_request() {
 }
 
 #[test]
-fn the_headline_is_not_calm_while_elections_repeat_or_a_write_is_stuck() {
-    let mut keyboard = played(&["heartbeat 500", "wait 1500ms"]);
+fn the_headline_reports_repeated_elections_and_stuck_writes() {
+    let mut keyboard = play_commands(&["heartbeat 500", "wait 1500ms"]);
     let mut with_leader = 0;
     for _ in 0..20 {
-        keyboard.app.update(Action::Words("wait 70ms".to_owned()));
-        let headline = headline(&keyboard);
+        keyboard.run_command("wait 70ms");
+        let headline = headline_text(&keyboard);
         assert!(!headline.contains("can reach all"), "{headline}");
         with_leader +=
             usize::from(headline.contains("after repeated elections: timers expired between two heartbeats"));
@@ -165,14 +166,14 @@ fn the_headline_is_not_calm_while_elections_repeat_or_a_write_is_stuck() {
     assert!(with_leader > 10, "{with_leader}");
 
     assert_eq!(
-        headline(&played(&["disk 2000", "x=1", "wait 100ms"])),
+        headline_text(&play_commands(&["disk 2000", "x=1", "wait 100ms"])),
         "S5 leads, but x=1 is pending: a server must first wait for its slow disk."
     );
     for lines in [
         &["x=1", "wait 5ms"][..],
         &["crash 5", "wait 1s", "restart 5", "transfer 2", "wait 1s"],
     ] {
-        assert!(headline(&played(lines)).ends_with("and can reach all voters."));
+        assert!(headline_text(&play_commands(lines)).ends_with("and can reach all voters."));
     }
 }
 
@@ -191,12 +192,10 @@ fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
     ];
     let mut quoted = 0;
     for &rule in Rule::ALL {
-        let mut keyboard = played(&[]);
+        let mut keyboard = play_commands(&[]);
         keyboard.app.update(Action::Do(Command::Break(rule)));
         let broken_at = keyboard.app.scene().story.len();
-        for line in lines {
-            keyboard.app.update(Action::Words(line.to_owned()));
-        }
+        keyboard.run_commands(&lines);
 
         for line in &keyboard.app.scene().story[broken_at..] {
             if line.mark.is_none() && line.why.rule.contains(rule.sentence()) {
@@ -212,18 +211,16 @@ fn no_line_quotes_a_rule_that_is_off_as_if_it_held() {
 }
 
 #[test]
-fn a_leader_that_skips_the_check_of_a_read_is_not_said_to_ask() {
-    let mut keyboard = played(&[
+fn an_unconfirmed_read_is_not_explained_as_asking_other_servers() {
+    let mut keyboard = play_commands(&[
         "break read-index-quorum",
         "x=1",
         "wait 100ms",
         "isolate 5",
         "wait 600ms",
     ]);
-    for line in ["write 4 x=2", "wait 100ms", "read 5 x", "wait 10ms"] {
-        keyboard.app.update(Action::Words(line.to_owned()));
-    }
-    let chain = chain(keyboard.press("Enter"));
+    keyboard.run_commands(&["write 4 x=2", "wait 100ms", "read 5 x", "wait 10ms"]);
+    let chain = format_explanation(keyboard.press("Enter"));
     assert!(
         chain.contains("waits for no other server") && !chain.contains("asks the others"),
         "{chain}"
@@ -234,11 +231,9 @@ fn a_leader_that_skips_the_check_of_a_read_is_not_said_to_ask() {
 fn a_large_cluster_draws_the_messages_of_one_server() {
     for count in [7, 9, 25] {
         let mut keyboard = Keyboard::with_leader(count, 42);
-        for line in ["x=1", "wait 2ms"] {
-            keyboard.app.update(Action::Words(line.to_owned()));
-        }
+        keyboard.run_commands(&["x=1", "wait 2ms"]);
         for keys in ["End", "2"] {
-            let screen = screen(keyboard.press(keys), 120, 36);
+            let screen = render_screen(keyboard.press(keys), 120, 36);
             let input = keyboard.app.scene();
             let [focus] = input.focused_servers()[..] else {
                 panic!("{screen}");
@@ -257,7 +252,7 @@ fn a_large_cluster_draws_the_messages_of_one_server() {
 
 #[test]
 fn a_violation_stops_on_a_picture_without_messages() {
-    let keyboard = played(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 1s"]);
+    let keyboard = play_commands(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 1s"]);
     let input = keyboard.app.scene();
     assert!(input.violation().is_some() && !input.snapshot.messages.is_empty());
     assert!(input.messages().is_empty());
@@ -265,10 +260,10 @@ fn a_violation_stops_on_a_picture_without_messages() {
 
 #[test]
 fn an_entry_of_an_earlier_term_is_not_committed_by_its_own_copies() {
-    let mut keyboard = played(&["x=1", "wait 12ms", "crash 5", "wait 1s"]);
+    let mut keyboard = play_commands(&["x=1", "wait 12ms", "crash 5", "wait 1s"]);
     keyboard.press("Enter");
 
-    let text = format!("{:?}", chain(&keyboard));
+    let text = format!("{:?}", format_explanation(&keyboard));
     assert!(
         text.contains("S4 commits an entry of its own term, and with it x=1"),
         "{text}"
@@ -277,10 +272,10 @@ fn an_entry_of_an_earlier_term_is_not_committed_by_its_own_copies() {
 
 #[test]
 fn a_running_election_says_if_the_log_of_its_candidate_is_too_old() {
-    let mut keyboard = played(&["isolate 1", "x=1", "wait 100ms", "heal", "elect 1", "wait 5ms"]);
+    let mut keyboard = play_commands(&["isolate 1", "x=1", "wait 100ms", "heal", "elect 1", "wait 5ms"]);
     keyboard.press("Enter");
 
-    let screen = screen(&mut keyboard, 160, 40);
+    let screen = render_screen(&mut keyboard, 160, 40);
     assert!(
         screen.contains("S1 can't win, because too many voters"),
         "{screen}"
@@ -289,7 +284,7 @@ fn a_running_election_says_if_the_log_of_its_candidate_is_too_old() {
 
 #[test]
 fn a_small_screen_shows_the_write_that_a_stale_read_has_missed() {
-    let mut keyboard = played(&[
+    let mut keyboard = play_commands(&[
         "break read-index-quorum",
         "isolate 5",
         "wait 600ms",
@@ -299,13 +294,13 @@ fn a_small_screen_shows_the_write_that_a_stale_read_has_missed() {
     ]);
     keyboard.press("Enter");
 
-    let screen = screen(&mut keyboard, 80, 24);
+    let screen = render_screen(&mut keyboard, 80, 24);
     assert!(screen.contains("▸S5 answers without x=2"), "{screen}");
 }
 
 #[test]
 fn a_loss_names_the_broken_rule_that_has_let_an_older_log_win() {
-    let mut keyboard = played(&[
+    let mut keyboard = play_commands(&[
         "break up-to-date-check",
         "crash 1",
         "x=1",
@@ -317,7 +312,7 @@ fn a_loss_names_the_broken_rule_that_has_let_an_older_log_win() {
     ]);
     keyboard.press("Enter");
 
-    let text = format!("{:?}", chain(&keyboard));
+    let text = format!("{:?}", format_explanation(&keyboard));
     assert!(
         text.contains("without x=1") && text.contains("up-to-date-check"),
         "{text}"

@@ -1,4 +1,5 @@
-//! Each row is true at its place: the simulator, which knows nothing about the Story, agrees with it.
+//! Checks each row of the Story, at the moment when it appears or changes, against the simulator,
+//! which knows nothing about the Story.
 
 #[path = "../../../tests/common/actions.rs"]
 pub(super) mod actions;
@@ -17,47 +18,47 @@ use raft_simulator::playground::{
 use crate::cluster::session::Playable as _;
 use crate::describe::signs::{LifelineSign, RowLifelineSigns};
 use crate::state::action::Action;
-use crate::testing::{Keyboard, Played, fresh};
+use crate::testing::{Keyboard, TestWorld, new_world};
 
-/// Returns the commands of a user who types at random.
+/// Enters 60 random commands at random times, and returns those that the session has recorded.
 fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
     let mut random = Random::new(seed, 0);
     let mut keyboard = Keyboard::new(nodes, seed);
-    keyboard.app.update(Action::Words("speed 1".to_owned()));
+    keyboard.run_command("speed 1");
     for turn in 0..60 {
         for _ in 0..random.below(6) {
             keyboard.app.update(Action::Run);
             keyboard.app.tick(Duration::from_millis(random.below(100)));
         }
         let nodes = keyboard.app.scene().snapshot.nodes.len() as u64;
-        keyboard
-            .app
-            .update(Action::Words(actions::action(&mut random, nodes, turn)));
+        keyboard.run_command(&actions::action(&mut random, nodes, turn));
     }
     keyboard.app.session.commands().to_vec()
 }
 
-/// All that a reader sees of a row.
+/// Everything that the screen shows of a row.
 #[derive(Clone, Debug, PartialEq)]
-struct Seen {
+struct DisplayedRow {
     text: String,
     signs: BTreeMap<NodeId, LifelineSign>,
     lifelines: Vec<LifelineServerState>,
 }
 
-fn seen(history: &StoryHistory, passed: usize) -> Vec<Seen> {
-    let seen = |row: usize| Seen {
-        text: text_of(&history.rows().all()[row].sentences(passed)[0]),
-        signs: RowLifelineSigns::of(history, row, passed).of_server,
-        lifelines: history.lifelines(row, passed).to_vec(),
+/// Returns the rows as they look after the first `line_count` lines of the story.
+fn display_rows(history: &StoryHistory, line_count: usize) -> Vec<DisplayedRow> {
+    let display_row = |row: usize| DisplayedRow {
+        text: text_of(&history.rows().all()[row].sentences(line_count)[0]),
+        signs: RowLifelineSigns::of(history, row, line_count).of_server,
+        lifelines: history.lifelines(row, line_count).to_vec(),
     };
-    (0..history.begun(passed)).map(seen).collect()
+    (0..history.begun(line_count)).map(display_row).collect()
 }
 
 fn is_committed(entry: LogPosition, cluster: &ClusterView) -> bool {
     cluster.committed.term_at(entry.index) == Some(entry.term)
 }
 
+/// Returns true if `node` has `entry` in its log or in its snapshot.
 fn has_copy(node: &NodeView, entry: LogPosition, cluster: &ClusterView) -> bool {
     if entry.index < node.log.base().index {
         return is_committed(entry, cluster);
@@ -65,40 +66,53 @@ fn has_copy(node: &NodeView, entry: LogPosition, cluster: &ClusterView) -> bool 
     node.log.term_at(entry.index) == Some(entry.term)
 }
 
-/// Returns each running server, and its members if it leads. A change of these closes the rows.
-fn offices(cluster: &ClusterView) -> Vec<(NodeId, Option<String>)> {
-    let office = |node: &NodeView| {
-        let leads = matches!(node.role, RoleView::Leader { .. });
-        (node.id, leads.then(|| node.log.configuration().to_string()))
+/// A server that is not down. If one of these changes, the Story closes its rows.
+#[derive(PartialEq)]
+struct LiveServer {
+    id: NodeId,
+    /// The server's configuration if it is a leader, and `None` otherwise.
+    leader_configuration: Option<String>,
+}
+
+fn live_servers(cluster: &ClusterView) -> Vec<LiveServer> {
+    let to_live_server = |node: &NodeView| {
+        let is_leader = matches!(node.role, RoleView::Leader { .. });
+        LiveServer {
+            id: node.id,
+            leader_configuration: is_leader.then(|| node.log.configuration().to_string()),
+        }
     };
     cluster
         .nodes
         .iter()
         .filter(|node| node.condition != Condition::Down)
-        .map(office)
+        .map(to_live_server)
         .collect()
 }
 
-/// Reads the Story after each event of a run.
-struct Reader {
-    world: Played,
+/// Compares the Story with the cluster after each event of a run.
+struct StoryChecker {
+    world: TestWorld,
     history: StoryHistory,
     /// The rows after the last event.
     rows: Vec<RowContent>,
     /// The first rows, which must never change.
-    closed: Vec<Seen>,
-    offices: Vec<(NodeId, Option<String>)>,
+    closed: Vec<DisplayedRow>,
+    /// The live servers after the last event.
+    servers: Vec<LiveServer>,
+    /// The requests that the Story has reported as lost or doomed.
     lost: BTreeSet<ProposalId>,
 }
 
-impl Reader {
-    /// `is_fault` is true after a command that is no request.
-    fn read(&mut self, is_fault: bool) {
-        let told = crate::cluster::details::drain_told(&mut self.world);
-        if told.is_empty() {
+impl StoryChecker {
+    /// Adds the world's new story lines, and checks the rows that they change. `is_fault` is true
+    /// after a command other than a request.
+    fn check_new_lines(&mut self, is_fault: bool) {
+        let new_lines = crate::cluster::details::drain_told(&mut self.world);
+        if new_lines.is_empty() {
             return;
         }
-        for line in told {
+        for line in new_lines {
             self.history.push(line);
         }
 
@@ -115,48 +129,49 @@ impl Reader {
             self.check_row(row, &cluster);
         }
 
-        let offices = offices(&cluster);
-        if is_fault || offices != self.offices {
-            // The last row can be the one that tells the change.
-            let mut seen = seen(&self.history, self.history.lines().len());
-            assert_eq!(seen[..self.closed.len()], self.closed);
+        let servers = live_servers(&cluster);
+        if is_fault || servers != self.servers {
+            let mut displayed = display_rows(&self.history, self.history.lines().len());
+            assert_eq!(displayed[..self.closed.len()], self.closed);
+
+            // Close the earlier rows. The last one stays open if it may report this very change.
             let is_continued =
                 changed.contains(&self.rows.len().wrapping_sub(1)) || rows.len() == self.rows.len();
-            seen.truncate(self.rows.len() - usize::from(is_continued));
-            self.closed = seen;
+            displayed.truncate(self.rows.len() - usize::from(is_continued));
+            self.closed = displayed;
         }
-        self.offices = offices;
+        self.servers = servers;
 
         self.rows.resize(rows.len(), RowContent::Results(Vec::new()));
         for row in changed {
             self.rows[row] = rows[row].latest().clone();
         }
-        self.check_nothing_is_untold(&cluster);
+        self.check_story_is_complete(&cluster);
     }
 
-    /// Checks a row that is new or has changed.
+    /// Checks the lifeline signs, the repair and the requests of a row that is new or has changed.
     fn check_row(&self, row: usize, cluster: &ClusterView) {
-        let passed = self.history.lines().len();
+        let line_count = self.history.lines().len();
         let content = self.history.rows().all()[row].latest();
         let entry = content
             .requests()
             .last()
             .and_then(|request| request.entry.as_ref());
 
-        let lifelines = self.history.lifelines(row, passed);
-        for (id, sign) in RowLifelineSigns::of(&self.history, row, passed).of_server {
+        let lifelines = self.history.lifelines(row, line_count);
+        for (id, sign) in RowLifelineSigns::of(&self.history, row, line_count).of_server {
             if sign == LifelineSign::User {
                 continue;
             }
             let node = cluster.node(id).unwrap();
             let has_line = lifelines
                 .iter()
-                .any(|own| own.id == id && own.role != LifelineRole::Down);
+                .any(|lifeline| lifeline.id == id && lifeline.role != LifelineRole::Down);
             assert_eq!(has_line, sign != LifelineSign::Stop, "{id} {content:?}");
 
             let is_true = match (sign, content.winner()) {
                 (LifelineSign::Stop, _) => node.condition == Condition::Down,
-                // The server has failed in this very step, which a later row tells.
+                // The server has failed in this very step, which a later row reports.
                 _ if node.failure.is_some() => true,
                 (LifelineSign::Win, Some(won)) => {
                     node.term == won.term && matches!(node.role, RoleView::Leader { .. })
@@ -189,6 +204,7 @@ impl Reader {
         }
     }
 
+    /// Checks the answer of a request, and the list of servers that have its entry.
     fn check_request(&self, request: &TrackedRequest, cluster: &ClusterView) {
         if let (RequestContent::Write(name), Some(answer)) = (&request.content, &request.answer) {
             let bars = self.world.requests(usize::MAX);
@@ -236,17 +252,18 @@ impl Reader {
         }
     }
 
-    /// Checks that the last lifelines, and the last word about each leader and each write, hold now.
-    fn check_nothing_is_untold(&mut self, cluster: &ClusterView) {
+    /// Checks that the Story has missed nothing: its last lifelines, its election winners and the
+    /// latest status of each request must match the cluster.
+    fn check_story_is_complete(&mut self, cluster: &ClusterView) {
         let last = &self.history.rows().all().last().unwrap().lifelines;
-        let drawn = last.iter().filter(|own| own.role != LifelineRole::Down);
+        let drawn = last.iter().filter(|lifeline| lifeline.role != LifelineRole::Down);
         let drawn: Vec<_> = drawn
-            .map(|own| (own.id, own.role == LifelineRole::Leader))
+            .map(|lifeline| (lifeline.id, lifeline.role == LifelineRole::Leader))
             .collect();
         let real: Vec<_> = self
-            .offices
+            .servers
             .iter()
-            .map(|(id, office)| (*id, office.is_some()))
+            .map(|server| (server.id, server.leader_configuration.is_some()))
             .collect();
         assert_eq!(drawn, real);
 
@@ -262,8 +279,8 @@ impl Reader {
         let requests = self.rows.iter().flat_map(RowContent::requests);
         let latest: BTreeMap<_, _> = requests.map(|request| (request.id, request)).collect();
 
-        let is_waiting = |own: &&&TrackedRequest| {
-            matches!(own.content, RequestContent::Read(..)) && own.status() == RequestStatus::Waits
+        let is_waiting = |request: &&&TrackedRequest| {
+            matches!(request.content, RequestContent::Read(..)) && request.status() == RequestStatus::Waits
         };
         let bars = self.world.requests(usize::MAX);
         let waiting = bars
@@ -291,14 +308,16 @@ impl Reader {
     }
 }
 
-fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
+/// Plays one random run per seed, and checks its Story after each event. Also asserts that the runs
+/// cover a repair by snapshot and each kind of late result.
+fn assert_stories_match_simulator(seeds: impl Iterator<Item = u64>) {
     let mut all = Vec::new();
     for seed in seeds {
         println!("seed {seed}");
         let nodes = 3 + 2 * (seed % 2);
-        let mut world = fresh(nodes, seed);
-        let mut reader = Reader {
-            offices: offices(&world.snapshot()),
+        let mut world = new_world(nodes, seed);
+        let mut checker = StoryChecker {
+            servers: live_servers(&world.snapshot()),
             world,
             history: StoryHistory::default(),
             rows: Vec::new(),
@@ -308,12 +327,12 @@ fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
 
         let mut past = Vec::new();
         for TimedCommand { at, after, command } in random_commands(nodes, seed) {
-            while reader.world.is_due_before(at, after) && reader.world.step() {
-                reader.read(false);
+            while checker.world.is_due_before(at, after) && checker.world.step() {
+                checker.check_new_lines(false);
             }
-            reader.world.run_into(at, after);
-            let passed = reader.history.lines().len();
-            past.push((passed, seen(&reader.history, passed)));
+            checker.world.run_into(at, after);
+            let line_count = checker.history.lines().len();
+            past.push((line_count, display_rows(&checker.history, line_count)));
 
             let is_request = matches!(
                 command,
@@ -325,39 +344,44 @@ fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
                     | Command::Transfer(_)
                     | Command::Reconfigure { .. }
             );
-            reader.world.command(command).unwrap();
-            reader.read(!is_request);
+            checker.world.command(command).unwrap();
+            checker.check_new_lines(!is_request);
         }
 
-        for (passed, shown) in past {
-            assert_eq!(seen(&reader.history, passed), shown, "the past keeps its rows");
+        for (line_count, displayed) in past {
+            assert_eq!(
+                display_rows(&checker.history, line_count),
+                displayed,
+                "the past keeps its rows"
+            );
         }
-        all.extend(reader.rows);
+        all.extend(checker.rows);
     }
 
     assert!(
         all.iter()
-            .any(|row| matches!(row, RowContent::Repair(own) if own.has_snapshot))
+            .any(|row| matches!(row, RowContent::Repair(repair) if repair.has_snapshot))
     );
     for status in [
         RequestStatus::Committed,
         RequestStatus::Doomed,
         RequestStatus::Lost,
     ] {
-        let is_late = |row: &RowContent| matches!(row, RowContent::Results(own) if own[0].status() == status);
+        let is_late =
+            |row: &RowContent| matches!(row, RowContent::Results(requests) if requests[0].status() == status);
         assert!(all.iter().any(is_late), "{status:?} must occur");
     }
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn random_runs_are_told_truly() {
+fn stories_of_random_runs_match_the_simulator() {
     // In seed 263, a vote request deposes a leader that has a waiting read.
-    assert_runs_are_told_truly((0..16).chain([263]));
+    assert_stories_match_simulator((0..16).chain([263]));
 }
 
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
-fn more_random_runs_are_told_truly() {
-    assert_runs_are_told_truly(16..400);
+fn stories_of_more_random_runs_match_the_simulator() {
+    assert_stories_match_simulator(16..400);
 }

@@ -2,26 +2,24 @@
 
 use raft_consensus::types::LogIndex;
 
-use super::{leader, screen};
+use super::{because_overlay, leader_id, render_screen};
 use crate::input::keymap::Mode;
 use crate::state::action::Action;
-use crate::state::view::{Overlay, Pane, Selection};
+use crate::state::view::{Pane, Selection};
 use crate::testing::Keyboard;
 
-fn finger(keyboard: &Keyboard) -> Option<u64> {
+/// Returns the log index under the cursor, or `None` if the cursor is on the server itself.
+fn cursor_index(keyboard: &Keyboard) -> Option<u64> {
     match keyboard.app.scene().view.finger() {
         Some(entry) => entry.map(LogIndex::number),
         None => panic!("there is no finger: {:?}", keyboard.app.mode()),
     }
 }
 
-/// Presses `Enter` and returns the thing that is explained.
-fn asked(keyboard: &mut Keyboard) -> String {
+/// Opens and closes the explanation at the cursor. Returns its subject, e.g. `S1: leader, term 1`.
+fn explain_at_cursor(keyboard: &mut Keyboard) -> String {
     keyboard.press("Enter");
-    let thing = match &keyboard.app.scene().view.overlay {
-        Some(Overlay::Because(because)) => because.thing.clone(),
-        other => panic!("{other:?}, {}", keyboard.toast()),
-    };
+    let thing = because_overlay(keyboard).thing;
     keyboard.press("Esc");
     assert_eq!(keyboard.app.mode(), Mode::Point, "the finger is there again");
     thing
@@ -31,7 +29,7 @@ fn asked(keyboard: &mut Keyboard) -> String {
 #[test]
 fn the_arrows_reach_every_entry_and_node() {
     let mut keyboard = Keyboard::with_leader(3, 4);
-    let lead = leader(&keyboard);
+    let lead = leader_id(&keyboard);
     keyboard
         .type_in(":speed 1")
         .press("Enter")
@@ -39,20 +37,29 @@ fn the_arrows_reach_every_entry_and_node() {
         .wait(300);
     keyboard.press("n Space 0");
     for (size, pane) in [((80, 24), None), ((120, 15), None), ((80, 24), Some(Pane::Story))] {
-        screen(&mut keyboard, size.0, size.1);
+        render_screen(&mut keyboard, size.0, size.1);
         keyboard.app.update(Action::Zoom(pane));
         keyboard.press("e");
-        assert_eq!(finger(&keyboard), Some(3), "the newest of the leader");
-        assert_eq!(asked(&mut keyboard), format!("entry 3 of {lead}, of term 1"));
+        assert_eq!(cursor_index(&keyboard), Some(3), "the newest of the leader");
+        assert_eq!(
+            explain_at_cursor(&mut keyboard),
+            format!("entry 3 of {lead}, of term 1")
+        );
         keyboard.press("←");
-        assert_eq!(asked(&mut keyboard), format!("entry 2 of {lead}, of term 1"));
+        assert_eq!(
+            explain_at_cursor(&mut keyboard),
+            format!("entry 2 of {lead}, of term 1")
+        );
         keyboard.press("← ← ←");
-        assert_eq!(finger(&keyboard), None);
-        assert_eq!(asked(&mut keyboard), format!("{lead}: leader, term 1"));
+        assert_eq!(cursor_index(&keyboard), None);
+        assert_eq!(
+            explain_at_cursor(&mut keyboard),
+            format!("{lead}: leader, term 1")
+        );
         keyboard.press("→");
-        assert_eq!(finger(&keyboard), Some(1));
+        assert_eq!(cursor_index(&keyboard), Some(1));
         keyboard.press("End");
-        assert_eq!(finger(&keyboard), Some(3));
+        assert_eq!(cursor_index(&keyboard), Some(3));
         keyboard.press("→ ↓");
         let below = keyboard.app.scene().view.selection;
         assert_ne!(below, Selection::Node(lead));
@@ -64,7 +71,10 @@ fn the_arrows_reach_every_entry_and_node() {
             keyboard.toast()
         );
         keyboard.press("↑ Home");
-        assert_eq!(asked(&mut keyboard), format!("{lead}: leader, term 1"));
+        assert_eq!(
+            explain_at_cursor(&mut keyboard),
+            format!("{lead}: leader, term 1")
+        );
         keyboard.press("Esc");
         assert_eq!(keyboard.app.mode(), Mode::Main);
     }
@@ -72,29 +82,29 @@ fn the_arrows_reach_every_entry_and_node() {
 
 /// The logs scroll with the cursor.
 #[test]
-fn the_finger_stays_in_sight() {
+fn the_logs_scroll_to_keep_the_cursor_visible() {
     let mut keyboard = Keyboard::with_leader(3, 4);
     keyboard.type_in(":speed 1").press("Enter");
     for _ in 0..25 {
         keyboard.press("n Space").wait(66).press("Space");
     }
     keyboard.press("0");
-    screen(&mut keyboard, 80, 24);
+    render_screen(&mut keyboard, 80, 24);
     keyboard.press("e");
-    let last = finger(&keyboard).unwrap();
+    let last = cursor_index(&keyboard).unwrap();
     assert!(last > 20, "{last}");
-    let is_seen = |keyboard: &Keyboard| {
+    let is_cursor_visible = |keyboard: &Keyboard| {
         let area = ratatui::layout::Rect::new(0, 0, 80, 24);
-        let seen = crate::draw::visible_indices(&keyboard.app.frame(), area).unwrap();
-        finger(keyboard).is_none_or(|index| seen.contains(&index))
+        let visible = crate::draw::visible_indices(&keyboard.app.frame(), area).unwrap();
+        cursor_index(keyboard).is_none_or(|index| visible.contains(&index))
     };
     for key in ["←", "→"] {
         for _ in 0..last + 3 {
             keyboard.press(key);
-            assert!(is_seen(&keyboard), "{:?}", finger(&keyboard));
+            assert!(is_cursor_visible(&keyboard), "{:?}", cursor_index(&keyboard));
         }
     }
-    assert_eq!(finger(&keyboard), Some(last));
+    assert_eq!(cursor_index(&keyboard), Some(last));
     keyboard.press("Esc Esc Esc");
     assert_eq!(
         keyboard.app.scene().view.log_scroll,

@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn typed(keyboard: &Keyboard) -> &str {
+fn prompt_text(keyboard: &Keyboard) -> &str {
     let overlay = keyboard.app.scene().view.overlay.as_ref();
     overlay.and_then(Overlay::input).map_or("", |input| input.value())
 }
@@ -11,57 +11,57 @@ fn typed(keyboard: &Keyboard) -> &str {
 fn a_refused_command_stays_in_its_prompt_to_be_corrected() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.type_in(":restart 2").press("Enter");
-    assert_eq!(typed(&keyboard), "restart 2");
+    assert_eq!(prompt_text(&keyboard), "restart 2");
     assert!(keyboard.toast().contains("S2 is"), "{}", keyboard.toast());
 
     // Without a running server, a write is refused.
     keyboard.press("Backspace Backspace Esc").type_in(":crash all");
     keyboard.press("Enter N").type_in("x=1").press("Enter");
-    assert_eq!(typed(&keyboard), "x=1");
+    assert_eq!(prompt_text(&keyboard), "x=1");
     keyboard.press("Esc").type_in(":restart 4").press("Enter");
-    assert_eq!(typed(&keyboard), "restart 4");
+    assert_eq!(prompt_text(&keyboard), "restart 4");
     keyboard.press("Backspace").type_in("all").press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Main);
 }
 
 #[test]
-fn earlier_input_comes_back() {
+fn each_prompt_recalls_its_earlier_input() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.type_in(":speed 2").press("Enter");
     keyboard.type_in(":tab disk").press("Enter");
     keyboard.press(": ↑");
-    assert_eq!(typed(&keyboard), "tab disk");
+    assert_eq!(prompt_text(&keyboard), "tab disk");
     keyboard.press("↑");
-    assert_eq!(typed(&keyboard), "speed 2");
+    assert_eq!(prompt_text(&keyboard), "speed 2");
     keyboard.press("↓ ↓");
-    assert_eq!(typed(&keyboard), "", "back at the new line");
+    assert_eq!(prompt_text(&keyboard), "", "back at the new line");
     keyboard.press("↑ Enter");
     assert_eq!(keyboard.app.scene().view.tab, Tab::Disk);
     keyboard.press("N").type_in("x=7").press("Enter N ↑");
-    assert_eq!(typed(&keyboard), "x=7");
+    assert_eq!(prompt_text(&keyboard), "x=7");
     keyboard.press("Esc s ↑");
-    assert_eq!(typed(&keyboard), "", "each prompt has its own");
+    assert_eq!(prompt_text(&keyboard), "", "each prompt has its own");
 }
 
 /// The prompt uses the two bottom rows. Errors appear above them.
 #[test]
-fn refusals_are_seen_in_every_prompt() {
+fn every_prompt_shows_its_errors() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("s Enter");
-    let shown = screen(&mut keyboard, 80, 24);
-    assert!(shown.contains("Type a name for the save."), "{shown}");
-    assert!(shown.contains("Save as:"), "{shown}");
+    let screen = render_screen(&mut keyboard, 80, 24);
+    assert!(screen.contains("Type a name for the save."), "{screen}");
+    assert!(screen.contains("Save as:"), "{screen}");
     keyboard.press("Esc 1 p 1 Enter");
-    let shown = screen(&mut keyboard, 80, 24);
-    assert!(shown.contains("All servers are in one group"), "{shown}");
-    assert!(shown.contains("{S1 S2 S3}"), "{shown}");
+    let screen = render_screen(&mut keyboard, 80, 24);
+    assert!(screen.contains("All servers are in one group"), "{screen}");
+    assert!(screen.contains("{S1 S2 S3}"), "{screen}");
     keyboard.press("Esc N Enter");
-    let shown = screen(&mut keyboard, 80, 24);
-    assert!(shown.contains("Type a value to propose"), "{shown}");
+    let screen = render_screen(&mut keyboard, 80, 24);
+    assert!(screen.contains("Type a value to propose"), "{screen}");
 }
 
 #[test]
-fn a_key_without_a_function_says_so() {
+fn an_unbound_key_shows_a_hint() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("v");
     assert!(
@@ -74,7 +74,7 @@ fn a_key_without_a_function_says_so() {
 }
 
 #[test]
-fn a_new_cluster_takes_the_place_of_the_old_one() {
+fn the_nodes_command_replaces_the_cluster() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.type_in(":nodes 7").press("Enter");
     assert_eq!(keyboard.app.scene().snapshot.nodes.len(), 7);
@@ -82,7 +82,7 @@ fn a_new_cluster_takes_the_place_of_the_old_one() {
 }
 
 #[test]
-fn leaving_works_by_name_too() {
+fn the_quit_command_requests_an_exit() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.type_in(":quit").press("Enter");
     assert_eq!(keyboard.app.take_request(), Some(AppRequest::Leave(Exit::Quit)));
@@ -94,12 +94,12 @@ fn a_rule_that_cannot_be_broken_now_leaves_the_cluster_as_it_is() {
     for rule in raft_consensus::__private::AnyRule::all() {
         let mut keyboard = Keyboard::with_leader(3, 42);
         let line = format!("break {rule}");
-        keyboard.app.update(Action::Words(line.clone()));
+        keyboard.run_command(&line.clone());
         let before = keyboard.app.scene().snapshot.trace_hash;
 
         keyboard.press(":").type_in(&line).press("Enter");
         assert_eq!(keyboard.app.scene().snapshot.trace_hash, before, "{rule}");
-        let screen = super::screen(&mut keyboard, 120, 36);
+        let screen = render_screen(&mut keyboard, 120, 36);
         assert!(
             screen.contains("already broken") || screen.contains("only from the start"),
             "{screen}"

@@ -3,22 +3,19 @@
 use super::*;
 
 #[test]
-fn n_proposes_one_after_the_other_to_the_leader() {
+fn n_proposes_consecutive_values_to_the_leader() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let leader = leader(&keyboard);
+    let leader = leader_id(&keyboard);
     keyboard.press("0 n n");
     assert_eq!(keyboard.toast(), "");
-    let propose = |command: &str| Command::Propose {
-        to: Some(leader),
-        command: command.to_owned(),
-    };
-    assert_eq!(commands(&keyboard), [propose("x=1"), propose("x=2")]);
+    let propose = |command| propose_command(Some(leader), command);
+    assert_eq!(recorded_commands(&keyboard), [propose("x=1"), propose("x=2")]);
 }
 
 #[test]
 fn n_at_a_follower_goes_to_the_leader_and_says_so() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let leader = leader(&keyboard);
+    let leader = leader_id(&keyboard);
     let follower = if leader == NodeId::new(1) { "2" } else { "1" };
     keyboard.press(follower).press("n");
     let term = keyboard.app.scene().snapshot.leaders()[0].term;
@@ -29,7 +26,7 @@ fn n_at_a_follower_goes_to_the_leader_and_says_so() {
 }
 
 #[test]
-fn a_write_without_a_leader_is_refused_in_a_row() {
+fn a_story_row_shows_that_a_write_without_a_leader_is_refused() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.press("n");
 
@@ -41,12 +38,12 @@ fn a_write_without_a_leader_is_refused_in_a_row() {
 }
 
 #[test]
-fn n_goes_on_after_what_a_loaded_log_holds() {
+fn n_continues_after_the_values_in_a_loaded_log() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n n n").press("s").type_in("three").press("Enter");
     assert_eq!(keyboard.toast(), "Saved as three");
     keyboard.press("o Enter n");
-    let last = commands(&keyboard).pop();
+    let last = recorded_commands(&keyboard).pop();
     assert!(
         matches!(&last, Some(Command::Propose { command, .. }) if command == "x=4"),
         "{last:?}"
@@ -54,10 +51,12 @@ fn n_goes_on_after_what_a_loaded_log_holds() {
 }
 
 #[test]
-fn a_value_is_typed() {
+fn shift_n_proposes_a_typed_value() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("N").type_in("set y 7").press("Enter");
-    assert!(matches!(&commands(&keyboard)[..], [Command::Propose { command, .. }] if command == "set y 7"));
+    assert!(
+        matches!(&recorded_commands(&keyboard)[..], [Command::Propose { command, .. }] if command == "set y 7")
+    );
     keyboard.press("N Enter");
     assert_eq!(keyboard.toast(), "Type a value to propose, for example x=7");
 }

@@ -1,42 +1,19 @@
-//! The words of reasons, for runs in which the faults that are on suggest a wrong one.
+//! The screen gives the true reason for an outcome, even if other active faults suggest a wrong one.
 
-use raft_simulator::__private::story::text_of;
-
-use super::screen;
+use super::{explanation_steps, headline_text, play_script, render_screen, run_script, story_row_texts};
 use crate::draw::inspector::node::answers;
-use crate::state::action::Action;
 use crate::testing::Keyboard;
 
-/// Types lines, which semicolons separate, after S5 has won.
-pub(super) fn typed(lines: &str) -> Keyboard {
-    typed_into(Keyboard::new(5, 42), &format!("wait 500ms; {lines}"))
-}
-
-fn typed_into(mut keyboard: Keyboard, lines: &str) -> Keyboard {
-    for line in lines.split("; ") {
-        keyboard.app.update(Action::Words(line.to_owned()));
-        let toast = keyboard.app.scene().view.toast.as_ref();
-        assert!(toast.is_none_or(|toast| !toast.is_error), "{line}: {toast:?}");
-    }
-    keyboard
-}
-
-/// Returns the toast, the headline, the inspector's answers, the rows, and the chain of the latest one.
-fn all_texts(mut keyboard: Keyboard) -> String {
+/// Returns all texts that can give a reason: the toast, the headline, the inspector's answers, the
+/// Story's rows, and the explanation of the latest row.
+fn collect_reason_texts(mut keyboard: Keyboard) -> String {
     let input = keyboard.app.scene();
-    let mut texts = vec![keyboard.toast().to_owned(), text_of(&input.situation())];
+    let mut texts = vec![keyboard.toast().to_owned(), headline_text(&keyboard)];
     for node in &input.snapshot.nodes {
         let answers = answers(node, &input, "").into_iter();
         texts.extend(answers.map(|(question, answer)| format!("{question} {answer}")));
     }
-    texts.extend(
-        input
-            .story
-            .rows()
-            .all()
-            .iter()
-            .map(raft_simulator::__private::story::StoryRow::text),
-    );
+    texts.extend(story_row_texts(&keyboard));
 
     keyboard.press("Enter");
     let chain = keyboard.app.frame().explanation.unwrap();
@@ -45,11 +22,11 @@ fn all_texts(mut keyboard: Keyboard) -> String {
     texts.join("\n")
 }
 
-/// Each row has the lines, words that must be there, and words that must not.
-fn assert_says(cases: &[(&str, &str, &str)]) {
+/// Each case has a script, a text that must appear after it, and a text that must not.
+fn assert_reasons(cases: &[(&str, &str, &str)]) {
     let mut failures = Vec::new();
     for (lines, right, wrong) in cases {
-        let texts = all_texts(typed(lines));
+        let texts = collect_reason_texts(play_script(lines));
         if !texts.contains(right) || texts.contains(wrong) {
             failures.push(format!("> {lines}\n{texts}"));
         }
@@ -59,7 +36,7 @@ fn assert_says(cases: &[(&str, &str, &str)]) {
 
 #[test]
 fn a_failed_election_names_what_became_of_its_votes() {
-    assert_says(&[
+    assert_reasons(&[
         (
             "latency 200; disk 1 20; crash 5; wait 3s",
             "the network is too slow",
@@ -86,7 +63,7 @@ fn a_failed_election_names_what_became_of_its_votes() {
 
 #[test]
 fn a_waiting_write_names_what_became_of_its_messages() {
-    assert_says(&[
+    assert_reasons(&[
         (
             "crash 1,2; disk 3 900; latency 4>5 200; x=1; wait 150ms",
             "its slow disk",
@@ -120,7 +97,8 @@ fn a_waiting_write_names_what_became_of_its_messages() {
     ]);
 
     let lines = "figure-2 on; wait 500ms; isolate 5; write 5 x=1; wait 1s; heal; wait 2s";
-    let mut keyboard = typed_into(Keyboard::new(5, 42), lines);
+    let mut keyboard = Keyboard::new(5, 42);
+    run_script(&mut keyboard, lines);
     keyboard.press("Enter ← ←");
     let verdict = keyboard.app.frame().explanation.unwrap().verdict.clone().unwrap();
     assert!(verdict.contains("no server sends it"), "{verdict}");
@@ -133,7 +111,9 @@ fn the_inspector_promises_no_win_while_elections_fail() {
         "disk 400; wait 3s",
         "wait 500ms; loss 100%; x=1; wait 2s",
     ] {
-        let texts = all_texts(typed_into(Keyboard::new(3, 1), lines));
+        let mut keyboard = Keyboard::new(3, 1);
+        run_script(&mut keyboard, lines);
+        let texts = collect_reason_texts(keyboard);
         assert!(
             texts.contains("Can S2 win an election now? no"),
             "> {lines}\n{texts}"
@@ -142,8 +122,8 @@ fn the_inspector_promises_no_win_while_elections_fail() {
 }
 
 #[test]
-fn an_action_tells_all_that_it_does() {
-    assert_says(&[
+fn an_action_reports_its_side_effects() {
+    assert_reasons(&[
         (
             "isolate 2; isolate 3",
             "You cut S3 off, which reconnects S2",
@@ -172,15 +152,7 @@ fn an_action_tells_all_that_it_does() {
 
 #[test]
 fn a_chain_names_the_fault_that_has_acted() {
-    let chain = |lines| {
-        let mut keyboard = typed(lines);
-        let steps = &keyboard.press("Enter").app.frame().explanation.unwrap().steps;
-        steps
-            .iter()
-            .map(|step| step.text.as_str())
-            .collect::<Vec<_>>()
-            .join("\n")
-    };
+    let explain = |lines| explanation_steps(play_script(lines).press("Enter")).join("\n");
     for (lines, step) in [
         ("isolate 5; x=1; isolate 1; isolate 2; wait 1s", "You cut S2 off"),
         ("reroute on; cut 3>5; read 3 x; wait 2s", "got no answer from S5"),
@@ -197,14 +169,14 @@ fn a_chain_names_the_fault_that_has_acted() {
             "You set the voters",
         ),
     ] {
-        assert!(chain(lines).contains(step), "> {lines}\n{}", chain(lines));
+        assert!(explain(lines).contains(step), "> {lines}\n{}", explain(lines));
     }
 }
 
 #[test]
-fn a_write_that_still_waits_has_its_present_reason() {
-    let mut keyboard = typed("crash 1,2,3; x=1; wait 500ms; disk 1 2000; restart 1; wait 500ms");
-    let screen = screen(&mut keyboard, 120, 36);
+fn a_pending_write_shows_its_current_reason() {
+    let mut keyboard = play_script("crash 1,2,3; x=1; wait 500ms; disk 1 2000; restart 1; wait 500ms");
+    let screen = render_screen(&mut keyboard, 120, 36);
     assert!(
         screen.contains("now: a server must first wait") && !screen.contains("only S4"),
         "{screen}"
@@ -214,8 +186,8 @@ fn a_write_that_still_waits_has_its_present_reason() {
 #[test]
 fn a_small_story_shows_the_newest_outcome() {
     let writes = "x=1; wait 100ms; ".repeat(10);
-    let mut keyboard = typed(&format!("compact 4; crash 1; {writes}restart 1; wait 1s"));
+    let mut keyboard = play_script(&format!("compact 4; crash 1; {writes}restart 1; wait 1s"));
 
-    let screen = screen(&mut keyboard, 80, 24);
+    let screen = render_screen(&mut keyboard, 80, 24);
     assert!(screen.contains("S1 catches up from a snapshot"), "{screen}");
 }

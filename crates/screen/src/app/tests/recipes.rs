@@ -2,10 +2,10 @@
 
 use raft_play_files::save::shipped_names;
 
-use super::screen;
+use super::render_screen;
 use crate::testing::Keyboard;
 
-/// The topics of the guide with their steps: keys, a `:command`, a `>name`, a time to wait, or `=words` to find.
+/// The topics of the guide with their steps. [`play_step`] describes the notation.
 const RECIPES: &[(&str, &[&str])] = &[
     ("Election", &["1", "g", "=saving", "100ms", "=S1 wins term 2"]),
     (
@@ -262,29 +262,38 @@ const RECIPES: &[(&str, &[&str])] = &[
     ),
 ];
 
+/// Asserts that `text` has no terse internal notation, such as `{2 3}` for a configuration.
 #[track_caller]
-fn assert_has_no_cipher(text: &str) {
-    let shape = text.replace(|sign: char| sign.is_ascii_digit(), "0");
-    for cipher in [
+fn assert_no_terse_notation(text: &str) {
+    // In the patterns, 0 stands for any digit.
+    let shape = text.replace(|character: char| character.is_ascii_digit(), "0");
+    for pattern in [
         "{0", "/0>0", "s0#", " s0", "(round", "/0000", "+session", "@0.", "▣ 00 t", "(notes)",
     ] {
-        assert!(!shape.contains(cipher), "{cipher} in\n{text}");
+        assert!(!shape.contains(pattern), "{pattern} in\n{text}");
     }
 }
 
-fn assert_story_has_no_cipher(keyboard: &Keyboard) {
+fn assert_story_has_no_terse_notation(keyboard: &Keyboard) {
     for line in keyboard.app.scene().story.iter() {
         for text in [&line.short, &line.long].into_iter().chain(&line.why.values) {
-            assert_has_no_cipher(text);
+            assert_no_terse_notation(text);
         }
     }
 }
 
-fn play(keyboard: &mut Keyboard, step: &str) {
-    let is_time = step.starts_with(|sign: char| sign.is_ascii_digit()) && step.ends_with('s');
+/// Plays one step of a recipe, and checks that the screen is still readable. A step is one of:
+///
+/// - `=S1 wins term 2`: asserts that the screen contains the text.
+/// - `:compact 8`: types the command.
+/// - `>duplicate-command`: types the text into the open prompt, and presses `Enter`.
+/// - `100ms` or `1s`: waits.
+/// - `p Enter`: presses the keys.
+fn play_step(keyboard: &mut Keyboard, step: &str) {
+    let is_time = step.starts_with(|character: char| character.is_ascii_digit()) && step.ends_with('s');
     match step.split_at_checked(1).unwrap_or_default() {
         ("=", words) => {
-            let picture = screen(keyboard, 80, 24);
+            let picture = render_screen(keyboard, 80, 24);
             assert!(picture.contains(words), "no {words} in\n{picture}");
         }
         (":", _) => drop(keyboard.type_in(step).press("Enter")),
@@ -293,8 +302,8 @@ fn play(keyboard: &mut Keyboard, step: &str) {
         _ => drop(keyboard.press(step)),
     }
 
-    let picture = screen(keyboard, 80, 24);
-    assert_has_no_cipher(&picture);
+    let picture = render_screen(keyboard, 80, 24);
+    assert_no_terse_notation(&picture);
     if keyboard.app.view.overlay.is_none() {
         assert!(picture.contains("q quit  : type  ? help"), "{picture}");
     }
@@ -306,9 +315,9 @@ fn each_recipe_shows_its_result() {
         println!("{topic}");
         let mut keyboard = Keyboard::new(5, 42);
         for step in ["1s"].iter().chain(*steps) {
-            play(&mut keyboard, step);
+            play_step(&mut keyboard, step);
         }
-        assert_story_has_no_cipher(&keyboard);
+        assert_story_has_no_terse_notation(&keyboard);
     }
 }
 
@@ -317,7 +326,7 @@ fn the_recipes_have_each_topic_key_and_command_of_the_guide() {
     let guide = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/GUIDE.md")).unwrap();
     let section = guide
         .split("\n## ")
-        .find(|own| own.starts_with("Things to try"))
+        .find(|section| section.starts_with("Things to try"))
         .unwrap();
     let rows = section.lines().filter_map(|line| line.strip_prefix("| "));
     let rows: Vec<&str> = rows.filter(|row| !row.starts_with("topic")).collect();
@@ -333,32 +342,32 @@ fn the_recipes_have_each_topic_key_and_command_of_the_guide() {
 }
 
 #[test]
-fn no_scene_shows_a_cipher_while_its_notes_are_followed() {
+fn no_scene_shows_terse_notation_while_its_notes_are_followed() {
     for name in shipped_names() {
         let mut keyboard = Keyboard::opens(name);
         for note in keyboard.app.view.notes.steps.clone() {
             for input in note.shown(false).split('`').skip(1).step_by(2) {
-                play(&mut keyboard, input);
+                play_step(&mut keyboard, input);
             }
             keyboard.app.view.overlay = None;
-            play(&mut keyboard, "400ms");
-            assert_story_has_no_cipher(&keyboard);
+            play_step(&mut keyboard, "400ms");
+            assert_story_has_no_terse_notation(&keyboard);
         }
     }
 }
 
 #[test]
-fn the_notes_of_the_stale_read_lead_to_one() {
+fn following_the_notes_of_the_stale_read_scene_causes_a_stale_read() {
     let mut keyboard = Keyboard::opens("stale-read");
     for note in &keyboard.app.view.notes.steps.clone() {
         for input in note.shown(false).split('`').skip(1).step_by(2) {
-            play(&mut keyboard, input);
+            play_step(&mut keyboard, input);
         }
         if note.text.to_lowercase().contains("run") {
-            play(&mut keyboard, "400ms");
+            play_step(&mut keyboard, "400ms");
         }
     }
-    play(&mut keyboard, "=Violated: Reads see acknowledged writes");
+    play_step(&mut keyboard, "=Violated: Reads see acknowledged writes");
 }
 
 #[test]
@@ -375,8 +384,8 @@ fn the_newest_row_is_visible_and_a_pause_unfolds_none() {
         "w",
         "2s",
     ] {
-        play(&mut keyboard, step);
-        assert!(!screen(&mut keyboard, 120, 36).contains(" learns"));
+        play_step(&mut keyboard, step);
+        assert!(!render_screen(&mut keyboard, 120, 36).contains(" learns"));
     }
 }
 
@@ -395,7 +404,7 @@ fn the_legend_explains_the_short_form_of_a_command() {
         "100ms",
         "=-x deletes x",
     ] {
-        play(&mut keyboard, step);
+        play_step(&mut keyboard, step);
     }
 }
 
@@ -410,7 +419,7 @@ fn an_entry_that_is_being_written_is_not_older_than_the_story() {
         ":why 1 2",
         "=S1 has just got this entry",
     ] {
-        play(&mut keyboard, step);
+        play_step(&mut keyboard, step);
     }
 }
 

@@ -1,32 +1,30 @@
-//! Room follows the subject, and the picture stays still.
+//! The layout gives the most room to the pane that matters, and panes and cells don't move.
 
 use raft_consensus::Rule;
 use ratatui::layout::Rect;
 
 use super::*;
 use crate::draw::layout::Layout;
-use crate::state::action::{Place, Size};
+use crate::state::action::Place;
 
 const SIZES: [(u16, u16); 4] = [(80, 24), (100, 30), (120, 36), (200, 50)];
 
-fn layout(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> Layout {
-    keyboard.app.update(Action::Resize(Size { width, height }));
+fn resize_and_lay_out(keyboard: &mut Keyboard, (width, height): (u16, u16)) -> Layout {
+    keyboard.resize(width, height);
     Layout::of(Rect::new(0, 0, width, height), &keyboard.app.scene()).unwrap()
 }
 
-fn does(keyboard: &mut Keyboard, lines: &[&str]) {
-    for line in lines {
-        keyboard.app.update(Action::Words((*line).to_owned()));
-    }
+fn run_and_clear_toast(keyboard: &mut Keyboard, lines: &[&str]) {
+    keyboard.run_commands(lines);
     keyboard.app.view.toast = None;
 }
 
-/// Returns the titles of the columns of the logs.
-fn indices(shown: &str) -> Vec<&str> {
-    let titles = shown.lines().find_map(|line| line.split_once(" term commit "));
+/// Returns the column titles of the logs: indices, and `…` for folded entries.
+fn log_column_titles(screen: &str) -> Vec<&str> {
+    let titles = screen.lines().find_map(|line| line.split_once(" term commit "));
     let words = titles.unwrap().1.split_whitespace();
     words
-        .filter(|word| word.contains(|sign: char| sign.is_ascii_digit() || sign == '…'))
+        .filter(|word| word.contains(|character: char| character.is_ascii_digit() || character == '…'))
         .collect()
 }
 
@@ -35,9 +33,9 @@ fn typed_logs_are_the_largest_pane_and_an_empty_story_has_none() {
     for size in SIZES {
         let mut figure = Keyboard::opens("figure-7");
         let mut typed = Keyboard::opens("five-nodes");
-        does(&mut typed, &["logs 1 1 2 / 1 / 1 3"]);
+        run_and_clear_toast(&mut typed, &["logs 1 1 2 / 1 / 1 3"]);
         for keyboard in [&mut figure, &mut typed] {
-            let layout = layout(keyboard, size);
+            let layout = resize_and_lay_out(keyboard, size);
             assert_eq!(layout.story, None, "{size:?}");
             assert!(
                 layout.logs.unwrap().area() > layout.cluster.unwrap().area(),
@@ -51,7 +49,7 @@ fn typed_logs_are_the_largest_pane_and_an_empty_story_has_none() {
 fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
     for size in SIZES {
         let mut keyboard = Keyboard::opens("figure-7");
-        let logs = layout(&mut keyboard, size).logs;
+        let logs = resize_and_lay_out(&mut keyboard, size).logs;
         let panes = |layout: Layout| {
             // On a low screen, the headline of a step takes a row.
             let place = |pane: Rect| {
@@ -64,11 +62,15 @@ fn the_logs_never_move_and_the_other_panes_only_when_the_user_begins() {
             (layout.cluster.map(place), layout.story.map(place), layout.logs)
         };
 
-        let begun = panes(layout(keyboard.press("Space").wait(100), size));
+        let begun = panes(resize_and_lay_out(keyboard.press("Space").wait(100), size));
         assert!(begun.1.is_some() && begun.2 == logs, "{begun:?}");
         for key in ["Space"; 6].into_iter().chain(["↓"; 12]).chain(["↑"; 60]) {
             keyboard.press(key).wait(700);
-            assert_eq!(panes(layout(&mut keyboard, size)), begun, "{size:?}, {key}");
+            assert_eq!(
+                panes(resize_and_lay_out(&mut keyboard, size)),
+                begun,
+                "{size:?}, {key}"
+            );
         }
     }
 }
@@ -78,10 +80,10 @@ fn no_cell_moves_while_figure_7_is_repaired() {
     for (width, height) in SIZES {
         let mut keyboard = Keyboard::opens("figure-7");
         let mut place_of_tenth = |line| {
-            does(&mut keyboard, &[line]);
-            let shown = screen(&mut keyboard, width, height);
-            let titles = shown.lines().find(|line| line.contains(" term commit "));
-            titles.unwrap().find(" 10 ").expect(&shown)
+            run_and_clear_toast(&mut keyboard, &[line]);
+            let screen = render_screen(&mut keyboard, width, height);
+            let titles = screen.lines().find(|line| line.contains(" term commit "));
+            titles.unwrap().find(" 10 ").expect(&screen)
         };
 
         let first = place_of_tenth("pause");
@@ -92,26 +94,26 @@ fn no_cell_moves_while_figure_7_is_repaired() {
 #[test]
 fn typed_entries_are_not_folded_while_they_fit() {
     let mut keyboard = Keyboard::opens("figure-7");
-    does(&mut keyboard, &["wait 1s"]);
+    run_and_clear_toast(&mut keyboard, &["wait 1s"]);
     for value in 0..20 {
-        does(&mut keyboard, &[&format!("x={value}"), "wait 200ms"]);
-        let shown = screen(&mut keyboard, 100, 30);
+        run_and_clear_toast(&mut keyboard, &[&format!("x={value}"), "wait 200ms"]);
+        let screen = render_screen(&mut keyboard, 100, 30);
         let typed: Vec<String> = (1..=12).map(|index| index.to_string()).collect();
-        assert_eq!(indices(&shown)[..12], typed, "{shown}");
+        assert_eq!(log_column_titles(&screen)[..12], typed, "{screen}");
     }
 
-    // The words of the roles give way, too.
-    does(&mut keyboard, &[&format!("logs {} / 1 / 1", "1 ".repeat(25))]);
-    let shown = screen(&mut keyboard, 100, 30);
-    assert_eq!(indices(&shown).len(), 25, "{shown}");
+    // The role names are dropped, too, to make room for entries.
+    run_and_clear_toast(&mut keyboard, &[&format!("logs {} / 1 / 1", "1 ".repeat(25))]);
+    let screen = render_screen(&mut keyboard, 100, 30);
+    assert_eq!(log_column_titles(&screen).len(), 25, "{screen}");
 }
 
 #[test]
 fn a_large_window_has_larger_cards_and_cells() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    does(&mut keyboard, &["x=1", "wait 1s"]);
+    run_and_clear_toast(&mut keyboard, &["x=1", "wait 1s"]);
     let mut cells_of = |size: (u16, u16)| {
-        let layout = layout(&mut keyboard, size);
+        let layout = resize_and_lay_out(&mut keyboard, size);
         let hits = |pane: Rect| {
             let hit =
                 |place| crate::draw::hit_in(&keyboard.app.frame(), Rect::new(0, 0, size.0, size.1), place);
@@ -121,7 +123,8 @@ fn a_large_window_has_larger_cards_and_cells() {
         [layout.cluster, layout.logs].map(|pane| hits(pane.unwrap()))
     };
 
-    let (usual, large) = (cells_of((120, 36)), cells_of((200, 50)));
+    let usual = cells_of((120, 36));
+    let large = cells_of((200, 50));
     assert!(
         large[0] >= 2 * usual[0] && large[1] >= 2 * usual[1],
         "{usual:?} {large:?}"
@@ -129,17 +132,17 @@ fn a_large_window_has_larger_cards_and_cells() {
 }
 
 #[test]
-fn the_term_the_command_and_the_sign_of_a_cell_are_apart() {
+fn a_cell_separates_its_term_command_and_symbol() {
     let mut keyboard = Keyboard::opens("figure-8");
     keyboard.app.view.notes.is_answered = true;
     for (width, height) in SIZES {
-        let shown = screen(&mut keyboard, width, height);
-        assert!(shown.contains(" 3│x=3 ≠"), "{shown}");
+        let screen = render_screen(&mut keyboard, width, height);
+        assert!(screen.contains(" 3│x=3 ≠"), "{screen}");
     }
 
     keyboard.app.view.ascii = true;
-    let shown = screen(&mut keyboard, 80, 24);
-    assert!(shown.contains(" 3:x=3 !"), "{shown}");
+    let screen = render_screen(&mut keyboard, 80, 24);
+    assert!(screen.contains(" 3:x=3 !"), "{screen}");
 }
 
 #[test]
@@ -149,33 +152,33 @@ fn a_click_that_opens_the_pane_of_a_server_cuts_no_link() {
         .flat_map(|column| [(column, 8), (column, 12), (column, 18)])
     {
         let mut keyboard = Keyboard::opens("five-nodes");
-        layout(&mut keyboard, (120, 36));
+        resize_and_lay_out(&mut keyboard, (120, 36));
         keyboard.app.press(Place { column, row });
         keyboard.app.release(Place { column, row });
-        assert_eq!(commands(&keyboard), [], "{column}, {row}");
+        assert_eq!(recorded_commands(&keyboard), [], "{column}, {row}");
     }
 }
 
 #[test]
-fn nothing_shows_beside_a_window() {
+fn an_open_window_hides_the_panes_beside_it() {
     for key in ["?", "o", ":", "b"] {
         let mut keyboard = Keyboard::opens("figure-7");
         keyboard.press(key);
         for (width, height) in SIZES {
-            let shown = screen(&mut keyboard, width, height);
-            let rows: Vec<&str> = shown.lines().map(|row| row.trim_matches(['"', ' '])).collect();
+            let screen = render_screen(&mut keyboard, width, height);
+            let rows: Vec<&str> = screen.lines().map(|row| row.trim_matches(['"', ' '])).collect();
             let top = rows.iter().position(|row| {
                 ["╭ Keys", "╭ Open", "╭ Commands", "╭ Rules"]
                     .iter()
                     .any(|name| row.starts_with(name))
             });
-            let inside = rows[top.expect(&shown) + 1..]
+            let inside = rows[top.expect(&screen) + 1..]
                 .iter()
                 .take_while(|row| !row.starts_with('╰'));
             for row in inside {
                 assert!(
                     row.starts_with('│') && row.ends_with('│') && row.matches('│').count() == 2,
-                    "{shown}"
+                    "{screen}"
                 );
             }
         }
@@ -183,20 +186,20 @@ fn nothing_shows_beside_a_window() {
 }
 
 #[test]
-fn the_list_of_rules_has_their_whole_texts() {
+fn the_list_of_rules_shows_their_full_texts() {
     for (width, height) in [(60, 20), (80, 24), (200, 50)] {
         let mut keyboard = Keyboard::opens("five-nodes");
         keyboard.press("b");
         for place in 0..Rule::ALL.len() {
-            let shown = screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
+            let screen = render_screen(keyboard.press("↓"), width, height).replace(['"', '│'], " ");
             let Some(Overlay::Palette(palette)) = &keyboard.app.view.overlay else {
-                panic!("{shown}");
+                panic!("{screen}");
             };
             let rule = &palette.candidates[place];
-            let words = shown.split_whitespace().collect::<Vec<_>>().join(" ");
+            let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
             assert!(
                 words.contains(&format!("{} {}", rule.words, rule.explanation)),
-                "{shown}"
+                "{screen}"
             );
         }
     }
@@ -205,7 +208,7 @@ fn the_list_of_rules_has_their_whole_texts() {
 #[test]
 fn the_list_of_messages_has_the_names_of_the_paper() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    does(&mut keyboard, &["pause", "x=1", "wait 18ms"]);
-    let shown = screen(keyboard.press("m"), 80, 24);
-    assert!(shown.contains("AppendEntries accepted (message "), "{shown}");
+    run_and_clear_toast(&mut keyboard, &["pause", "x=1", "wait 18ms"]);
+    let screen = render_screen(keyboard.press("m"), 80, 24);
+    assert!(screen.contains("AppendEntries accepted (message "), "{screen}");
 }

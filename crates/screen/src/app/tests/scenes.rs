@@ -18,43 +18,47 @@ struct Player {
 }
 
 impl Player {
-    fn opens(scene: &str) -> Self {
+    fn open_scene(scene: &str) -> Self {
         Self {
             keyboard: Keyboard::opens(scene),
             scene: scene.to_owned(),
         }
     }
 
-    fn note(&self) -> usize {
+    fn current_note_index(&self) -> usize {
         self.keyboard.app.scene().view.notes.current
     }
 
     /// Follows a note: presses its keys, types its commands, and lets time run at the word "run".
-    fn follows(&mut self, text: &str) {
-        let note = self.note();
-        for (number, part) in text.split('`').enumerate() {
-            if number % 2 == 1 {
-                self.presses(part);
+    fn follow_note(&mut self, text: &str) {
+        let note = self.current_note_index();
+        for (position, part) in text.split('`').enumerate() {
+            let is_in_backticks = position % 2 == 1;
+            if is_in_backticks {
+                self.enter_input(part);
                 if part == "Space" {
-                    self.runs(RUN_MS, note);
+                    self.run_until_note_changes(RUN_MS, note);
                 }
                 continue;
             }
-            let runs = part
+
+            let run_words = part
                 .split(|letter: char| !letter.is_alphanumeric())
                 .filter(|word| word.eq_ignore_ascii_case("run"));
-            for _ in runs {
-                self.runs(RUN_MS, note);
+            for _ in run_words {
+                self.run_until_note_changes(RUN_MS, note);
             }
         }
     }
 
-    fn presses(&mut self, keys: &str) {
+    /// Types a `:command` or presses keys, and asserts that the application accepts the input.
+    fn enter_input(&mut self, keys: &str) {
         if keys.starts_with(':') {
             self.keyboard.type_in(keys).press("Enter");
         } else {
             self.keyboard.press(keys);
         }
+
         let view = self.keyboard.app.scene().view;
         let refusal = view.toast.as_ref().filter(|toast| toast.is_error);
         assert!(
@@ -62,14 +66,17 @@ impl Player {
             "{}: `{keys}` is refused: {refusal:?}",
             self.scene
         );
-        let is_prompt = keys == "p" || !matches!(view.overlay, Some(Overlay::Palette(_)));
-        assert!(is_prompt, "{}: `{keys}` is not understood", self.scene);
+
+        // The palette stays open if it can't parse the command.
+        let is_understood = keys == "p" || !matches!(view.overlay, Some(Overlay::Palette(_)));
+        assert!(is_understood, "{}: `{keys}` is not understood", self.scene);
     }
 
-    /// Lets time run until the next note is shown. Continues after a violation.
-    fn runs(&mut self, millis: u64, note: usize) {
+    /// Lets time run for up to `millis` of wall time, while the note with index `note` is shown.
+    /// Continues after a violation.
+    fn run_until_note_changes(&mut self, millis: u64, note: usize) {
         for _ in 0..millis / 33 {
-            if self.note() != note {
+            if self.current_note_index() != note {
                 return;
             }
             if self.keyboard.app.scene().view.pace == Pace::Paused {
@@ -83,17 +90,21 @@ impl Player {
 #[test]
 fn each_scene_can_be_played_by_its_notes_alone() {
     for name in shipped_names() {
-        let mut player = Player::opens(name);
+        let mut player = Player::open_scene(name);
         let steps = player.keyboard.app.scene().view.notes.steps.clone();
         for (number, step) in steps.iter().enumerate() {
-            assert_eq!(player.note(), number, "{name}: the notes are not in step");
-            player.follows(&step.text);
+            assert_eq!(
+                player.current_note_index(),
+                number,
+                "{name}: the notes are not in step"
+            );
+            player.follow_note(&step.text);
             if step.until.is_some() {
-                player.runs(PATIENCE_MS, number);
+                player.run_until_note_changes(PATIENCE_MS, number);
                 // The last note has no successor.
                 let next = (number + 1).min(steps.len() - 1);
                 assert_eq!(
-                    player.note(),
+                    player.current_note_index(),
                     next,
                     "{name}: the keys and commands of this note do not meet its condition: {step:?}"
                 );
@@ -104,6 +115,6 @@ fn each_scene_can_be_played_by_its_notes_alone() {
                 player.keyboard.press("PgDn");
             }
         }
-        assert_eq!(player.note(), steps.len() - 1, "{name}");
+        assert_eq!(player.current_note_index(), steps.len() - 1, "{name}");
     }
 }

@@ -7,7 +7,7 @@ use raft_play_files::__private::slides::INCLUDED;
 use raft_play_files::course::Course;
 use raft_simulator::check::Property;
 
-use super::screen;
+use super::render_screen;
 use crate::input::palette;
 use crate::state::action::{self, Action};
 use crate::state::opening::Opening;
@@ -17,7 +17,7 @@ use crate::state::servers::Servers;
 use crate::store::lesson::read_shared;
 use crate::testing::Keyboard;
 
-fn results(keyboard: &Keyboard) -> Vec<SearchResult> {
+fn search_results(keyboard: &Keyboard) -> Vec<SearchResult> {
     keyboard.app.search().unwrap().results.clone()
 }
 
@@ -26,7 +26,7 @@ fn paste(keyboard: &mut Keyboard, text: &str) {
 }
 
 #[test]
-fn one_of_the_first_three_results_answers() {
+fn one_of_the_first_three_results_answers_the_question() {
     let keyboard = Keyboard::new(5, 1);
     for (question, answer) in [
         ("no-op", "empty entry"),
@@ -56,14 +56,14 @@ fn one_of_the_first_three_results_answers() {
         ("What is the meaning of index?", "number of an entry"),
         ("u", "undo the last action"),
     ] {
-        let found = palette::found(question, &[], &keyboard.app.scope());
-        let is_answered = found.iter().take(3).any(|result| result.text.contains(answer));
-        assert!(is_answered, "{question}: {found:#?}");
+        let results = palette::found(question, &[], &keyboard.app.scope());
+        let is_answered = results.iter().take(3).any(|result| result.text.contains(answer));
+        assert!(is_answered, "{question}: {results:#?}");
     }
 }
 
 #[test]
-fn every_field_has_the_same_results() {
+fn every_search_field_gives_the_same_results() {
     let [in_help, in_saves, by_command] =
         [("?/", ""), ("o", ""), (":help ", "Enter")].map(|(before, after)| {
             let mut keyboard = Keyboard::new(5, 1);
@@ -71,7 +71,7 @@ fn every_field_has_the_same_results() {
             if !after.is_empty() {
                 keyboard.press(after);
             }
-            results(&keyboard)
+            search_results(&keyboard)
         });
 
     assert_eq!(in_help[0].title, "split brain");
@@ -79,7 +79,7 @@ fn every_field_has_the_same_results() {
 }
 
 #[test]
-fn each_passage_is_at_its_place() {
+fn each_passage_links_to_its_source() {
     let lectures = BTreeMap::from(INCLUDED.map(|(name, text)| (name, read_shared(text))));
     let course = Course::included();
     let mut defined: Vec<String> = glossary().iter().map(|entry| entry.names.join(", ")).collect();
@@ -97,13 +97,16 @@ fn each_passage_is_at_its_place() {
                     let part = &lectures[name].parts[part - 1];
                     let note = &part.slides[slide - 1].note;
                     let answer = part.slides[slide - 1].answer.as_deref().unwrap_or_default();
-                    let whole = format!("{} {answer} {}", note.show, note.say.join(" "));
+                    let slide_text = format!("{} {answer} {}", note.show, note.say.join(" "));
 
-                    // A definition has words of its own.
+                    // A definition doesn't take its text from the slide that it links to.
                     if article.passages.len() > 1 || !defined.contains(&article.title) {
                         let text = passage.sentences.join(" ");
                         let mut words = text.split(|letter: char| !letter.is_alphanumeric());
-                        assert!(words.all(|word| whole.contains(word)), "{text}\n{whole}");
+                        assert!(
+                            words.all(|word| slide_text.contains(word)),
+                            "{text}\n{slide_text}"
+                        );
                         assert_eq!(part.title, article.title);
                         slides += 1;
                     }
@@ -117,7 +120,7 @@ fn each_passage_is_at_its_place() {
 }
 
 #[test]
-fn a_result_opens_its_place_and_keeps_the_run() {
+fn a_result_opens_its_target_and_saves_the_previous_run() {
     for (question, shown) in [
         ("The complete commit rule", "A leader counts copies only"),
         ("Writes need a majority", "Writes need a majority"),
@@ -130,7 +133,7 @@ fn a_result_opens_its_place_and_keeps_the_run() {
 
         paste(keyboard.press("?"), question);
         keyboard.press("Enter").app.catch_up();
-        let picture = screen(&mut keyboard, 120, 34);
+        let picture = render_screen(&mut keyboard, 120, 34);
         assert!(picture.contains(shown), "{picture}");
 
         keyboard.app.update(Action::open("previous"));
@@ -175,7 +178,7 @@ fn undo_returns_from_a_result_after_the_commands_given_there() {
 }
 
 #[test]
-fn a_changed_result_keeps_the_way_to_the_data_folder() {
+fn undo_returns_to_the_data_folder_after_a_result_was_changed() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.app.openings.is_in_data_folder = true;
 
@@ -217,7 +220,7 @@ fn undo_returns_through_each_changed_result() {
 }
 
 #[test]
-fn quitting_in_a_result_names_the_save_with_the_own_run() {
+fn quitting_in_a_result_names_the_save_from_before_the_search() {
     for keys in [&["Enter"][..], &["Enter n"], &["Enter n", "Enter n"]] {
         let mut keyboard = Keyboard::with_leader(3, 1);
         let hash = keyboard.press("c").app.scene().snapshot.trace_hash;
@@ -236,7 +239,7 @@ fn quitting_in_a_result_names_the_save_with_the_own_run() {
 }
 
 #[test]
-fn quitting_in_a_result_names_the_own_slide() {
+fn quitting_in_a_result_names_the_slide_from_before_the_search() {
     let mut keyboard = Keyboard::showing(Opening::Lecture("raft-basics".to_owned(), (10, 1)));
     paste(keyboard.press("?"), "ReadIndex");
     let farewell = keyboard.press("Enter").app.leave().unwrap();
@@ -252,19 +255,19 @@ fn the_course_has_the_search_with_its_own_keys() {
         let mut keyboard = Keyboard::showing(Opening::Course(Some(place.to_owned())));
         let panel = keyboard.press(moves).wait(20_000).app.view.course.clone();
 
-        let found = results(keyboard.type_in("/reset my progress"));
-        assert_eq!(found[0].title, "X");
+        let results = search_results(keyboard.type_in("/reset my progress"));
+        assert_eq!(results[0].title, "X");
 
         // A command could do what a level forbids.
-        let found = results(keyboard.press("Esc").type_in("/crash"));
+        let results = search_results(keyboard.press("Esc").type_in("/crash"));
         assert!(
-            found
+            results
                 .iter()
                 .all(|result| !matches!(result.link, Some(SearchResultAction::Types(_))))
         );
 
         keyboard.press("Esc").type_in("/what is a quorum").press("Enter");
-        assert!(screen(&mut keyboard, 80, 24).contains("Three of five have the entry"));
+        assert!(render_screen(&mut keyboard, 80, 24).contains("Three of five have the entry"));
         assert_eq!(keyboard.press("u").app.view.course, panel);
     }
 }
@@ -334,7 +337,7 @@ fn a_slide_that_was_looked_up_leaves_no_lecture_behind() {
 }
 
 #[test]
-fn a_command_is_typed_but_not_run() {
+fn a_command_result_fills_the_palette_without_running() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.type_in("?/join").press("Enter");
     assert_eq!(keyboard.app.mode(), Mode::Palette);
@@ -353,7 +356,7 @@ fn a_command_is_typed_but_not_run() {
 }
 
 #[test]
-fn a_path_is_no_question() {
+fn a_file_path_in_the_open_dialog_starts_no_search() {
     for path in ["election.ron", "my leader.md", "old/election", "C:\\leader"] {
         let mut keyboard = Keyboard::new(5, 1);
         paste(keyboard.press("o"), path);
@@ -365,10 +368,10 @@ fn a_path_is_no_question() {
 fn real_servers_get_answers_that_open_nothing() {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.app.view.servers = Servers::Live;
-    let found = results(keyboard.type_in("?/no-op"));
-    assert_eq!(found[0].title, "no-op");
+    let results = search_results(keyboard.type_in("?/no-op"));
+    assert_eq!(results[0].title, "no-op");
     assert!(
-        !found
+        !results
             .iter()
             .any(|result| matches!(result.link, Some(SearchResultAction::Opens(_))))
     );
@@ -379,8 +382,8 @@ fn the_selected_result_is_visible_at_every_size() {
     for (width, height) in [(80, 24), (60, 16), (200, 60)] {
         let mut keyboard = Keyboard::new(5, 1);
         paste(keyboard.press("?"), "When does the leader\ncommit an entry? 日本");
-        for result in results(&keyboard) {
-            let picture = screen(&mut keyboard, width, height);
+        for result in search_results(&keyboard) {
+            let picture = render_screen(&mut keyboard, width, height);
             let beginning: String = result.text.chars().take(20).collect();
             assert!(picture.contains(&beginning), "{beginning}\n{picture}");
             keyboard.press("↓");
@@ -392,8 +395,8 @@ fn the_selected_result_is_visible_at_every_size() {
 fn a_click_selects_a_result_and_a_second_one_opens_it() {
     let mut keyboard = Keyboard::new(5, 1);
     paste(keyboard.press("?"), "no-op");
-    let second = results(&keyboard).remove(1);
-    let picture = screen(&mut keyboard, 80, 24);
+    let second = search_results(&keyboard).remove(1);
+    let picture = render_screen(&mut keyboard, 80, 24);
     let row = picture
         .lines()
         .position(|line| line.contains(&second.title))

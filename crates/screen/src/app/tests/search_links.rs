@@ -11,8 +11,8 @@ use crate::state::opening::Opening;
 use crate::state::search::SearchResultAction;
 use crate::testing::Keyboard;
 
-/// The first names of entries of the glossary, and a condition that is true on their slide.
-const SHOWN: [(&[&str], &str); 26] = [
+/// Glossary entries by their first name, and a condition that must hold on the slide they link to.
+const SLIDE_CONDITIONS: [(&[&str], &str); 26] = [
     (
         &["AppendEntries", "consistency check"],
         "entry y=4 at S2 and not entry y=4 at S3",
@@ -65,7 +65,7 @@ const SHOWN: [(&[&str], &str); 26] = [
     (&["unknown"], "x is a at S1"),
 ];
 /// The entries whose slide is about the harm of a broken rule or clock.
-const HARMFUL: [&str; 3] = ["lease", "power failure", "stale read"];
+const ENTRIES_WITH_BROKEN_RULE: [&str; 3] = ["lease", "power failure", "stale read"];
 
 #[test]
 fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
@@ -100,9 +100,12 @@ fn each_link_of_the_glossary_opens_a_run_that_shows_it() {
             );
 
             let cluster = app.scene().snapshot;
-            let is_harm_right = cluster.broken.is_empty() != HARMFUL.contains(&word);
+            let is_harm_right = cluster.broken.is_empty() != ENTRIES_WITH_BROKEN_RULE.contains(&word);
 
-            let (_, condition) = SHOWN.iter().find(|(words, _)| words.contains(&word)).expect(word);
+            let (_, condition) = SLIDE_CONDITIONS
+                .iter()
+                .find(|(words, _)| words.contains(&word))
+                .expect(word);
             let Ok(WaitCommand::Until(parsed)) = WaitCommand::until(condition, &app.scope().context()) else {
                 panic!("{word}: {condition}");
             };
@@ -119,12 +122,12 @@ fn each_scene_is_found_by_its_name() {
     let keyboard = Keyboard::new(5, 1);
     for name in shipped_names() {
         let link = Some(SearchResultAction::Opens(format!("open {name}")));
-        let found = palette::found(name, &[], &keyboard.app.scope());
+        let results = palette::found(name, &[], &keyboard.app.scope());
 
         // The definition of `election` comes before the scene of that name.
         assert!(
-            found.iter().take(2).any(|result| result.link == link),
-            "{name}: {found:#?}"
+            results.iter().take(2).any(|result| result.link == link),
+            "{name}: {results:#?}"
         );
     }
 }

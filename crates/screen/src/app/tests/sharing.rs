@@ -7,7 +7,7 @@ use crate::cluster::session::Recording;
 use crate::state::opening::Opening;
 
 #[test]
-fn y_puts_a_code_into_the_clipboard_and_words_put_it_into_a_file() {
+fn y_copies_a_share_code_and_the_share_command_writes_it_to_a_file() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n y");
     let Some(AppRequest::Copy(code)) = keyboard.app.take_request() else {
@@ -25,12 +25,12 @@ fn y_puts_a_code_into_the_clipboard_and_words_put_it_into_a_file() {
 
     let mut receiver = Keyboard::showing(Opening::Code(code));
     receiver.app.catch_up();
-    assert_eq!(commands(&receiver), commands(&keyboard));
+    assert_eq!(recorded_commands(&receiver), recorded_commands(&keyboard));
 }
 
 /// A share code repeats the whole run. Its receiver can continue the run and go back in time.
 #[test]
-fn what_somebody_did_is_done_again_to_the_event() {
+fn replaying_a_recording_reproduces_the_run_exactly() {
     let mut theirs = Keyboard::with_leader(5, 3);
     theirs.press("n c ↓ ↓ ↓ n p Enter ↓ ↓ h r ↓ n ↓ ↓");
     theirs.press("Space").wait(500).press("Space");
@@ -59,7 +59,7 @@ fn what_somebody_did_is_done_again_to_the_event() {
 }
 
 #[test]
-fn what_can_not_be_done_again_or_takes_for_ever_is_refused() {
+fn a_recording_with_an_impossible_command_is_refused() {
     let restart = raft_simulator::playground::TimedCommand {
         at: VirtualTime::from_nanos(1),
         after: 0,
@@ -75,7 +75,7 @@ fn what_can_not_be_done_again_or_takes_for_ever_is_refused() {
 }
 
 #[test]
-fn a_task_lets_some_things_be_done_and_others_not() {
+fn a_task_refuses_forbidden_commands_and_records_answers() {
     let mut keyboard = Keyboard::opens("task two-down");
     keyboard.type_in(":isolate 1").press("Enter");
     assert!(
@@ -83,10 +83,10 @@ fn a_task_lets_some_things_be_done_and_others_not() {
         "{}",
         keyboard.toast()
     );
-    assert!(commands(&keyboard).is_empty());
+    assert!(recorded_commands(&keyboard).is_empty());
 
     keyboard.press("Esc").type_in(":crash 1").press("Enter");
-    assert_eq!(commands(&keyboard), [Command::Crash(NodeId::new(1))]);
+    assert_eq!(recorded_commands(&keyboard), [Command::Crash(NodeId::new(1))]);
 
     keyboard.type_in(":answer 2 it waits").press("Enter");
     keyboard.type_in(":answer 3 none").press("Enter");
@@ -99,7 +99,7 @@ fn a_task_lets_some_things_be_done_and_others_not() {
 }
 
 #[test]
-fn a_diagram_is_of_a_stretch_or_of_what_led_here() {
+fn a_diagram_covers_the_given_range_or_the_recent_past() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let now = keyboard.app.scene().snapshot.now;
     let at = |millis: u64| VirtualTime::from_nanos(millis * 1_000_000);
@@ -129,7 +129,7 @@ fn a_diagram_is_of_a_stretch_or_of_what_led_here() {
 }
 
 #[test]
-fn a_journal_has_what_happens_and_what_is_said_and_only_where_one_is_kept() {
+fn the_journal_records_events_and_toasts_only_when_enabled() {
     let mut silent = Keyboard::with_leader(3, 1);
     assert!(silent.app.drain_journal().is_empty());
     silent.app.keep_journal();
@@ -153,11 +153,11 @@ fn a_journal_has_what_happens_and_what_is_said_and_only_where_one_is_kept() {
 
 /// A key can be bound to any palette command.
 #[test]
-fn words_behind_a_key_are_run_or_say_what_is_wrong() {
+fn a_command_bound_to_a_key_runs_or_shows_its_error() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.app.update(Action::Words("cut 1-2".to_owned()));
-    assert_eq!(commands(&keyboard).len(), 1);
-    keyboard.app.update(Action::Words("cut 1-9".to_owned()));
+    keyboard.run_command("cut 1-2");
+    assert_eq!(recorded_commands(&keyboard).len(), 1);
+    keyboard.run_command("cut 1-9");
     assert!(
         keyboard.toast().contains("There is no S9"),
         "{}",
@@ -167,25 +167,21 @@ fn words_behind_a_key_are_run_or_say_what_is_wrong() {
 
 /// The preview in the dialog belongs to the selected save.
 #[test]
-fn the_open_dialog_tells_what_the_chosen_save_holds() {
+fn the_open_dialog_previews_the_selected_save() {
     let mut keyboard = Keyboard::new(3, 1);
     keyboard.store.put("alpha", r#"(notes: ["The first"], nodes: 1)"#);
     keyboard.store.put("beta", "(nodes: 2)");
     keyboard.press("o");
 
     let alpha = ["1 node · term 0 · no leader · at 0.000 s · 1 note", "The first"];
-    let preview = |keyboard: &Keyboard| match &keyboard.app.scene().view.overlay {
-        Some(Overlay::Open(dialog)) => dialog.preview.clone(),
-        _ => panic!("the dialog is open"),
-    };
-    assert_eq!(preview(&keyboard), alpha);
+    assert_eq!(selected_save_preview(&keyboard), alpha);
     keyboard.press("↓");
     assert_eq!(
-        preview(&keyboard),
+        selected_save_preview(&keyboard),
         ["2 nodes · term 0 · no leader · at 0.000 s · 0 notes"]
     );
     keyboard.type_in("alp");
-    assert_eq!(preview(&keyboard), alpha);
+    assert_eq!(selected_save_preview(&keyboard), alpha);
     keyboard.type_in("zzz");
-    assert_eq!(preview(&keyboard), Vec::<String>::new());
+    assert_eq!(selected_save_preview(&keyboard), Vec::<String>::new());
 }

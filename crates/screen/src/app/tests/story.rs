@@ -1,43 +1,33 @@
 //! The rows of the Story.
 
-use super::screen;
+use super::{current_line_index, play_spaced_commands, render_screen};
 use crate::state::action::Action;
 use crate::testing::Keyboard;
 
 /// Width of the frame and the lifelines of five servers.
-const LIFELINES: usize = 12;
+const LIFELINES_WIDTH: usize = 12;
 
 /// Returns the rows of the Story beside the cluster, without their lifelines and times.
-pub(super) fn rows(keyboard: &mut Keyboard) -> Vec<String> {
-    let screen = screen(keyboard, 120, 36);
+pub(super) fn render_story_rows(keyboard: &mut Keyboard) -> Vec<String> {
+    let screen = render_screen(keyboard, 120, 36);
     let lines: Vec<Vec<char>> = screen.lines().map(|line| line.chars().collect()).collect();
     let is_title = |signs: &[char]| signs.iter().copied().eq("╭ Story".chars());
     let (top, left) = (0..lines.len())
         .find_map(|y| Some((y, lines[y].windows(7).position(is_title)?)))
         .unwrap();
 
+    // Skip the title and the row below it, and stop at the bottom border.
     let inside = lines[top + 2..].iter().take_while(|line| line[left] == '│');
-    let rows = inside.map(|line| line[left + LIFELINES..].iter().collect::<String>());
+    let rows = inside.map(|line| line[left + LIFELINES_WIDTH..].iter().collect::<String>());
     let rows = rows.map(|row| row.trim_matches([' ', '│', '"']).to_owned());
     rows.filter(|row| !row.is_empty()).collect()
 }
 
-pub(super) fn after(lines: &[&str]) -> Keyboard {
-    let mut keyboard = Keyboard::with_leader(5, 42);
-    keyboard.app.update(Action::Words("speed 1".to_owned()));
-    for line in lines {
-        keyboard.app.update(Action::Words((*line).to_owned()));
-        keyboard.app.update(Action::Run);
-        keyboard.wait(700);
-    }
-    keyboard
-}
-
 #[test]
-fn a_lost_write_is_told_by_its_outcomes() {
-    let mut keyboard = after(&["x=1", "isolate 5", "propose 5 x=2", "heal"]);
+fn the_story_of_a_lost_write_has_one_row_per_outcome() {
+    let mut keyboard = play_spaced_commands(&["x=1", "isolate 5", "propose 5 x=2", "heal"]);
     assert_eq!(
-        rows(&mut keyboard),
+        render_story_rows(&mut keyboard),
         [
             "S5 wins term 1",
             "You write x=1 at S5: committed, 5 copies",
@@ -53,8 +43,8 @@ fn a_lost_write_is_told_by_its_outcomes() {
 }
 
 #[test]
-fn a_command_is_told_as_it_was_typed() {
-    let rows = rows(&mut after(&["x=itself"]));
+fn a_row_quotes_a_write_as_it_was_typed() {
+    let rows = render_story_rows(&mut play_spaced_commands(&["x=itself"]));
     assert!(
         rows.last()
             .unwrap()
@@ -65,11 +55,11 @@ fn a_command_is_told_as_it_was_typed() {
 
 #[test]
 fn the_comma_reaches_each_event_of_a_row() {
-    let mut keyboard = after(&["x=1"]);
+    let mut keyboard = play_spaced_commands(&["x=1"]);
     for _ in 0..12 {
-        let input = keyboard.press(",").app.scene();
-        let line = input.story[input.journey.here(input.story.len()).unwrap()].clone();
-        let rows = rows(&mut keyboard);
+        let line_index = current_line_index(keyboard.press(",")).unwrap();
+        let line = keyboard.app.scene().story[line_index].clone();
+        let rows = render_story_rows(&mut keyboard);
         let here = rows.iter().find(|row| row.starts_with('▸')).unwrap();
         assert!(
             here.contains(&line.node.unwrap().to_string()),
@@ -80,9 +70,9 @@ fn the_comma_reaches_each_event_of_a_row() {
 }
 
 #[test]
-fn in_a_full_story_the_rows_that_decided_nothing_give_way() {
+fn a_full_story_hides_rows_that_decided_nothing() {
     let rounds = [["isolate leader", "heal"]; 5].concat();
-    let rows = rows(&mut after(&rounds));
+    let rows = render_story_rows(&mut play_spaced_commands(&rounds));
 
     assert!(rows[0].starts_with("S5 wins term 1"), "{rows:#?}");
     let deposed = rows.iter().filter(|row| row.contains("steps down")).count();
@@ -91,7 +81,7 @@ fn in_a_full_story_the_rows_that_decided_nothing_give_way() {
 
 #[test]
 fn a_write_at_a_stale_leader_is_doomed_at_once() {
-    let rows = rows(&mut after(&["isolate 5", "propose 5 x=2"]));
+    let rows = render_story_rows(&mut play_spaced_commands(&["isolate 5", "propose 5 x=2"]));
     assert!(
         rows.last().unwrap().contains("x=2 at S5: will be lost"),
         "{rows:?}"
@@ -99,9 +89,11 @@ fn a_write_at_a_stale_leader_is_doomed_at_once() {
 }
 
 #[test]
-fn snapshots_and_repairs_give_way_to_actions_and_writes() {
+fn a_full_story_hides_snapshots_and_repairs_before_actions_and_writes() {
     let round = ["crash 1,2", "x=1", "x=2", "restart all"];
-    let rows = rows(after(&[&["compact 1"][..], &[round; 4].concat()].concat()).press("Space"));
+    let rows = render_story_rows(
+        play_spaced_commands(&[&["compact 1"][..], &[round; 4].concat()].concat()).press("Space"),
+    );
 
     assert_eq!(rows[0], "S5 wins term 1", "{rows:#?}");
     assert_eq!(rows.iter().filter(|row| row.starts_with("You ")).count(), 17);
@@ -109,27 +101,37 @@ fn snapshots_and_repairs_give_way_to_actions_and_writes() {
 
 #[test]
 fn writes_that_are_decided_together_share_a_row() {
-    let rows = rows(&mut after(&["crash 1,2,3", "x=1", "x=2", "restart 1"]));
+    let rows = render_story_rows(&mut play_spaced_commands(&[
+        "crash 1,2,3",
+        "x=1",
+        "x=2",
+        "restart 1",
+    ]));
     assert_eq!(rows.last().unwrap(), "x=1 and x=2 are committed, 3 copies");
 }
 
 #[test]
-fn headline_card_and_story_have_one_word_for_a_write() {
-    let mut keyboard = after(&["notes hide", "isolate 5", "propose 5 x=2"]);
-    let screen = screen(&mut keyboard, 120, 36);
+fn headline_card_and_story_give_a_write_the_same_status() {
+    let mut keyboard = play_spaced_commands(&["notes hide", "isolate 5", "propose 5 x=2"]);
+    let screen = render_screen(&mut keyboard, 120, 36);
     assert_eq!(screen.matches("will be lost").count(), 3, "{screen}");
     assert!(!screen.contains("pending"), "{screen}");
 }
 
 #[test]
 fn ending_all_faults_is_one_row() {
-    let rows = rows(&mut after(&["crash 1,2", "disk 2 full", "loss 1%", "heal all"]));
+    let rows = render_story_rows(&mut play_spaced_commands(&[
+        "crash 1,2",
+        "disk 2 full",
+        "loss 1%",
+        "heal all",
+    ]));
     assert_eq!(rows[4..], ["You heal disks, links and servers"]);
 }
 
 #[test]
 fn a_read_is_refused_when_its_stale_leader_gives_up() {
-    let rows = rows(&mut after(&["isolate 5", "read 5 x"]));
+    let rows = render_story_rows(&mut play_spaced_commands(&["isolate 5", "read 5 x"]));
     let read = rows
         .iter()
         .position(|row| row == "You read x at S5: refused")
@@ -143,7 +145,13 @@ fn a_read_is_refused_when_its_stale_leader_gives_up() {
 #[test]
 fn after_a_retry_only_the_first_try_is_lost() {
     for write in ["propose 5 x=2", "propose-in 2 5 x=2"] {
-        let rows = rows(&mut after(&["open-session", "isolate 5", write, "retry", "heal"]));
+        let rows = render_story_rows(&mut play_spaced_commands(&[
+            "open-session",
+            "isolate 5",
+            write,
+            "retry",
+            "heal",
+        ]));
         assert_eq!(rows.last().unwrap(), "The first try of x=2 is lost");
     }
 }
@@ -151,7 +159,7 @@ fn after_a_retry_only_the_first_try_is_lost() {
 #[test]
 fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
     let lines = [&["check-quorum on"][..], &["x=1"; 25], &["loss 100%", "speed 1"]].concat();
-    let rows = rows(&mut after(&lines));
+    let rows = render_story_rows(&mut play_spaced_commands(&lines));
     assert_eq!(
         rows[rows.len() - 3..],
         [
@@ -163,8 +171,8 @@ fn a_full_story_shows_that_its_last_leader_has_stepped_down() {
 }
 
 #[test]
-fn a_failed_disk_is_told_with_its_cause() {
-    let rows = rows(&mut after(&["disk 1 fails", "x=1"]));
+fn the_row_of_a_failed_disk_gives_the_cause() {
+    let rows = render_story_rows(&mut play_spaced_commands(&["disk 1 fails", "x=1"]));
     assert!(
         rows.contains(&"S1 fails: the device failed to sync".to_owned()),
         "{rows:#?}"
@@ -173,11 +181,11 @@ fn a_failed_disk_is_told_with_its_cause() {
 
 #[test]
 fn a_win_counts_the_failed_terms_of_earlier_rows() {
-    let mut keyboard = after(&["crash 3,4,5", "restart 3,4,5"]);
+    let mut keyboard = play_spaced_commands(&["crash 3,4,5", "restart 3,4,5"]);
     let leader = keyboard.app.scene().snapshot.leaders()[0].clone();
     let failed = leader.term.number() - 2;
 
-    let rows = rows(&mut keyboard);
+    let rows = render_story_rows(&mut keyboard);
     let win = format!("{} wins term {}, after {failed} failed", leader.id, leader.term);
     assert!(rows.iter().any(|row| row.starts_with(&win)), "{rows:#?}");
 }
@@ -189,7 +197,7 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
     keyboard.app.update(Action::Run);
 
     assert_eq!(
-        rows(keyboard.wait(20_000))[3..],
+        render_story_rows(keyboard.wait(20_000))[3..],
         [
             "You make all servers time out",
             "S3 wins term 2, but a server voted twice",
@@ -199,7 +207,7 @@ fn a_violation_is_one_row_that_names_the_second_vote() {
             "term 2"
         ]
     );
-    let screen = screen(&mut keyboard, 120, 36);
+    let screen = render_screen(&mut keyboard, 120, 36);
     assert!(
         screen.contains("by S1 S4") && screen.contains("by S2 S3"),
         "{screen}"

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn a_paused_program_rests_for_ever() {
+fn a_paused_program_needs_no_ticks() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     keyboard.wait(5_000);
     assert_eq!(keyboard.app.rests_for(), None);
@@ -15,7 +15,7 @@ fn a_paused_program_rests_for_ever() {
 }
 
 #[test]
-fn a_cluster_in_which_nothing_is_due_rests_even_when_it_runs() {
+fn a_running_cluster_without_scheduled_events_needs_no_ticks() {
     let mut keyboard = Keyboard::new(1, 1);
     keyboard.press("Space 1 c");
     assert_eq!(keyboard.app.rests_for(), None, "{}", keyboard.toast());
@@ -24,7 +24,7 @@ fn a_cluster_in_which_nothing_is_due_rests_even_when_it_runs() {
 }
 
 #[test]
-fn a_toast_goes_by_itself_and_then_all_rests() {
+fn a_toast_expires_and_then_no_ticks_are_needed() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("9");
     assert_eq!(keyboard.toast(), "There is no S9. The servers are S1 to S3");
@@ -35,7 +35,7 @@ fn a_toast_goes_by_itself_and_then_all_rests() {
 }
 
 #[test]
-fn an_open_overlay_holds_time_and_closing_it_lets_it_run_again() {
+fn an_overlay_pauses_time_until_it_is_closed() {
     for open in ["p", "x", ":", "?", "o", "s", "N", "Enter"] {
         let mut keyboard = Keyboard::with_leader(3, 1);
         keyboard.press("Space").press(open);
@@ -47,7 +47,7 @@ fn an_open_overlay_holds_time_and_closing_it_lets_it_run_again() {
 }
 
 #[test]
-fn the_next_line_stops_behind_one_line() {
+fn running_to_the_next_line_stops_after_one_line() {
     let mut keyboard = Keyboard::new(5, 1);
     let before = keyboard.app.scene().story.len();
     for more in 1..=5 {
@@ -58,7 +58,7 @@ fn the_next_line_stops_behind_one_line() {
 }
 
 #[test]
-fn asking_again_on_the_way_to_a_line_arrives_at_once() {
+fn a_second_key_press_reaches_the_next_line_at_once() {
     let mut keyboard = Keyboard::new(5, 1);
     let lines = keyboard.app.scene().story.len();
     keyboard.press("↓").wait(33).press("↓").wait(33).press("↓");
@@ -85,7 +85,7 @@ fn a_search_for_a_line_gives_up_when_there_are_only_heartbeats() {
 }
 
 #[test]
-fn why_walks_through_the_story() {
+fn arrows_move_the_why_overlay_through_the_story() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let newest = keyboard.app.scene().story.len() - 1;
     let line = |keyboard: &Keyboard| match keyboard.app.scene().view.overlay {
@@ -103,7 +103,7 @@ fn why_walks_through_the_story() {
 }
 
 #[test]
-fn minus_and_plus_take_over_from_auto_and_a_gives_back() {
+fn minus_and_plus_set_the_speed_and_a_restores_auto() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let speed = |keyboard: &Keyboard| keyboard.app.scene().view.speed;
     let times = |numerator, denominator| Speed::Times {
@@ -127,7 +127,7 @@ fn minus_and_plus_take_over_from_auto_and_a_gives_back() {
 }
 
 #[test]
-fn a_broken_promise_stops_time_until_somebody_lets_it_go_on() {
+fn a_violation_pauses_time_until_the_user_resumes() {
     let mut keyboard = Keyboard::new(5, 3);
     keyboard.type_in(":break one-vote-per-term").press("Enter");
     keyboard.type_in(":speed max").press("Enter Space");

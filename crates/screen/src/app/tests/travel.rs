@@ -4,72 +4,62 @@ use std::time::Duration;
 
 use raft_simulator::playground::{Command, StoryLine};
 
-use super::{leader, screen};
+use super::{current_line_index, current_time, leader_id, render_screen, trace_hash};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Session;
 use crate::cluster::speed::Speed;
-use crate::state::action::Action;
+use crate::state::action::{Action, Place};
 use crate::state::view::{Overlay, Pace};
 use crate::testing::Keyboard;
 
-fn hash(keyboard: &Keyboard) -> u128 {
-    keyboard.app.scene().snapshot.trace_hash
-}
-
-fn story(keyboard: &Keyboard) -> Vec<StoryLine> {
+fn story_lines(keyboard: &Keyboard) -> Vec<StoryLine> {
     keyboard.app.scene().story.to_vec()
 }
 
-fn here(keyboard: &Keyboard) -> Option<usize> {
-    let input = keyboard.app.scene();
-    input.journey.here(input.story.len())
-}
-
-fn say(keyboard: &mut Keyboard, words: &str) {
-    keyboard.press(":").type_in(words).press("Enter");
-}
-
-/// Presses a key until the current line is `line`, then compares the state. This can take several
-/// presses, because one event can produce several lines.
-fn walk(keyboard: &mut Keyboard, key: &str, (line, expected): (Option<usize>, u128)) {
+/// Presses `key` until the current line is `line`, and asserts that the trace hash is `expected`.
+/// This can take several presses, because one event can produce several lines.
+fn assert_key_reaches_line(keyboard: &mut Keyboard, key: &str, (line, expected): (Option<usize>, u128)) {
     for _ in 0..4 {
         keyboard.press(key);
-        if here(keyboard) == line {
+        if current_line_index(keyboard) == line {
             break;
         }
     }
-    assert_eq!((here(keyboard), hash(keyboard)), (line, expected));
+    assert_eq!(
+        (current_line_index(keyboard), trace_hash(keyboard)),
+        (line, expected)
+    );
 }
 
 #[test]
-fn lines_are_walked_back_and_forth() {
+fn k_and_j_step_back_and_forth_through_the_lines() {
     let mut keyboard = Keyboard::new(3, 1);
     let mut passed = Vec::new();
     // After 8 lines only heartbeats follow.
     for _ in 0..8 {
         keyboard.press("↓").wait(5_000);
-        passed.push((here(&keyboard), hash(&keyboard)));
+        passed.push((current_line_index(&keyboard), trace_hash(&keyboard)));
     }
-    let whole = story(&keyboard);
+    let full_story = story_lines(&keyboard);
     for &expected in passed.iter().rev().skip(1) {
-        walk(&mut keyboard, "k", expected);
+        assert_key_reaches_line(&mut keyboard, "k", expected);
         assert!(keyboard.app.scene().journey.past.is_some());
-        assert_eq!(story(&keyboard), whole);
+        assert_eq!(story_lines(&keyboard), full_story);
     }
     for &expected in &passed[1..] {
-        walk(&mut keyboard, "j", expected);
+        assert_key_reaches_line(&mut keyboard, "j", expected);
     }
     assert_eq!(keyboard.app.scene().journey.past, None);
     keyboard.press("↓").wait(5_000);
     assert_eq!(
-        story(&keyboard).len(),
-        whole.len() + 1,
+        story_lines(&keyboard).len(),
+        full_story.len() + 1,
         "beyond the end it is searched for"
     );
 }
 
 #[test]
-fn what_is_known_runs_again_and_beyond() {
+fn running_from_the_past_replays_the_run_and_continues_past_its_end() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard
         .press("n")
@@ -78,42 +68,55 @@ fn what_is_known_runs_again_and_beyond() {
         .press("Space 0 c Space")
         .wait(3_000)
         .press("Space");
-    let (whole, end) = (story(&keyboard), keyboard.app.scene().snapshot.now);
+    let full_story = story_lines(&keyboard);
+    let end = current_time(&keyboard);
     keyboard.press("Home");
-    assert_eq!(here(&keyboard).map_or(0, |line| whole[line].at.nanos()), 0);
+    assert_eq!(
+        current_line_index(&keyboard).map_or(0, |line| full_story[line].at.nanos()),
+        0
+    );
     assert!(keyboard.app.session.commands().is_empty());
     keyboard.press("Space").wait(200);
     assert!(keyboard.app.scene().journey.past.is_some());
-    say(&mut keyboard, "speed 10");
+    keyboard.type_command("speed 10");
     keyboard.wait(3_000).press("Space");
     assert!(keyboard.app.scene().snapshot.now > end);
     assert_eq!(keyboard.app.session.commands().len(), 2);
-    assert_eq!(story(&keyboard)[..whole.len()], whole);
+    assert_eq!(story_lines(&keyboard)[..full_story.len()], full_story);
 }
 
 #[test]
-fn a_deed_in_the_past_begins_a_branch_and_the_other_can_be_returned_to() {
+fn a_command_in_the_past_starts_a_branch_and_keeps_the_old_one() {
     let mut keyboard = Keyboard::with_leader(5, 1);
-    let lead = leader(&keyboard);
+    let lead = leader_id(&keyboard);
     keyboard.press("n Space").wait(2_000).press("Space");
-    let (whole, end) = (story(&keyboard), hash(&keyboard));
+    let full_story = story_lines(&keyboard);
+    let end = trace_hash(&keyboard);
     keyboard.press("< <");
-    let (before, line) = (hash(&keyboard), here(&keyboard).unwrap());
+    let before = trace_hash(&keyboard);
+    let line = current_line_index(&keyboard).unwrap();
     keyboard.press("c");
     let toast = "New branch b1. :branch main returns, :compare main shows both";
     assert_eq!(keyboard.toast(), toast);
     assert_eq!(keyboard.app.scene().journey.past, None);
-    assert_eq!(story(&keyboard)[..=line], whole[..=line]);
+    assert_eq!(story_lines(&keyboard)[..=line], full_story[..=line]);
     assert_eq!(keyboard.last_line(), format!("you crash {lead}"));
     keyboard.press("Space").wait(8_000).press("Space");
-    let (other, other_end) = (story(&keyboard), hash(&keyboard));
-    say(&mut keyboard, "branch main");
-    assert_eq!((story(&keyboard), hash(&keyboard)), (whole.clone(), end));
-    say(&mut keyboard, "branch b1");
-    assert_eq!((story(&keyboard), hash(&keyboard)), (other, other_end));
+    let other = story_lines(&keyboard);
+    let other_end = trace_hash(&keyboard);
+    keyboard.type_command("branch main");
+    assert_eq!(
+        (story_lines(&keyboard), trace_hash(&keyboard)),
+        (full_story.clone(), end)
+    );
+    keyboard.type_command("branch b1");
+    assert_eq!(
+        (story_lines(&keyboard), trace_hash(&keyboard)),
+        (other, other_end)
+    );
     keyboard.press("u");
-    assert_eq!(hash(&keyboard), before);
-    say(&mut keyboard, "branch nowhere");
+    assert_eq!(trace_hash(&keyboard), before);
+    keyboard.type_command("branch nowhere");
     assert!(
         keyboard.toast().contains("There is no branch"),
         "{}",
@@ -122,22 +125,22 @@ fn a_deed_in_the_past_begins_a_branch_and_the_other_can_be_returned_to() {
     // The second branch starts from the first one. Its story contains the lines of both.
     keyboard.press("Esc n");
     assert_eq!(keyboard.app.scene().journey.branch.to_string(), "b2");
-    let third = story(&keyboard);
-    say(&mut keyboard, "branch main");
-    say(&mut keyboard, "branch b2");
-    assert_eq!(story(&keyboard), third);
+    let third = story_lines(&keyboard);
+    keyboard.type_command("branch main");
+    keyboard.type_command("branch b2");
+    assert_eq!(story_lines(&keyboard), third);
 }
 
 #[test]
-fn an_action_is_taken_back_and_returned_to() {
+fn an_action_can_be_undone_and_redone() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("u");
     assert_eq!(keyboard.toast(), "There is nothing to undo");
-    let before = hash(&keyboard);
+    let before = trace_hash(&keyboard);
     keyboard.press("c Space").wait(3_000).press("Space");
-    let after = hash(&keyboard);
+    let after = trace_hash(&keyboard);
     keyboard.press("u");
-    assert_eq!(hash(&keyboard), before);
+    assert_eq!(trace_hash(&keyboard), before);
     assert!(keyboard.toast().starts_with("back to "), "{}", keyboard.toast());
     assert!(keyboard.toast().ends_with(" · U returns"), "{}", keyboard.toast());
     assert!(
@@ -146,7 +149,7 @@ fn an_action_is_taken_back_and_returned_to() {
         keyboard.toast()
     );
     keyboard.press("U");
-    assert_eq!(hash(&keyboard), after);
+    assert_eq!(trace_hash(&keyboard), after);
     assert_eq!(keyboard.app.scene().journey.past, None);
     keyboard.press("U");
     assert_eq!(keyboard.toast(), "There is nothing to redo");
@@ -154,10 +157,10 @@ fn an_action_is_taken_back_and_returned_to() {
 
 /// After an undo, time continues without the command. The old run is kept as a branch.
 #[test]
-fn what_was_taken_back_has_not_happened() {
+fn running_after_undo_continues_without_the_command() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("c Space").wait(3_000).press("Space");
-    let crashed = hash(&keyboard);
+    let crashed = trace_hash(&keyboard);
     keyboard.press("u Space").wait(100);
     assert!(
         keyboard.toast().starts_with("New branch b1"),
@@ -176,8 +179,8 @@ fn what_was_taken_back_has_not_happened() {
             .all(raft_simulator::playground::NodeView::is_up)
     );
     assert_eq!(keyboard.app.scene().journey.branches.len(), 2);
-    say(&mut keyboard, "branch main");
-    assert_eq!(hash(&keyboard), crashed);
+    keyboard.type_command("branch main");
+    assert_eq!(trace_hash(&keyboard), crashed);
     // If the user goes to another moment after the undo, running replays the known future instead.
     keyboard.press("u Home Space").wait(100).press("Space");
     assert_eq!(keyboard.app.scene().journey.branch.to_string(), "main");
@@ -185,11 +188,11 @@ fn what_was_taken_back_has_not_happened() {
 }
 
 #[test]
-fn marks_and_both_ends_are_gone_to() {
+fn keys_jump_to_marks_and_to_both_ends() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let end = hash(&keyboard);
+    let end = trace_hash(&keyboard);
     keyboard.press("<");
-    let marked = here(&keyboard).unwrap();
+    let marked = current_line_index(&keyboard).unwrap();
     assert!(keyboard.app.scene().story[marked].mark.is_some());
     keyboard.press("< < < < < < <");
     assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
@@ -199,81 +202,82 @@ fn marks_and_both_ends_are_gone_to() {
         marks += 1;
         assert!(marks < 20);
     }
-    assert_eq!(hash(&keyboard), end);
+    assert_eq!(trace_hash(&keyboard), end);
     keyboard.press("Home End");
-    assert_eq!(hash(&keyboard), end);
+    assert_eq!(trace_hash(&keyboard), end);
 }
 
 #[test]
-fn a_named_moment_and_a_time_are_gone_to() {
+fn go_jumps_to_a_bookmark_or_a_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let end = (hash(&keyboard), keyboard.app.scene().snapshot.now);
-    say(&mut keyboard, "go 0.5");
+    let end = (trace_hash(&keyboard), keyboard.app.scene().snapshot.now);
+    keyboard.type_command("go 0.5");
     assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 500_000_000);
-    let half = hash(&keyboard);
-    say(&mut keyboard, "bookmark half");
+    let half = trace_hash(&keyboard);
+    keyboard.type_command("bookmark half");
     keyboard.press("n End");
-    say(&mut keyboard, "go half");
-    assert_eq!(hash(&keyboard), half);
-    say(&mut keyboard, "go 1000");
-    assert_eq!((hash(&keyboard), keyboard.app.scene().snapshot.now), end);
-    say(&mut keyboard, "go nowhere");
+    keyboard.type_command("go half");
+    assert_eq!(trace_hash(&keyboard), half);
+    keyboard.type_command("go 1000");
+    assert_eq!((trace_hash(&keyboard), keyboard.app.scene().snapshot.now), end);
+    keyboard.type_command("go nowhere");
     assert!(keyboard.toast().contains("neither"), "{}", keyboard.toast());
 }
 
 #[test]
-fn who_asks_why_in_the_past_is_told_of_the_past() {
+fn why_in_the_past_explains_the_current_line() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press(", ,");
-    let line = here(&keyboard).unwrap();
+    let line = current_line_index(&keyboard).unwrap();
     keyboard.press("Enter");
     assert!(matches!(keyboard.app.scene().view.overlay, Some(Overlay::Why(shown)) if shown == line));
 }
 
 #[test]
-fn going_back_holds_time() {
+fn going_back_pauses_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("Space").wait(200).press("↑");
     assert_eq!(keyboard.app.scene().view.pace, Pace::Paused);
 }
 
 #[test]
-fn a_broken_promise_is_broken_again() {
+fn replaying_a_run_repeats_its_violation() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     let rule = raft_consensus::Rule::OneVotePerTerm;
     keyboard.app.update(Action::Do(Command::Break(rule)));
     keyboard.press("c");
     keyboard.app.update(Action::Do(Command::TieTimers(Vec::new())));
-    say(&mut keyboard, "speed 10");
+    keyboard.type_command("speed 10");
     keyboard.press("Space").wait(4_000);
     assert!(
         keyboard.app.scene().view.violation.is_some(),
         "both that are left vote for each other"
     );
-    let (broken, banner) = (hash(&keyboard), keyboard.app.scene().view.violation.clone());
+    let broken = trace_hash(&keyboard);
+    let banner = keyboard.app.scene().view.violation.clone();
     keyboard.press("Home");
     assert_eq!(keyboard.app.scene().view.violation, None);
     keyboard.press("Space").wait(4_000);
-    assert_eq!(hash(&keyboard), broken);
+    assert_eq!(trace_hash(&keyboard), broken);
     assert_eq!(keyboard.app.scene().view.violation, banner);
 }
 
 #[test]
-fn the_past_is_seen_to_be_past() {
+fn the_screen_marks_the_past_and_a_new_branch() {
     let mut keyboard = Keyboard::with_leader(5, 42);
     keyboard
         .press("Esc Esc n Space")
         .wait(2_000)
         .press("Space < < , Esc");
-    insta::assert_snapshot!("the_past_80x24", screen(&mut keyboard, 80, 24));
-    insta::assert_snapshot!("the_past_120x34", screen(&mut keyboard, 120, 34));
+    insta::assert_snapshot!("the_past_80x24", render_screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("the_past_120x34", render_screen(&mut keyboard, 120, 34));
     keyboard.press("f");
-    insta::assert_snapshot!("a_branch_begins_80x24", screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("a_branch_begins_80x24", render_screen(&mut keyboard, 80, 24));
     keyboard.press("u :").type_in("branches").press("Enter");
-    insta::assert_snapshot!("the_branches_80x24", screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("the_branches_80x24", render_screen(&mut keyboard, 80, 24));
 }
 
-fn compared(keyboard: &Keyboard) -> &crate::cluster::compare::Comparison {
+fn shown_comparison(keyboard: &Keyboard) -> &crate::cluster::compare::Comparison {
     match &keyboard.app.scene().view.overlay {
         Some(Overlay::Compare(comparison)) => comparison,
         _ => panic!("two branches are compared: {}", keyboard.toast()),
@@ -289,17 +293,21 @@ fn two_branches_are_compared_side_by_side() {
     keyboard.press("< <");
     let parted = keyboard.app.scene().snapshot.now;
     keyboard.press("c");
-    say(&mut keyboard, "speed 10");
+    keyboard.type_command("speed 10");
     keyboard.press("Space").wait(3_000).press("Space u U");
-    let before = (story(&keyboard), hash(&keyboard), here(&keyboard));
+    let before = (
+        story_lines(&keyboard),
+        trace_hash(&keyboard),
+        current_line_index(&keyboard),
+    );
     assert!(
         keyboard.app.scene().snapshot.now > end,
         "main is run on for as long"
     );
-    say(&mut keyboard, "compare main");
-    insta::assert_snapshot!("compared_80x24", screen(&mut keyboard, 80, 24));
-    insta::assert_snapshot!("compared_120x34", screen(&mut keyboard, 120, 34));
-    let comparison = compared(&keyboard);
+    keyboard.type_command("compare main");
+    insta::assert_snapshot!("compared_80x24", render_screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("compared_120x34", render_screen(&mut keyboard, 120, 34));
+    let comparison = shown_comparison(&keyboard);
     let [branch, main] = &comparison.sides;
     assert_eq!(
         (branch.branch.to_string(), main.branch.to_string()),
@@ -316,33 +324,40 @@ fn two_branches_are_compared_side_by_side() {
     for _ in 0..200 {
         keyboard.press("↑");
     }
-    let comparison = compared(&keyboard);
+    let comparison = shown_comparison(&keyboard);
     assert!(comparison.at() < parted);
     assert!(comparison.told(0).iter().all(|(_, is_shared)| *is_shared));
     assert_eq!(
         comparison.sides[0].snapshot.trace_hash,
         comparison.sides[1].snapshot.trace_hash
     );
-    while compared(&keyboard).at() < parted {
+    while shown_comparison(&keyboard).at() < parted {
         keyboard.press("↓");
     }
     assert_ne!(
-        compared(&keyboard).sides[0].snapshot.trace_hash,
-        compared(&keyboard).sides[1].snapshot.trace_hash
+        shown_comparison(&keyboard).sides[0].snapshot.trace_hash,
+        shown_comparison(&keyboard).sides[1].snapshot.trace_hash
     );
     keyboard.press("Esc");
-    assert_eq!((story(&keyboard), hash(&keyboard), here(&keyboard)), before);
-    say(&mut keyboard, "compare main");
+    assert_eq!(
+        (
+            story_lines(&keyboard),
+            trace_hash(&keyboard),
+            current_line_index(&keyboard)
+        ),
+        before
+    );
+    keyboard.type_command("compare main");
     keyboard.press("Enter");
     assert_eq!(keyboard.app.scene().journey.branch.to_string(), "main");
-    say(&mut keyboard, "compare main");
+    keyboard.type_command("compare main");
     assert!(
         keyboard.toast().contains("is the current branch"),
         "{}",
         keyboard.toast()
     );
     keyboard.press("Esc");
-    say(&mut keyboard, "compare b7");
+    keyboard.type_command("compare b7");
     assert!(
         keyboard.toast().contains("no branch `b7`"),
         "{}",
@@ -353,16 +368,11 @@ fn two_branches_are_compared_side_by_side() {
 /// A click on the timeline goes to the time at that position. A click at its end goes to the end of
 /// the run.
 #[test]
-fn the_time_line_is_clicked() {
-    use crate::state::action::Place;
+fn a_click_on_the_timeline_jumps_to_that_time() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    screen(&mut keyboard, 120, 34);
+    render_screen(&mut keyboard, 120, 34);
     let end = keyboard.app.scene().snapshot.now;
-    let click = |keyboard: &mut Keyboard, column| {
-        let place = Place { column, row: 32 };
-        keyboard.app.update(Action::Press(place));
-        keyboard.app.update(Action::Release(place));
-    };
+    let click = |keyboard: &mut Keyboard, column| keyboard.click(Place { column, row: 32 });
     click(&mut keyboard, 1);
     assert_eq!(keyboard.app.scene().snapshot.now.nanos(), 0);
     click(&mut keyboard, 30);
@@ -378,13 +388,13 @@ fn the_time_line_is_clicked() {
 
 /// The comparison is slow, because the shorter branch has to run for a long time first.
 #[test]
-fn a_comparison_can_be_stopped_and_leaves_all_as_it_was() {
+fn stopping_a_comparison_leaves_the_session_unchanged() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
     keyboard.wait(33);
     keyboard.press("u c");
-    say(&mut keyboard, "branch main");
-    say(&mut keyboard, "speed 100");
+    keyboard.type_command("branch main");
+    keyboard.type_command("speed 100");
     keyboard.press("Space").wait(330).press("Space");
     let state = |keyboard: &Keyboard| {
         let input = keyboard.app.scene();
@@ -404,7 +414,7 @@ fn a_comparison_can_be_stopped_and_leaves_all_as_it_was() {
             counter.set(counter.get() + 1);
             false
         }));
-    say(&mut keyboard, "compare b1");
+    keyboard.type_command("compare b1");
     assert!(
         keyboard.toast().contains("The comparison was stopped"),
         "{}",
@@ -413,8 +423,8 @@ fn a_comparison_can_be_stopped_and_leaves_all_as_it_was() {
     assert_eq!(asked.get(), 1, "what is stopped does not ask again");
     assert!(state(&keyboard) == before);
     keyboard.app.watch(Watcher::default());
-    say(&mut keyboard, "compare b1");
-    assert_eq!(compared(&keyboard).at(), before.1);
+    keyboard.type_command("compare b1");
+    assert_eq!(shown_comparison(&keyboard).at(), before.1);
 }
 
 /// With such short heartbeat intervals, a single virtual millisecond takes too long for one frame.
@@ -429,10 +439,10 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
     let world =
         crate::cluster::simulated::NarratedWorld::<raft_server::machine::KeyValue>::from_here(world.unwrap());
     let mut session = Session::new(world);
-    // Each look at this clock takes a millisecond.
+    // This clock advances by a millisecond each time that it is read.
     let clock = crate::cluster::clock::Clock(|| {
-        static LOOKS: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
-        Duration::from_millis(LOOKS.fetch_add(1, std::sync::atomic::Ordering::Relaxed))
+        static READ_COUNT: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(0);
+        Duration::from_millis(READ_COUNT.fetch_add(1, std::sync::atomic::Ordering::Relaxed))
     });
     session.limit_work(Duration::from_millis(20), clock);
     for speed in [
@@ -447,7 +457,7 @@ fn a_frame_does_not_wait_for_a_busy_cluster() {
             let before = session.world_mut().world_mut().happened();
             session.tick(Duration::from_millis(100), speed);
             let records = session.world_mut().world_mut().happened() - before;
-            // A virtual second has more than ten million.
+            // A virtual second has more than ten million records.
             assert!(records < 200_000, "{speed:?}: {records}");
         }
     }

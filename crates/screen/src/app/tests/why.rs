@@ -1,45 +1,15 @@
-//! `Enter` traces a row back to a command, and whatever is stuck says why.
+//! `Enter` traces a row of the Story back to a command. Stuck requests and failing elections show
+//! their reason.
 
 use raft_simulator::__private::story::text_of;
 
-use super::screen;
-use super::story::{after, rows};
-use crate::state::action::{Action, Place};
+use super::story::render_story_rows;
+use super::{
+    find_text_position, format_explanation, headline_text, play_commands, play_spaced_commands,
+    render_screen, story_row_texts,
+};
+use crate::state::action::Action;
 use crate::testing::Keyboard;
-
-/// Returns the open explanation: its title, its steps, and its verdict. The blamed step has a star.
-pub(super) fn chain(keyboard: &Keyboard) -> String {
-    let explanation = keyboard.app.frame().explanation.expect("a chain is open");
-    let mut lines = vec![explanation.titles[0].clone()];
-    for step in &explanation.steps {
-        let sign = if explanation.blamed == Some(step.line) {
-            '*'
-        } else {
-            '-'
-        };
-        lines.push(format!("{sign} {}", step.text));
-    }
-    lines.extend(explanation.verdict.clone());
-    lines.join("\n")
-}
-
-pub(super) fn headline(keyboard: &Keyboard) -> String {
-    text_of(&keyboard.app.scene().situation())
-}
-
-/// Gives commands without any time between them, except for `wait` and `until`.
-pub(super) fn played(lines: &[&str]) -> Keyboard {
-    let mut keyboard = Keyboard::with_leader(5, 42);
-    for line in lines {
-        let toast = keyboard.app.scene().view.toast.as_ref();
-        assert!(
-            toast.is_none_or(|toast| !toast.is_error),
-            "before {line}: {toast:?}"
-        );
-        keyboard.app.update(Action::Words((*line).to_owned()));
-    }
-    keyboard
-}
 
 #[test]
 fn each_kind_of_outcome_is_traced_to_its_command() {
@@ -89,19 +59,19 @@ fn each_kind_of_outcome_is_traced_to_its_command() {
         ],
     ];
     let explained = runs.iter().map(|lines| {
-        let mut keyboard = played(lines);
+        let mut keyboard = play_commands(lines);
         keyboard.press("Enter");
-        format!("> {}\n{}\n", lines.join("; "), chain(&keyboard))
+        format!("> {}\n{}\n", lines.join("; "), format_explanation(&keyboard))
     });
     insta::assert_snapshot!(explained.collect::<Vec<_>>().join("\n"));
 }
 
 #[test]
-fn a_step_leads_to_its_moment() {
-    let mut keyboard = after(&["crash 5"]);
+fn enter_on_a_step_jumps_to_its_moment() {
+    let mut keyboard = play_spaced_commands(&["crash 5"]);
     keyboard.press("Enter");
-    insta::assert_snapshot!("chain_80x24", screen(&mut keyboard, 80, 24));
-    insta::assert_snapshot!("chain_120x36", screen(&mut keyboard, 120, 36));
+    insta::assert_snapshot!("chain_80x24", render_screen(&mut keyboard, 80, 24));
+    insta::assert_snapshot!("chain_120x36", render_screen(&mut keyboard, 120, 36));
 
     let crashed_at = keyboard.app.session.commands()[0].at;
     keyboard.press("↑ ↑ ↑ Enter");
@@ -112,33 +82,32 @@ fn a_step_leads_to_its_moment() {
 
 #[test]
 fn a_click_explains_a_row_and_another_shows_a_step() {
-    let mut keyboard = after(&["crash 5", "x=1"]);
+    let mut keyboard = play_spaced_commands(&["crash 5", "x=1"]);
     let click = |keyboard: &mut Keyboard, words: &str| {
-        let screen = screen(keyboard, 120, 36);
-        let (row, line) = (0..)
-            .zip(screen.lines())
-            .find(|(_, line)| line.contains(words))
-            .unwrap();
-        let column = line[..line.find(words).unwrap()]
-            .chars()
-            .count()
-            .try_into()
-            .unwrap();
-        keyboard.app.update(Action::Press(Place { column, row }));
+        let screen = render_screen(keyboard, 120, 36);
+        keyboard
+            .app
+            .update(Action::Press(find_text_position(&screen, words)));
     };
 
     click(&mut keyboard, "wins term 2");
-    assert!(chain(&keyboard).contains("* You crash S5"));
+    assert!(format_explanation(&keyboard).contains("* You crash S5"));
     click(&mut keyboard, "times out");
     assert!(text_of(&keyboard.app.frame().pane_input.situation()).ends_with("asks for votes."));
 }
 
 #[test]
-fn the_explanation_turns_to_the_other_outcomes_that_went_wrong() {
-    let mut keyboard = after(&["x=1", "isolate 5", "propose 5 x=2", "heal", "x=3", "x=4"]);
+fn the_left_arrow_moves_the_explanation_to_earlier_outcomes() {
+    let mut keyboard = play_spaced_commands(&["x=1", "isolate 5", "propose 5 x=2", "heal", "x=3", "x=4"]);
     keyboard.press("Enter");
 
-    let titles = [(); 4].map(|()| chain(keyboard.press("←")).lines().next().unwrap().to_owned());
+    let titles = [(); 4].map(|()| {
+        format_explanation(keyboard.press("←"))
+            .lines()
+            .next()
+            .unwrap()
+            .to_owned()
+    });
     assert_eq!(titles[0], "x=2 is lost");
     assert!(titles[1].starts_with("S5 steps down"), "{titles:?}");
     assert_eq!(titles[2..], ["S4 wins term 2", "S5 wins term 1"]);
@@ -155,8 +124,8 @@ fn a_chain_opens_beneath_its_row() {
         "crash 1,5",
         "x=3",
     ];
-    let mut keyboard = after(&lines);
-    insta::assert_snapshot!("opened_120x36", screen(keyboard.press("Enter"), 120, 36));
+    let mut keyboard = play_spaced_commands(&lines);
+    insta::assert_snapshot!("opened_120x36", render_screen(keyboard.press("Enter"), 120, 36));
 }
 
 #[test]
@@ -170,7 +139,7 @@ fn a_waiting_write_names_its_first_obstacle_and_the_copies_that_do_not_count() {
         "isolate 3",
         "wait 1ms",
     ];
-    let chain = chain(played(&lines).press("Enter"));
+    let chain = format_explanation(play_commands(&lines).press("Enter"));
     for words in [
         "You crash S1 and S2",
         "You remove S5",
@@ -182,24 +151,14 @@ fn a_waiting_write_names_its_first_obstacle_and_the_copies_that_do_not_count() {
 
 #[test]
 fn failing_elections_blame_the_fault_that_still_acts() {
-    let mut keyboard = played(&["isolate 1", "wait 1s", "partition 1,2|3,4|5", "wait 1s"]);
-    let chain = chain(keyboard.press("Enter"));
+    let mut keyboard = play_commands(&["isolate 1", "wait 1s", "partition 1,2|3,4|5", "wait 1s"]);
+    let chain = format_explanation(keyboard.press("Enter"));
     assert!(chain.contains("* You partition S1 S2 | S3 S4 | S5"), "{chain}");
 }
 
 #[test]
 fn a_violation_without_harm_still_names_its_step() {
-    let last_row = |lines: &[&str]| {
-        played(lines)
-            .app
-            .scene()
-            .story
-            .rows()
-            .all()
-            .last()
-            .unwrap()
-            .text()
-    };
+    let last_row = |lines: &[&str]| story_row_texts(&play_commands(lines)).pop().unwrap();
 
     let votes = last_row(&["break one-vote-per-term", "crash 5", "tie-timers", "wait 15ms"]);
     assert!(votes.contains("voted for both itself and"), "{votes}");
@@ -213,9 +172,9 @@ fn a_violation_without_harm_still_names_its_step() {
 
 #[test]
 fn a_cut_off_candidate_is_not_the_reason_why_the_others_fail() {
-    let keyboard = played(&["disk 400", "isolate 1", "crash 5", "wait 2s"]);
+    let keyboard = play_commands(&["disk 400", "isolate 1", "crash 5", "wait 2s"]);
     assert_eq!(
-        headline(&keyboard),
+        headline_text(&keyboard),
         "No leader. Elections fail: a slow disk takes too long to save a vote."
     );
 }
@@ -224,15 +183,15 @@ fn a_cut_off_candidate_is_not_the_reason_why_the_others_fail() {
 fn a_small_story_keeps_the_elections_that_fail() {
     let mut lines = ["x=1", "wait 100ms"].repeat(12);
     lines.extend(["crash 3,4,5", "wait 1s"]);
-    assert!(screen(&mut played(&lines), 80, 24).contains("only 2 of 5"));
+    assert!(render_screen(&mut play_commands(&lines), 80, 24).contains("only 2 of 5"));
 }
 
 #[test]
 fn the_arrows_move_by_rows_and_name_the_cause() {
-    let mut keyboard = after(&["x=1", "crash 5", "x=2"]);
+    let mut keyboard = play_spaced_commands(&["x=1", "crash 5", "x=2"]);
     let end = keyboard.app.scene().snapshot.now;
     let mut press = |key: &str| {
-        let rows = rows(keyboard.press(key));
+        let rows = render_story_rows(keyboard.press(key));
         let here = rows.iter().position(|row| row.starts_with('▸')).unwrap();
         rows[here..].iter().take(2).cloned().collect::<Vec<_>>()
     };
@@ -251,22 +210,22 @@ fn the_arrows_move_by_rows_and_name_the_cause() {
 }
 
 #[test]
-fn next_and_previous_still_go_by_events() {
-    let mut keyboard = after(&["x=1"]);
+fn next_and_previous_move_by_events() {
+    let mut keyboard = play_spaced_commands(&["x=1"]);
     let newest = keyboard.app.scene().story.len() - 1;
     for (words, line) in [
         ("previous", newest - 1),
         ("previous", newest - 2),
         ("next", newest - 1),
     ] {
-        keyboard.app.update(Action::Words(words.to_owned()));
+        keyboard.run_command(words);
         assert_eq!(keyboard.app.session.here(), Some(line));
     }
 }
 
 #[test]
 fn the_arrows_step_through_each_event_of_typed_logs() {
-    let mut keyboard = played(&["logs 1,1;1;1", "elect 1", "wait 200ms"]);
+    let mut keyboard = play_commands(&["logs 1,1;1;1", "elect 1", "wait 200ms"]);
     let newest = keyboard.app.scene().story.len() - 1;
     keyboard.press("↑ ↑");
     assert_eq!(keyboard.app.session.here(), Some(newest - 2));
@@ -274,19 +233,19 @@ fn the_arrows_step_through_each_event_of_typed_logs() {
 
 #[test]
 fn the_headline_says_why_no_leader_lasts() {
-    let mut keyboard = played(&["timeout 3", "wait 300ms"]);
+    let mut keyboard = play_commands(&["timeout 3", "wait 300ms"]);
     let reason = "Elections fail: a timeout of 3 ms is shorter than a round trip";
-    assert_eq!(headline(&keyboard), format!("No leader. {reason}."));
+    assert_eq!(headline_text(&keyboard), format!("No leader. {reason}."));
     assert_eq!(
         keyboard.press("0").toast(),
         format!("There is no leader. {reason}")
     );
 
-    keyboard.app.update(Action::Words("timeout 150..300".to_owned()));
-    assert!(!headline(&keyboard).contains("fail"));
+    keyboard.run_command("timeout 150..300");
+    assert!(!headline_text(&keyboard).contains("fail"));
 
-    let keyboard = played(&["crash 2", "remove 2", "wait 200ms", "restart 2", "wait 1500ms"]);
-    assert!(headline(&keyboard).contains("S2 was removed and doesn't know it"));
+    let keyboard = play_commands(&["crash 2", "remove 2", "wait 200ms", "restart 2", "wait 1500ms"]);
+    assert!(headline_text(&keyboard).contains("S2 was removed and doesn't know it"));
 }
 
 #[test]
@@ -300,15 +259,15 @@ fn a_stuck_row_has_its_reason_beneath_it() {
             "the previous change, entry 2, is not",
         ),
     ] {
-        let rows = rows(&mut after(lines));
-        let place = rows.iter().rposition(|own| own.contains(row)).unwrap();
+        let rows = render_story_rows(&mut play_spaced_commands(lines));
+        let place = rows.iter().rposition(|text| text.contains(row)).unwrap();
         assert!(rows[place + 1].contains(reason), "{rows:#?}");
     }
 }
 
 #[test]
 fn the_message_that_there_is_no_leader_ends_with_the_election() {
-    let mut keyboard = played(&["speed 1", "crash 5", "run", "remove 1"]);
+    let mut keyboard = play_commands(&["speed 1", "crash 5", "run", "remove 1"]);
     assert!(keyboard.toast().starts_with("There is no leader now"));
 
     keyboard.wait(1_000);
@@ -317,7 +276,7 @@ fn the_message_that_there_is_no_leader_ends_with_the_election() {
 }
 
 #[test]
-fn a_row_says_what_a_repair_leaves() {
+fn the_row_of_a_repair_names_the_remaining_faults() {
     for (lines, row) in [
         (
             ["disk 1 50..200", "disk 1 repaired"],
@@ -334,7 +293,7 @@ fn a_row_says_what_a_repair_leaves() {
         ),
         (["heal", "partition 1|2"], "You partition S1 | S2 | S3 | S4 | S5"),
     ] {
-        let keyboard = played(&[lines[0], "wait 1ms", lines[1]]);
+        let keyboard = play_commands(&[lines[0], "wait 1ms", lines[1]]);
         let rows = keyboard.app.scene().story.rows().all();
         assert_eq!(rows.last().unwrap().text(), row);
     }
@@ -343,15 +302,13 @@ fn a_row_says_what_a_repair_leaves() {
 #[test]
 fn each_form_of_a_large_partition_is_a_whole_sentence() {
     let mut keyboard = Keyboard::with_leader(9, 1);
-    keyboard
-        .app
-        .update(Action::Words("partition 1,3,5,7|2,4,6,8,9".to_owned()));
-    assert!(screen(&mut keyboard, 80, 24).contains("You cut S1 S3 S5 S7 off"));
+    keyboard.run_command("partition 1,3,5,7|2,4,6,8,9");
+    assert!(render_screen(&mut keyboard, 80, 24).contains("You cut S1 S3 S5 S7 off"));
 }
 
 #[test]
 fn the_copies_of_learners_are_not_counted() {
-    let keyboard = played(&["demote 1", "wait 200ms", "crash 2,3", "x=1", "wait 100ms"]);
+    let keyboard = play_commands(&["demote 1", "wait 200ms", "crash 2,3", "x=1", "wait 100ms"]);
     let rows = keyboard.app.scene().story.rows().all();
     assert_eq!(
         rows.last().unwrap().text(),
