@@ -94,7 +94,7 @@ fn a_rule_that_cannot_be_broken_now_leaves_the_cluster_as_it_is() {
     for rule in raft_consensus::__private::AnyRule::all() {
         let mut keyboard = Keyboard::with_leader(3, 42);
         let line = format!("break {rule}");
-        keyboard.run_command(&line.clone());
+        keyboard.run_command(&line);
         let before = keyboard.app.scene().snapshot.trace_hash;
 
         keyboard.press(":").type_in(&line).press("Enter");
