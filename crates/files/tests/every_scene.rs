@@ -1,30 +1,31 @@
 //! Tests that every included scene must pass. They discover a new scene automatically.
 //!
-//! The tests of the screen also press the keys that its notes name, and present it with a clicker
-//! if it needs no user.
+//! The screen's tests also press the keys that a scene's notes name. If a scene needs no user
+//! input, they present it with a clicker too.
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::time::Duration;
 
 use raft_play_files::__private::slides::check_scene;
 use raft_play_files::save::{self, Save, topic};
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, World};
+use raft_simulator::playground::World;
 
-const TABLE: &str = "crates/files/src/save/scenes.rs";
+use crate::{restore_world, run_for_millis};
 
-fn scenes() -> impl Iterator<Item = (&'static str, Save)> {
+const SCENE_TABLE_PATH: &str = "crates/files/src/save/scenes.rs";
+
+fn load_all_scenes() -> impl Iterator<Item = (&'static str, Save)> {
     save::shipped_names().map(|name| {
         let scene = save::shipped(name).expect("the name is in the table");
         (name, scene.unwrap_or_else(|error| panic!("{error}")))
     })
 }
 
-/// Runs a scene for some seconds, without a command.
-fn left_alone(scene: &Save) -> World<KeyValue> {
-    let mut world = World::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
-    world.run_until(world.now().after(Duration::from_secs(5)));
+/// Runs a scene for five seconds, without any command.
+fn run_without_commands(scene: &Save) -> World<KeyValue> {
+    let mut world = restore_world(scene.image.clone());
+    run_for_millis(&mut world, 5_000);
     world
 }
 
@@ -37,7 +38,7 @@ fn each_file_in_saves_has_its_line_in_the_table() {
         };
         assert!(
             save::shipped_names().any(|scene| scene == name),
-            "saves/{name}.ron is not included. If it is a scene, add this line to {TABLE}, beside the \
+            "saves/{name}.ron is not included. If it is a scene, add this line to {SCENE_TABLE_PATH}, beside the \
              others of its topic:\n    \"{name}\", \"TOPIC\", \"What it shows.\";\n\
              If it is your own save, move it out of saves/"
         );
@@ -49,13 +50,13 @@ fn the_table_has_each_scene_once_and_keeps_topics_together() {
     let mut names = BTreeSet::new();
     let mut topics = Vec::new();
     for name in save::shipped_names() {
-        assert!(names.insert(name), "{TABLE} has {name} twice");
+        assert!(names.insert(name), "{SCENE_TABLE_PATH} has {name} twice");
 
         let topic = topic::about(name).unwrap().topic;
         if topics.last() != Some(&topic) {
             assert!(
                 !topics.contains(&topic),
-                "in {TABLE}, move {name} to the others of {topic}"
+                "in {SCENE_TABLE_PATH}, move {name} to the others of {topic}"
             );
             topics.push(topic);
         }
@@ -64,12 +65,12 @@ fn the_table_has_each_scene_once_and_keeps_topics_together() {
 
 #[test]
 fn each_scene_is_the_same_after_saving() {
-    for (name, scene) in scenes() {
-        let again = save::parse(&save::render(&scene), name).unwrap();
-        assert_eq!(again.notes, scene.notes, "{name}");
+    for (name, scene) in load_all_scenes() {
+        let reparsed = save::parse(&save::render(&scene), name).unwrap();
+        assert_eq!(reparsed.notes, scene.notes, "{name}");
         assert_eq!(
-            left_alone(&again).trace_hash(),
-            left_alone(&scene).trace_hash(),
+            run_without_commands(&reparsed).trace_hash(),
+            run_without_commands(&scene).trace_hash(),
             "{name}"
         );
     }
@@ -77,17 +78,17 @@ fn each_scene_is_the_same_after_saving() {
 
 #[test]
 fn each_scene_is_safe_unless_it_breaks_a_rule() {
-    for (name, scene) in scenes() {
+    for (name, scene) in load_all_scenes() {
         if scene.image.settings.rules.broken().next().is_none() {
-            assert_eq!(left_alone(&scene).violations(), [], "{name}");
+            assert_eq!(run_without_commands(&scene).violations(), [], "{name}");
         }
     }
 }
 
-/// A note that waits for the user is only a remark, unless the scene has slides for a lecture.
+/// A note that waits for the user counts as a mistake only if the scene has lecture slides.
 #[test]
 fn the_commands_of_each_scene_play_and_its_slides_meet_their_conditions() {
-    for (name, scene) in scenes() {
+    for (name, scene) in load_all_scenes() {
         let mut findings = check_scene(&scene, save::shipped_text(name).unwrap(), false).unwrap();
         findings.retain(|finding| finding.is_mistake);
         assert_eq!(findings, [], "{name}");

@@ -3,12 +3,12 @@
 use raft_play_files::__private::drill::DrillCase;
 use raft_play_files::save::parse;
 
-fn with_message(message: &str) -> String {
+fn scene_text_with_message(message: &str) -> String {
     format!("(nodes: [(term: 3, log: [1, 2]), (term: 3), ()], messages: [({message})])")
 }
 
 #[test]
-fn a_scene_takes_the_names_of_figure_2() {
+fn scene_accepts_the_field_names_of_figure_2() {
     let servers = [
         ("(nodes: 3)", "(servers: 3)"),
         (
@@ -59,13 +59,18 @@ fn a_scene_takes_the_names_of_figure_2() {
         ),
     ];
 
-    let servers = servers.map(|(own, other)| (own.to_owned(), other.to_owned()));
-    let messages = messages.map(|(own, other)| (with_message(own), with_message(other)));
-    for (own, other) in servers.into_iter().chain(messages) {
+    let servers = servers.map(|(canonical, synonym)| (canonical.to_owned(), synonym.to_owned()));
+    let messages = messages.map(|(canonical, synonym)| {
+        (
+            scene_text_with_message(canonical),
+            scene_text_with_message(synonym),
+        )
+    });
+    for (canonical, synonym) in servers.into_iter().chain(messages) {
         assert_eq!(
-            parse(&other, "other").unwrap(),
-            parse(&own, "own").unwrap(),
-            "{other}"
+            parse(&synonym, "other").unwrap(),
+            parse(&canonical, "own").unwrap(),
+            "{synonym}"
         );
     }
 }
@@ -84,7 +89,7 @@ fn a_scene_refuses_two_values_for_one_field() {
             "it has `peers`",
         ),
         (
-            &with_message("from: 1, to: 2, says: RequestVote(lastLogIndex: 2)"),
+            &scene_text_with_message("from: 1, to: 2, says: RequestVote(lastLogIndex: 2)"),
             "either `last`, or lastLogIndex and lastLogTerm",
         ),
     ] {
@@ -94,11 +99,11 @@ fn a_scene_refuses_two_values_for_one_field() {
 }
 
 #[test]
-fn the_drill_takes_the_names_of_a_scene() {
+fn drill_accepts_the_field_names_of_scenes() {
     let follower = "S3 follower currentTerm=3 votedFor=S1 log=1,1,3 commitIndex=1";
     let candidate = "S3 candidate currentTerm=4 log=none servers=5 votes=S2,S3";
     let leader = "S1 leader currentTerm=3 log=1,1,3 servers=3 nextIndex=3,3 matchIndex=2,0";
-    for [own, other] in [
+    for [canonical, synonym] in [
         [
             (
                 follower,
@@ -145,12 +150,12 @@ fn the_drill_takes_the_names_of_a_scene() {
         ],
     ] {
         assert_eq!(
-            DrillCase::parse(other.0, other.1).unwrap(),
-            DrillCase::parse(own.0, own.1).unwrap()
+            DrillCase::parse(synonym.0, synonym.1).unwrap(),
+            DrillCase::parse(canonical.0, canonical.1).unwrap()
         );
     }
 
-    let error = |own, message| DrillCase::parse(own, message).unwrap_err().to_string();
+    let error = |server, message| DrillCase::parse(server, message).unwrap_err().to_string();
     assert!(error("S3 follower term=3 currentTerm=4 log=1", "timeout").contains("given twice"));
     assert!(error(follower, "VoteGranted from=S1 to=S2 term=3").contains("`to` must be"));
 }

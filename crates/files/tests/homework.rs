@@ -10,37 +10,32 @@ use raft_play_files::homework::{Aim, Grade, Task, grade, grade_while, named, shi
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::DocumentError;
 use raft_play_files::save::script::Script;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, TRACE_VERSION, TimedCommand, World};
+use raft_simulator::playground::{Command, TRACE_VERSION, TimedCommand};
 
-fn text(file: &str) -> String {
-    let path = format!("{}/../../{file}", env!("CARGO_MANIFEST_DIR"));
-    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
+use crate::{meets_all_goals, read_repo_file, restore_world};
 
-fn shipped(name: &str) -> Task {
-    let task = Task::parse(&text(&format!("assets/tasks/{name}.ron")), name);
+fn load_shipped_task(name: &str) -> Task {
+    let task = Task::parse(&read_repo_file(&format!("assets/tasks/{name}.ron")), name);
     task.unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn handed_in(name: &str, kind: &str) -> Script {
-    handed_in_for(&shipped(name), name, kind)
+/// Loads the solution `tests/homework/{name}.{kind}.ron` for the task's default variant.
+fn load_solution(name: &str, kind: &str) -> Script {
+    load_solution_for_variant(&load_shipped_task(name), name, kind)
 }
 
-/// Returns the servers that aren't in the list, separated by commas.
-fn others(task: &Task, not: &[String]) -> String {
+/// Returns the numbers of the task's servers that aren't in `excluded`.
+fn servers_except(task: &Task, excluded: &[String]) -> Vec<String> {
     let nodes = task.start.image.nodes.len();
     let ids = (1..=nodes).map(|id| id.to_string());
-    let others: Vec<String> = ids.filter(|id| !not.contains(id)).collect();
-    others.join(", ")
+    ids.filter(|id| !excluded.contains(id)).collect()
 }
 
-/// Replaces the placeholders of solutions that depend on more than the values of the variant.
-fn filled(task: &Task, text: &str) -> String {
+/// Fills in a solution's placeholders: the variant's values, and derived ones such as `{leader}`.
+fn fill_placeholders(task: &Task, text: &str) -> String {
     let mut text = task.variant.fill(text);
     if text.contains("{leader}") {
-        let image = task.start.image.clone();
-        let mut world = World::<KeyValue>::restore(image, HostKind::Inline, None).expect("a valid start");
+        let mut world = restore_world(task.start.image.clone());
         world.run_until(VirtualTime::from_nanos(1_000_000_000));
         let leader = world
             .leader()
@@ -53,13 +48,14 @@ fn filled(task: &Task, text: &str) -> String {
         text = text
             .replace("{leader}", &leader)
             .replace("{minority}", &minority.join(", "))
-            .replace("{majority}", &others(task, &minority));
+            .replace("{majority}", &servers_except(task, &minority).join(", "));
     }
-    let up = others(task, &[task.variant.fill("{a}"), task.variant.fill("{b}")]);
-    text = ["{x}", "{y}", "{z}"]
-        .iter()
-        .zip(up.split(", "))
-        .fold(text, |text, (placeholder, id)| text.replace(placeholder, id));
+
+    let running = servers_except(task, &[task.variant.fill("{a}"), task.variant.fill("{b}")]);
+    for (placeholder, id) in ["{x}", "{y}", "{z}"].iter().zip(&running) {
+        text = text.replace(placeholder, id);
+    }
+
     let elections = task
         .variant
         .fill("{t}")
@@ -68,85 +64,94 @@ fn filled(task: &Task, text: &str) -> String {
     text.replace("{timers}", &"(at: 0.2, do: FireTimer(5)), ".repeat(elections))
 }
 
-/// Returns the solution for a variant of the task. `{others}` are the servers except S{n}, and `{a}`
-/// and `{b}` the first two of them.
-fn handed_in_for(task: &Task, name: &str, kind: &str) -> Script {
-    let text = filled(task, &text(&format!("tests/homework/{name}.{kind}.ron")));
-    let own = task.variant.fill("{n}");
-    let nodes = task.start.image.nodes.len();
-    let others = (1..=nodes).map(|id| id.to_string());
-    let others: Vec<String> = others.filter(|id| *id != own).collect();
-    let text = text.replace("{others}", &others.join(", "));
-    let text = ["{a}", "{b}"]
-        .iter()
-        .zip(&others)
-        .fold(text, |text, (placeholder, id)| text.replace(placeholder, id));
+/// Loads the solution for a variant of the task. In the file, `{others}` stands for all servers
+/// except S{n}, and `{a}` and `{b}` for the first two of them.
+fn load_solution_for_variant(task: &Task, name: &str, kind: &str) -> Script {
+    let text = fill_placeholders(
+        task,
+        &read_repo_file(&format!("tests/homework/{name}.{kind}.ron")),
+    );
+    let others = servers_except(task, &[task.variant.fill("{n}")]);
+    let mut text = text.replace("{others}", &others.join(", "));
+    for (placeholder, id) in ["{a}", "{b}"].iter().zip(&others) {
+        text = text.replace(placeholder, id);
+    }
+
     let script = Script::parse(&text).unwrap_or_else(|error| panic!("{name}.{kind}: {error}"));
     Script {
-        // The screen writes the start, and a solution of a student needs it.
+        // A student's solution must contain the start's hash, which the screen normally writes.
         start: task.variant.student.is_some().then(|| task.start_hash()),
         student: task.variant.student.clone(),
         ..script
     }
 }
 
-fn graded(task: &Task, script: &Script) -> Grade {
+fn grade_solution(task: &Task, script: &Script) -> Grade {
     grade(task, script).expect("parsing has tried it")
 }
 
 /// Returns the task with an easier starting state, as a student might forge it.
-fn forged(name: &str) -> Task {
-    let text = text(&format!("assets/tasks/{name}.ron"));
+fn load_forged_task(name: &str) -> Task {
+    let text = read_repo_file(&format!("assets/tasks/{name}.ron"));
     let start = text.find("start: ").expect("it has a start");
     let end = start + text[start..].find('\n').expect("of one line");
-    let easier = self::text(&format!("tests/homework/{name}.start.ron"));
+    let easier = read_repo_file(&format!("tests/homework/{name}.start.ron"));
     let text = format!("{}start: {},{}", &text[..start], easier.trim(), &text[end..]);
     Task::parse(&text, name).unwrap_or_else(|error| panic!("{error}"))
 }
 
 #[test]
-fn a_model_solution_passes_a_wrong_one_fails_and_so_does_one_from_a_forged_start() {
+fn model_solutions_pass_and_wrong_or_forged_ones_fail() {
     for name in shipped_names() {
-        let task = shipped(name);
+        let task = load_shipped_task(name);
         assert_eq!(named(name).expect("it comes with the program"), task);
-        let model = graded(&task, &handed_in(name, "model"));
+        let model = grade_solution(&task, &load_solution(name, "model"));
         assert!(model.passes(), "{name}: {model:#?}");
-        let wrong = graded(&task, &handed_in(name, "wrong"));
+        let wrong = grade_solution(&task, &load_solution(name, "wrong"));
         assert!(!wrong.passes() && wrong.faults.is_empty(), "{name}: {wrong:#?}");
 
-        let (forged, mut easy) = (forged(name), handed_in(name, "forged"));
-        let there = graded(&forged, &easy);
-        assert!(there.passes(), "{name}: it is no temptation: {there:#?}");
-        let here = graded(&task, &easy);
-        assert!(here.faults.is_empty() && !here.passes(), "{name}: {here:#?}");
+        let forged = load_forged_task(name);
+        let mut easy = load_solution(name, "forged");
+        let on_forged = grade_solution(&forged, &easy);
+        assert!(on_forged.passes(), "{name}: it is no temptation: {on_forged:#?}");
+        let on_real = grade_solution(&task, &easy);
+        assert!(
+            on_real.faults.is_empty() && !on_real.passes(),
+            "{name}: {on_real:#?}"
+        );
+
         // Scripts that the screen writes contain a hash of their starting state.
         easy.start = Some(forged.start_hash());
-        assert!(graded(&forged, &easy).passes());
-        let told = graded(&task, &easy);
+        assert!(grade_solution(&forged, &easy).passes());
+        let with_hash = grade_solution(&task, &easy);
         assert!(
-            told.faults[0].contains("different starting state"),
+            with_hash.faults[0].contains("different starting state"),
             "{:?}",
-            told.faults
+            with_hash.faults
         );
         assert_ne!(forged.start_hash(), task.start_hash());
     }
 }
 
-/// Each student has another run, and other servers and values in the text.
+/// Each student gets a different run, and different servers and values in the task's text.
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn every_student_can_solve_the_own_variant_and_no_other() {
+fn student_solution_passes_only_that_students_variant() {
     for name in shipped_names() {
-        let text = text(&format!("assets/tasks/{name}.ron"));
+        let text = read_repo_file(&format!("assets/tasks/{name}.ron"));
         assert!(text.contains("variants: {"), "{name}");
-        let has_own =
+        let variant_solution =
             Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../tests/homework/{name}.variant.ron"));
-        let kind = if has_own.exists() { "variant" } else { "model" };
-        let of = |student| Task::parse_for(&text, name, Some(student)).expect("the task is valid");
+        let kind = if variant_solution.exists() {
+            "variant"
+        } else {
+            "model"
+        };
+        let task_for = |student| Task::parse_for(&text, name, Some(student)).expect("the task is valid");
         for student in ["anna", "ben", "chen", "dilek"] {
-            let task = of(student);
-            let script = handed_in_for(&task, name, kind);
-            let grade = graded(&task, &script);
+            let task = task_for(student);
+            let script = load_solution_for_variant(&task, name, kind);
+            let grade = grade_solution(&task, &script);
             assert!(grade.passes(), "{name} of {student}: {grade:#?}");
             // A copy under another name is noticed, even if it happens to solve the task.
             let copied = Script {
@@ -154,7 +159,7 @@ fn every_student_can_solve_the_own_variant_and_no_other() {
                 student: Some("eve".to_owned()),
                 ..script
             };
-            let grade = graded(&of("eve"), &copied);
+            let grade = grade_solution(&task_for("eve"), &copied);
             assert!(
                 grade.faults[0].contains("different starting state"),
                 "{:?}",
@@ -165,7 +170,7 @@ fn every_student_can_solve_the_own_variant_and_no_other() {
                 start: None,
                 ..copied
             };
-            let grade = graded(&of("eve"), &copied);
+            let grade = grade_solution(&task_for("eve"), &copied);
             assert!(
                 grade.faults[0].contains("`start:` is missing"),
                 "{:?}",
@@ -177,52 +182,54 @@ fn every_student_can_solve_the_own_variant_and_no_other() {
 
 /// A student mixes up two files.
 #[test]
-fn a_solution_of_another_task_is_named() {
-    let task = shipped("two-down");
+fn fault_names_the_task_that_a_misplaced_solution_belongs_to() {
+    let task = load_shipped_task("two-down");
     let other = Script {
         task: Some("lost-value".to_owned()),
-        start: Some(shipped("lost-value").start_hash()),
-        ..handed_in("lost-value", "model")
+        start: Some(load_shipped_task("lost-value").start_hash()),
+        ..load_solution("lost-value", "model")
     };
-    let grade = graded(&task, &other);
+    let grade = grade_solution(&task, &other);
     assert_eq!(
         grade.faults[0],
         "this is a solution of `lost-value`, not of `two-down`"
     );
     // The teacher has renamed the file.
-    let own = Script {
+    let renamed = Script {
         task: Some("week-3".to_owned()),
         start: Some(task.start_hash()),
-        ..handed_in("two-down", "model")
+        ..load_solution("two-down", "model")
     };
-    assert!(graded(&task, &own).passes());
+    assert!(grade_solution(&task, &renamed).passes());
 }
 
 #[test]
-fn the_same_is_graded_the_same_and_the_screens_stamps_change_nothing() {
-    let task = shipped("lost-value");
-    let plain = handed_in("lost-value", "model");
+fn start_hash_and_trace_version_do_not_change_the_grade() {
+    let task = load_shipped_task("lost-value");
+    let plain = load_solution("lost-value", "model");
     let stamped = Script {
         start: Some(task.start_hash()),
         trace: Some(TRACE_VERSION),
         ..plain.clone()
     };
     let stamped = Script::parse(&stamped.text("handed in")).expect("it was just written");
-    assert_eq!(graded(&task, &plain), graded(&task, &stamped));
+    assert_eq!(grade_solution(&task, &plain), grade_solution(&task, &stamped));
 }
 
-fn simple(rest: &str) -> Task {
-    let text = format!("(title: \"t\", start: (nodes: 3, seed: 1), {rest})");
+/// Parses a task for three servers with these extra fields, e.g. `goals: ["a leader"]`.
+fn parse_small_task(fields: &str) -> Task {
+    let text = format!("(title: \"t\", start: (nodes: 3, seed: 1), {fields})");
     Task::parse(&text, "t").unwrap_or_else(|error| panic!("{error}"))
 }
 
-fn script(commands: &str) -> Script {
+/// Parses a solution that lasts five seconds, from commands such as `(at: 1, do: Crash(1))`.
+fn parse_solution(commands: &str) -> Script {
     Script::parse(&format!("(until: 5, commands: [{commands}])")).unwrap_or_else(|error| panic!("{error}"))
 }
 
 #[test]
-fn what_is_not_permitted_is_left_out_and_told() {
-    let task = simple(
+fn forbidden_commands_are_skipped_and_reported() {
+    let task = parse_small_task(
         "permit: [\"propose\"], goals: [(keep: \"S1 is up and S2 is up and S3 is up\")], time: 4, most: 2",
     );
     for (commands, fault) in [
@@ -252,22 +259,25 @@ fn what_is_not_permitted_is_left_out_and_told() {
             "3 commands, but the task allows 2",
         ),
     ] {
-        let grade = graded(&task, &script(commands));
+        let grade = grade_solution(&task, &parse_solution(commands));
         assert!(grade.faults[0].contains(fault), "{:?}", grade.faults);
         assert!(grade.goals[0].is_met, "it had no effect: {commands}");
         assert!(!grade.passes());
     }
     let late = "(title: \"t\", start: (now: 3, nodes: 3), goals: [\"a leader\"], permit: [\"crash\"])";
-    let grade = graded(&Task::parse(late, "t").unwrap(), &script("(at: 1, do: Crash(1))"));
+    let grade = grade_solution(
+        &Task::parse(late, "t").unwrap(),
+        &parse_solution("(at: 1, do: Crash(1))"),
+    );
     assert!(grade.faults[0].contains("begins at 3.000"), "{:?}", grade.faults);
 }
 
 #[test]
-fn goals_are_reached_kept_or_there_in_the_end() {
+fn grades_reach_keep_and_end_goals() {
     let goals = "goals: [\"a leader\", (end: \"S1 is up\"), (keep: \"S1 is up\"), (reach: \"S1 is down\"), (end: \"term 99\")]";
-    let task = simple(&format!("{goals}, permit: [\"crash\", \"restart\"]"));
+    let task = parse_small_task(&format!("{goals}, permit: [\"crash\", \"restart\"]"));
     let met = |commands: &str| -> Vec<bool> {
-        let grade = graded(&task, &script(commands));
+        let grade = grade_solution(&task, &parse_solution(commands));
         grade.goals.iter().map(|goal| goal.is_met).collect()
     };
     assert_eq!(met(""), [true, true, true, false, false]);
@@ -279,7 +289,7 @@ fn goals_are_reached_kept_or_there_in_the_end() {
     // The run ends at the script's end time, or at the end of the task.
     let ends = |until: Option<u64>| {
         let until = until.map(|seconds| VirtualTime::from_nanos(seconds * 1_000_000_000));
-        graded(
+        grade_solution(
             &task,
             &Script {
                 until,
@@ -294,12 +304,13 @@ fn goals_are_reached_kept_or_there_in_the_end() {
 }
 
 #[test]
-fn answers_are_judged_where_they_can_be_and_read_where_they_can_not() {
-    let task =
-        simple("goals: [\"a leader\"], questions: [(text: \"How many?\", right: \"Three\"), \"Why?\"]");
+fn closed_questions_are_graded_and_open_ones_only_need_an_answer() {
+    let task = parse_small_task(
+        "goals: [\"a leader\"], questions: [(text: \"How many?\", right: \"Three\"), \"Why?\"]",
+    );
     let right = |answers: &str| -> (bool, Vec<Option<bool>>) {
         let script = Script::parse(&format!("(until: 1, answers: [{answers}], commands: [])")).unwrap();
-        let grade = graded(&task, &script);
+        let grade = grade_solution(&task, &script);
         (
             grade.passes(),
             grade.questions.iter().map(|question| question.is_right).collect(),
@@ -317,76 +328,78 @@ fn answers_are_judged_where_they_can_be_and_read_where_they_can_not() {
         (false, vec![Some(true), None]),
         "an open question"
     );
-    let single = simple("goals: [\"a leader\"], questions: [(text: \"How many?\", right: \"Three\")]");
+    let single =
+        parse_small_task("goals: [\"a leader\"], questions: [(text: \"How many?\", right: \"Three\")]");
     let script = Script::parse("(until: 1, answer: \"Three\", commands: [])").unwrap();
-    assert!(graded(&single, &script).passes());
+    assert!(grade_solution(&single, &script).passes());
 }
 
-/// A solution can contain so many events that it would take for ever. Grading must stop after its
-/// time limit.
+/// A solution can cause enough events to run almost forever. Grading must stop at its time limit.
 #[test]
-fn what_would_take_for_ever_is_given_up() {
-    let task = simple("goals: [\"term 99\"], permit: [\"link\", \"propose\", \"set\"], time: 600");
-    let flood = script(
+fn grading_stops_when_the_callback_returns_false() {
+    let task = parse_small_task("goals: [\"term 99\"], permit: [\"link\", \"propose\", \"set\"], time: 600");
+    let flood = parse_solution(
         "(at: 0.5, do: Heartbeat(every_ms: 1)), (at: 0.5, do: Link(settings: (latency: (0, 0), duplication_ppm: 1000000)))",
     );
     let flood = Script { until: None, ..flood };
-    let mut questions = 0;
-    let mut goes_on = |_| {
-        questions += 1;
-        questions < 20
+    let mut polls = 0;
+    let mut should_continue = |_| {
+        polls += 1;
+        polls < 20
     };
-    let grade = grade_while(&task, &flood, &mut goes_on).expect("the start was read");
+    let grade = grade_while(&task, &flood, &mut should_continue).expect("the start was read");
     assert!(
         grade.faults.iter().any(|fault| fault.contains("stopped at")),
         "{:?}",
         grade.faults
     );
-    assert_eq!(questions, 20, "it stops at the first no");
+    assert_eq!(polls, 20, "it stops at the first no");
 }
 
-/// A mistake can concern only some students.
+/// A mistake in a task may affect only some students' variants.
 #[test]
 fn every_value_of_a_variant_is_checked() {
-    let text = |values: &str| {
+    let task_text = |values: &str| {
         format!(
             "(title: \"t\", variants: {{\"n\": [{values}]}}, start: (nodes: 3), goals: [\"S{{n}} leads\"])"
         )
     };
-    assert!(Task::check(&text("\"1\", \"3\""), "t").is_ok());
+    assert!(Task::check(&task_text("\"1\", \"3\""), "t").is_ok());
     assert!(
-        Task::parse(&text("\"1\", \"4\""), "t").is_ok(),
+        Task::parse(&task_text("\"1\", \"4\""), "t").is_ok(),
         "the first value is valid"
     );
-    let error = Task::check(&text("\"1\", \"4\""), "t").unwrap_err().to_string();
+    let error = Task::check(&task_text("\"1\", \"4\""), "t")
+        .unwrap_err()
+        .to_string();
     assert!(error.contains("there is no S4"), "{error}");
     for name in shipped_names() {
-        Task::check(&self::text(&format!("assets/tasks/{name}.ron")), name).expect(name);
+        Task::check(&read_repo_file(&format!("assets/tasks/{name}.ron")), name).expect(name);
     }
 }
 
-/// Without `permit`, a student may do everything, but break no rule. With `join`, there can be more
-/// servers than at the start.
+/// Without `permit`, a student may do anything except break a rule. If `join` is permitted, goals
+/// may name servers that don't exist at the start.
 #[test]
-fn without_a_list_all_actions_are_permitted() {
-    let task = simple("goals: [\"a leader\"]");
+fn task_without_permit_list_allows_all_actions() {
+    let task = parse_small_task("goals: [\"a leader\"]");
     assert_eq!(task.permits(&Command::Crash(NodeId::new(1))), Ok(()));
     assert!(task.permits(&Command::Break(Rule::OneVotePerTerm)).is_err());
     assert!(task.steps()[0].text.starts_with("Allowed: all actions. "));
-    let nothing = simple("goals: [\"a leader\"], permit: []");
+    let nothing = parse_small_task("goals: [\"a leader\"], permit: []");
     assert!(nothing.permits(&Command::Heal).is_err());
     assert!(nothing.steps()[0].text.starts_with("Allowed: only waiting. "));
-    simple("goals: [\"S5 leads\"], permit: [\"join\", \"reconfigure\"]");
+    parse_small_task("goals: [\"S5 leads\"], permit: [\"join\", \"reconfigure\"]");
 }
 
 /// Cuts off the list in an error message, because it grows with new commands.
-fn without_the_list(error: &str, before: &str) -> String {
-    let end = error.find(before).expect("there is a list") + before.len();
+fn truncate_list_after(error: &str, prefix: &str) -> String {
+    let end = error.find(prefix).expect("there is a list") + prefix.len();
     format!("{}…", &error[..end])
 }
 
 #[test]
-fn errors_say_where_and_what() {
+fn task_errors_name_the_position_and_the_problem() {
     let error = |text: &str| Task::parse(text, "t.ron").unwrap_err().to_string();
     insta::assert_snapshot!(
         [
@@ -397,8 +410,8 @@ fn errors_say_where_and_what() {
             error("(title: \"t\",\n start: (nodes: 3),\n  goals: [])"),
             error("(title: \"t\",\n start: (nodes: 3,\n   term: 4), goals: [\"a leader\"])"),
             error("(title: \"t\",\n start: (nodes: [\n   (log: [2, 1]), ()]), goals: [\"a leader\"])"),
-            without_the_list(&error("(title: \"t\",\n start: \"/etc/passwd\", goals: [\"a leader\"])"), "scenes are "),
-            without_the_list(
+            truncate_list_after(&error("(title: \"t\",\n start: \"/etc/passwd\", goals: [\"a leader\"])"), "scenes are "),
+            truncate_list_after(
                 &error("(title: \"t\", start: (nodes: 3), goals: [\"a leader\"], permit: [\"fly\"])"),
                 "Actions: ",
             ),
@@ -447,9 +460,9 @@ fn errors_say_where_and_what() {
 }
 
 #[test]
-fn what_one_reads_says_what_may_be_done_and_waits_for_each_goal() {
+fn task_steps_list_allowed_actions_and_wait_for_each_goal() {
     for name in shipped_names() {
-        let task = shipped(name);
+        let task = load_shipped_task(name);
         let steps = task.steps();
         let waits: Vec<String> = steps
             .iter()
@@ -467,7 +480,7 @@ fn what_one_reads_says_what_may_be_done_and_waits_for_each_goal() {
         assert_eq!(steps.iter().find(is_long), None, "{name}");
         assert!(steps.iter().any(|step| step.text.starts_with("Allowed: ")));
     }
-    let task = shipped("count-too-much");
+    let task = load_shipped_task("count-too-much");
     assert_eq!(task.permits(&Command::Break(Rule::CommitOwnTermOnly)), Ok(()));
     assert!(task.permits(&Command::Break(Rule::OneVotePerTerm)).is_err());
     assert!(task.permits(&Command::Crash(NodeId::new(1))).is_err());
@@ -482,30 +495,27 @@ proptest! {
 
     /// Grading any solution ends without a panic.
     #[test]
-    fn no_text_is_too_odd_to_be_graded(text in "[ -~]{0,60}", cut in 0usize..400, at: u64) {
+    fn arbitrary_input_never_panics_the_parsers_or_the_grader(text in "[ -~]{0,60}", cut in 0usize..400, at: u64) {
         let _ = Task::parse(&text, "t");
-        let model = self::text("tests/homework/lost-value.model.ron");
+        let model = read_repo_file("tests/homework/lost-value.model.ron");
         let cut: String = model.chars().take(cut).collect();
         let _ = Script::parse(&cut);
-        let task = shipped("no-quorum");
+        let task = load_shipped_task("no-quorum");
         let commands = vec![TimedCommand { at: VirtualTime::from_nanos(at), after: 0, command: Command::Heal }];
         let until = Some(VirtualTime::from_nanos(at % 1_000_000_000));
-        graded(&task, &Script { commands, until, ..Script::default() });
+        grade_solution(&task, &Script { commands, until, ..Script::default() });
     }
 }
 
 #[test]
-fn a_task_is_not_passed_without_its_point() {
+fn current_task_revisions_reject_solutions_that_miss_the_point() {
     let cuts = "(at: 0, do: CutOnly([(1, 2), (1, 3), (1, 4), (1, 5), (2, 3), (2, 4), (2, 5), (3, 4), (3, 5), (4, 5)]))";
     let instant = format!(
         "{cuts}, (at: 3, do: Crash(1)), (at: 3, do: Crash(3)), (at: 3, do: Restart(1)), (at: 3, do: Restart(3)), (at: 3, do: Heal)"
     );
     let other = "(at: 0, do: Partition([[1], [2], [3, 4, 5]])), (at: 3, do: Partition([[2], [1, 3, 4, 5]]))";
     for (name, revision, commands) in [("no-quorum", 2, &*instant), ("high-term", 3, other)] {
-        let meets_all = |name: &str| {
-            let grade = graded(&named(name).unwrap(), &script(commands));
-            grade.goals.iter().all(|goal| goal.is_met)
-        };
+        let meets_all = |name: &str| meets_all_goals(&named(name).unwrap(), &parse_solution(commands));
         assert!(meets_all(&format!("{name}@{revision}")), "{name}");
         assert!(!meets_all(name), "{name}");
     }

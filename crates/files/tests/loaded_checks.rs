@@ -6,37 +6,32 @@ use std::time::Duration;
 
 use raft_consensus::Rule;
 use raft_consensus::types::NodeId;
-use raft_play_files::save::{self, Save};
+use raft_play_files::save;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::{Property, Violation};
-use raft_simulator::playground::{Command, HostKind, LinkSettings, Settings, Switch, World, WorldOptions};
+use raft_simulator::playground::{Command, LinkSettings, Settings, Switch, World};
 
 use crate::common::choices::Choices;
+use crate::{capture_save, new_world, restore_world, run_for_millis};
 
-type Lab = World<KeyValue>;
-
-fn begin(seed: u64) -> Lab {
+/// Creates a cluster of 3 to 5 servers, with request forwarding and links that duplicate messages.
+fn new_world_with_duplicates(seed: u64) -> World<KeyValue> {
     let link = LinkSettings {
         duplication_ppm: 200_000,
         ..LinkSettings::default()
     };
-    let options = WorldOptions {
-        nodes: 3 + seed % 3,
-        seed,
-        settings: Settings {
-            link,
-            ..Settings::default()
-        },
-        host: HostKind::Inline,
-        data_dir: None,
+    let settings = Settings {
+        link,
+        ..Settings::default()
     };
-    let mut world = Lab::new(options).unwrap();
+    let mut world = new_world(3 + seed % 3, seed, settings);
     world.command(Command::Reroute(Switch::On)).unwrap();
     world
 }
 
-/// Gives random commands that leave the rules alone. It ends directly after one, which is still under way.
-fn play(world: &mut Lab, seed: u64) {
+/// Executes random commands that don't change the rules. Returns right after the last command,
+/// while its effects are still pending.
+fn play_random_commands(world: &mut World<KeyValue>, seed: u64) {
     let mut choices = Choices(seed);
     for _ in 0..25 {
         let end = world.now().after(Duration::from_millis(choices.below(120)));
@@ -60,55 +55,49 @@ fn play(world: &mut Lab, seed: u64) {
     }
 }
 
-fn reloaded(world: &mut Lab) -> Lab {
-    let save = Save {
-        title: None,
-        notes: Vec::new(),
-        image: world.image().unwrap(),
-        then: Vec::new(),
-        solution: None,
-    };
-    let loaded = save::parse(&save::render(&save), "test").unwrap();
-    Lab::restore(loaded.image, HostKind::Inline, None).unwrap()
+fn save_and_reload(world: &mut World<KeyValue>) -> World<KeyValue> {
+    let text = save::render(&capture_save(world));
+    restore_world(save::parse(&text, "test").unwrap().image)
 }
 
-/// Returns the violations that are about nothing from before the save, after comparing both runs.
-fn later_violations(rule: Option<Rule>, seed: u64) -> Vec<Violation> {
-    let mut world = begin(seed);
+/// Continues a random run both directly and from a save, and asserts that the loaded run violates
+/// the same properties. Returns the violations that involve no term or index from before the save.
+fn compare_violations_after_save(rule: Option<Rule>, seed: u64) -> Vec<Violation> {
+    let mut world = new_world_with_duplicates(seed);
     if let Some(rule) = rule {
         world.command(Command::Break(rule)).unwrap();
     }
-    play(&mut world, seed);
+    play_random_commands(&mut world, seed);
 
-    let earlier = world.violations().len();
-    let term = world.snapshot().nodes.iter().map(|node| node.term).max().unwrap();
-    let last = world
+    let earlier_count = world.violations().len();
+    let saved_term = world.snapshot().nodes.iter().map(|node| node.term).max().unwrap();
+    let saved_index = world
         .snapshot()
         .nodes
         .iter()
         .map(|node| node.log.last_index())
         .max()
         .unwrap();
-    let mut loaded = reloaded(&mut world);
-    play(&mut world, !seed);
-    play(&mut loaded, !seed);
+    let mut loaded = save_and_reload(&mut world);
+    play_random_commands(&mut world, !seed);
+    play_random_commands(&mut loaded, !seed);
     assert_eq!(loaded.trace_hash(), world.trace_hash());
 
-    let mut later = world.violations()[earlier..].to_vec();
-    later.retain(|violation| violation.terms.iter().all(|own| *own > term));
-    later.retain(|violation| violation.indices.iter().all(|own| *own > last));
+    let mut later = world.violations()[earlier_count..].to_vec();
+    later.retain(|violation| violation.terms.iter().all(|term| *term > saved_term));
+    later.retain(|violation| violation.indices.iter().all(|index| *index > saved_index));
 
     // If the logs had already diverged, a save does not say which state is the right one.
-    if world.violations()[..earlier]
+    if world.violations()[..earlier_count]
         .iter()
         .any(|violation| violation.property == Property::LogMatching)
     {
         later.retain(|violation| violation.indices.is_empty());
     }
     for violation in &later {
-        let mut found = loaded.violations().iter();
+        let mut loaded_violations = loaded.violations().iter();
         assert!(
-            found.any(|own| own.property == violation.property),
+            loaded_violations.any(|other| other.property == violation.property),
             "{rule:?}, seed {seed}: {violation:?}"
         );
     }
@@ -123,7 +112,7 @@ fn assert_same_violations(seeds: Range<u64>) {
     for seed in seeds {
         for rule in [None, Some(Rule::OneVotePerTerm)] {
             properties.extend(
-                later_violations(rule, seed)
+                compare_violations_after_save(rule, seed)
                     .iter()
                     .map(|violation| violation.property),
             );
@@ -140,13 +129,13 @@ fn a_loaded_run_has_the_same_later_violations() {
     assert_same_violations(0..40);
 
     // Here a restarted server has kept entries from before a change of the configuration.
-    assert_eq!(later_violations(None, 750), []);
+    assert_eq!(compare_violations_after_save(None, 750), []);
 
     // Here a server still writes entries that a leader's snapshot has replaced in its memory.
-    assert_eq!(later_violations(None, 6_078), []);
+    assert_eq!(compare_violations_after_save(None, 6_078), []);
 
     // Here a snapshot gets a wrong configuration, after a save with compacted logs.
-    let later = later_violations(Some(Rule::OneVotePerTerm), 2_461);
+    let later = compare_violations_after_save(Some(Rule::OneVotePerTerm), 2_461);
     assert!(
         later
             .iter()
@@ -160,11 +149,11 @@ fn more_loaded_runs_have_the_same_later_violations() {
     assert_same_violations(40..3_000);
 }
 
-/// A former leader refuses a late copy of a request that it has executed, so the request is sent again.
+/// With the rule broken, a former leader refuses a late copy of a request that it has executed, so
+/// the request is sent again.
 #[test]
-fn a_request_that_is_under_way_in_a_save_is_still_checked() {
+fn request_in_flight_during_a_save_is_still_checked() {
     let [leader, follower] = [1, 2].map(NodeId::new);
-    let wait = |world: &mut Lab, millis| world.run_until(world.now().after(Duration::from_millis(millis)));
 
     for (rule, expected) in [
         (Command::Keep(Rule::RefuseOnlyWithoutEffect), None),
@@ -174,12 +163,13 @@ fn a_request_that_is_under_way_in_a_save_is_still_checked() {
         ),
     ] {
         let start = save::parse("(nodes: \"1 leader / 1 / 1\")", "test").unwrap();
-        let mut world = Lab::restore(start.image, HostKind::Inline, None).unwrap();
+        let mut world = restore_world(start.image);
         drop(world.command(rule));
         world.command(Command::Reroute(Switch::On)).unwrap();
-        wait(&mut world, 110);
+        run_for_millis(&mut world, 110);
 
-        let (to, command) = (Some(follower), "x=1".to_owned());
+        let to = Some(follower);
+        let command = "x=1".to_owned();
         world.command(Command::Propose { to, command }).unwrap();
         let request = world
             .snapshot()
@@ -191,14 +181,14 @@ fn a_request_that_is_under_way_in_a_save_is_still_checked() {
         world.command(Command::Duplicate(request)).unwrap();
         world.command(Command::Hold(request)).unwrap();
 
-        let mut world = reloaded(&mut world);
+        let mut world = save_and_reload(&mut world);
         world
             .command(Command::CutOneWay {
                 from: leader,
                 to: follower,
             })
             .unwrap();
-        wait(&mut world, 60);
+        run_for_millis(&mut world, 60);
         for command in [
             Command::Crash(leader),
             Command::Restart(leader),
@@ -207,7 +197,7 @@ fn a_request_that_is_under_way_in_a_save_is_still_checked() {
         ] {
             world.command(command).unwrap();
         }
-        wait(&mut world, 1_000);
+        run_for_millis(&mut world, 1_000);
         assert_eq!(
             world.violations().first().map(|violation| violation.property),
             expected

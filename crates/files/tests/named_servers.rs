@@ -1,4 +1,4 @@
-//! A lecturer's names for the servers in lessons and saves.
+//! Custom server names in lessons and saves.
 
 use raft_consensus::types::NodeId;
 use raft_play_files::__private::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
@@ -10,7 +10,7 @@ use raft_play_files::save::{self, Past, SavedRun};
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{ClusterView, Command};
 
-/// Has no files and no commands for the view.
+/// A compile host that can't load files or execute view commands.
 struct NoScreen;
 
 impl LectureCompileHost for NoScreen {
@@ -35,15 +35,15 @@ impl LectureCompileHost for NoScreen {
     }
 }
 
-/// Returns the run before the first slide of a lesson.
-fn beginning_of(text: &str) -> SlideClusterSetup {
+/// Compiles a lesson, and returns the run that leads up to its first slide.
+fn compile_first_setup(text: &str) -> SlideClusterSetup {
     let mut lecture = CompiledLecture::read(text, "lesson.md", &NoScreen);
     assert_eq!(lecture.mistakes().next(), None, "{text}");
     lecture.parts.remove(0).setup.unwrap()
 }
 
 #[test]
-fn a_written_lesson_has_the_names_and_plays_the_same_run() {
+fn exported_lesson_uses_custom_names_and_replays_the_same_run() {
     for [first, second, third] in [
         ["Tom", "Bob", "Olivia"],
         ["(a)", "(b)", "(c)"],
@@ -53,7 +53,8 @@ fn a_written_lesson_has_the_names_and_plays_the_same_run() {
             "logs {first}: 1 / {second}: 1 / {third}: 1\nelect {second}\nuntil {second} leads\n\
              write {second} owner=S1\nuntil entry owner=S1 at {third}"
         );
-        let SlideClusterSetup { start, run, .. } = beginning_of(&format!("```raft\n{block}\n```\nEnd"));
+        let SlideClusterSetup { start, run, .. } =
+            compile_first_setup(&format!("```raft\n{block}\n```\nEnd"));
 
         let mut past = Past::new(Some(Begun::Save(Box::new(start.save.clone()))));
         past.extend(run.commands.clone(), run.until, run.events);
@@ -70,7 +71,7 @@ fn a_written_lesson_has_the_names_and_plays_the_same_run() {
             text.contains(&format!("until {second} leads\nwrite {second} owner=S1")),
             "{text}"
         );
-        assert_eq!(beginning_of(&text).run, run, "{text}");
+        assert_eq!(compile_first_setup(&text).run, run, "{text}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! The answers to "Can this happen?", compared with known ones, with a model, and with random runs.
+//! Compares the answers to "Can this happen?" with known answers, a model, and random runs.
 
 mod model;
 mod runs;
@@ -6,17 +6,19 @@ mod runs;
 use raft_consensus::types::NodeId;
 use raft_play_files::possible::{self, Answer, Entry, Question, State, Verdict, ask_of_logs};
 use raft_play_files::save;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, World};
 
-fn ask(logs: &str, question: &str) -> Answer {
+use crate::{replay_commands, restore_world};
+
+/// Answers a question such as `S1 leads next` about logs such as `1 1 / 1 / 1`. An empty question
+/// asks whether the logs can occur.
+fn ask_about_logs(logs: &str, question: &str) -> Answer {
     let state: State = logs.parse().unwrap_or_else(|error| panic!("{error}"));
     let question = state.question(question).unwrap_or_else(|error| panic!("{error}"));
     ask_of_logs(&state, question, &mut || true).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Returns the fewest elections, `never` or `unknown`.
-fn brief(answer: &Answer) -> String {
+/// Returns the minimum number of elections, e.g. `2`, or else the verdict, e.g. `never`.
+fn summarize_answer(answer: &Answer) -> String {
     answer.elections.map_or_else(
         || format!("{:?}", answer.answer).to_lowercase(),
         |elections| elections.to_string(),
@@ -25,20 +27,26 @@ fn brief(answer: &Answer) -> String {
 
 #[test]
 fn known_questions_get_their_answers() {
-    let (mut logs, mut asked) = ("", 0);
+    let mut logs = "";
+    let mut question_count = 0;
     for line in include_str!("possible/questions.txt")
         .lines()
         .filter(|line| !line.is_empty() && !line.starts_with('#'))
     {
         if let Some((question, expected)) = line.split_once(": ") {
-            let answer = ask(logs, question);
-            assert_eq!(brief(&answer), expected, "{logs}: {question}: {}", answer.reason);
-            asked += 1;
+            let answer = ask_about_logs(logs, question);
+            assert_eq!(
+                summarize_answer(&answer),
+                expected,
+                "{logs}: {question}: {}",
+                answer.reason
+            );
+            question_count += 1;
         } else {
             logs = line;
         }
     }
-    assert!(asked > 100);
+    assert!(question_count > 100);
 }
 
 #[test]
@@ -99,7 +107,7 @@ fn each_obstacle_has_its_reason_and_a_repair_that_works() {
             "1 2 4 c1 / 1 2 / 1 2 / 1 / 1 3",
         ),
     ] {
-        let answer = ask(logs, "");
+        let answer = ask_about_logs(logs, "");
         assert!(
             answer.answer == Verdict::Never
                 && answer.reason.contains(reason)
@@ -107,13 +115,13 @@ fn each_obstacle_has_its_reason_and_a_repair_that_works() {
             "{logs}: {}",
             answer.sentence()
         );
-        assert_eq!(ask(repaired, "").answer, Verdict::Yes, "{repaired}");
+        assert_eq!(ask_about_logs(repaired, "").answer, Verdict::Yes, "{repaired}");
     }
 }
 
 #[test]
-fn typed_logs_get_terms_that_fit() {
-    for (typed, read) in [
+fn parses_typed_logs_and_infers_missing_terms() {
+    for (typed, normalized) in [
         ("1 1 2 / 1 / 1 3", "1 1 2 t3 / 1 t3 / 1 3 t3"),
         ("1 2 / 1 2 / 1 3", "1 2 t4 / 1 2 t4 / 1 3 t4"),
         ("\"S1: [1, 1]; S2: []; S3 = 1 c1 T2;\"", "1 1 t1 / - t1 / 1 t2 c1"),
@@ -136,20 +144,25 @@ fn typed_logs_get_terms_that_fit() {
         ("-", "- t0"),
         ("1 3", "1 3 t3"),
     ] {
-        assert_eq!(typed.parse::<State>().unwrap().to_string(), read);
+        assert_eq!(typed.parse::<State>().unwrap().to_string(), normalized);
         assert_eq!(
-            ask(read, "").answer,
+            ask_about_logs(normalized, "").answer,
             Verdict::Yes,
-            "{read}: {}",
-            ask(read, "").reason
+            "{normalized}: {}",
+            ask_about_logs(normalized, "").reason
         );
     }
-    let (longest, most) = ("200 ".repeat(200), ["1"; 25].join("/"));
+
+    let longest = "200 ".repeat(200);
+    let most_servers = ["1"; 25].join("/");
     assert_eq!(
-        ask(&format!("{longest} / {longest} / -"), "").answer,
+        ask_about_logs(&format!("{longest} / {longest} / -"), "").answer,
         Verdict::Yes
     );
-    assert_eq!(ask(&most, "S25 leads next").answer, Verdict::Yes);
+    assert_eq!(
+        ask_about_logs(&most_servers, "S25 leads next").answer,
+        Verdict::Yes
+    );
     for (typed, error) in [
         ("1 x / 1", "S1: `x` must be a number from 1 to 200"),
         ("t1 t1 t2 / t1 / t1", "Write entries without t"),
@@ -168,7 +181,7 @@ fn typed_logs_get_terms_that_fit() {
         ("my own: 1 / 1", "is not a name"),
         ("1 leader down / 1", "Write only `down`"),
         (&format!("{longest} 200"), "up to 200 entries"),
-        (&format!("{most}/1"), "up to 25 servers"),
+        (&format!("{most_servers}/1"), "up to 25 servers"),
     ] {
         assert!(typed.parse::<State>().unwrap_err().contains(error), "{typed}");
     }
@@ -176,14 +189,14 @@ fn typed_logs_get_terms_that_fit() {
 
 const FIGURE_8: &str = "1 2 4 / 1 2 / 1 2 / 1 / 1 3";
 
-fn ask_of_save(text: &str, question: &str) -> Answer {
+fn ask_about_save(text: &str, question: &str) -> Answer {
     let save = save::parse(text, "the save").unwrap_or_else(|error| panic!("{error}"));
     let question = question.parse().unwrap_or_else(|error| panic!("{error}"));
     possible::ask(&save, question, &mut || true).unwrap_or_else(|error| panic!("{error}"))
 }
 
 #[test]
-fn each_printed_question_is_read_again_and_no_other_one_is_guessed() {
+fn printed_questions_parse_back_and_other_text_is_rejected() {
     let entry = Entry { term: 4, index: 2 };
     let plain = [
         Question::Occurs,
@@ -214,16 +227,16 @@ fn each_printed_question_is_read_again_and_no_other_one_is_guessed() {
 }
 
 #[test]
-fn an_entry_on_a_majority_is_not_committed_for_sure() {
-    let asked = |question| ask(FIGURE_8, question).answer;
-    assert_eq!(asked("is entry 2 of term 2 committed?"), Verdict::No);
-    assert_eq!(asked("can entry 2 of term 2 be committed?"), Verdict::Yes);
-    assert_eq!(asked("is entry 1 of term 1 committed?"), Verdict::Yes);
+fn entry_on_a_majority_is_not_necessarily_committed() {
+    let verdict = |question| ask_about_logs(FIGURE_8, question).answer;
+    assert_eq!(verdict("is entry 2 of term 2 committed?"), Verdict::No);
+    assert_eq!(verdict("can entry 2 of term 2 be committed?"), Verdict::Yes);
+    assert_eq!(verdict("is entry 1 of term 1 committed?"), Verdict::Yes);
 }
 
 #[test]
 fn answers_use_the_names_of_the_logs() {
-    let reason = |logs, question| ask(logs, question).reason;
+    let reason = |logs, question| ask_about_logs(logs, question).reason;
     assert_eq!(
         reason("A: 1 1 / B: 1 / C: 1", "Can A be the next leader?"),
         "A wins term 2 with the votes of A B."
@@ -236,8 +249,8 @@ fn answers_use_the_names_of_the_logs() {
 }
 
 #[test]
-fn the_start_and_the_usual_answer_come_first() {
-    let usual = ask("1 2 / 1 2 / 1 3", "").sentence();
+fn answer_starts_with_its_assumption_or_an_unreachable_state() {
+    let usual = ask_about_logs("1 2 / 1 2 / 1 3", "").sentence();
     assert!(
         usual.starts_with("Never. This assumes that no server is past term 3."),
         "{usual}"
@@ -245,20 +258,20 @@ fn the_start_and_the_usual_answer_come_first() {
     assert!(usual.ends_with("as in `1 2 t4 / 1 2 t4 / 1 3 t4`."), "{usual}");
     for logs in ["1 2 t3 / 1 2 t3 / 1 3 t3", "2 1 / 1 / 1"] {
         assert!(
-            ask(logs, "S1 leads next")
+            ask_about_logs(logs, "S1 leads next")
                 .sentence()
                 .starts_with("Raft can't reach this state.")
         );
     }
     assert!(
-        ask("1 2 / 1 2 / 1 3", "S3 leads next")
+        ask_about_logs("1 2 / 1 2 / 1 3", "S3 leads next")
             .sentence()
             .starts_with("If no server is past term 3")
     );
 }
 
 #[test]
-fn a_yes_holds_for_commands_votes_and_roles() {
+fn verdict_considers_commands_votes_and_roles() {
     for (nodes, verdict) in [
         (
             r#"(log: [1, (1, "x=9")]), (log: [1, (1, "b=2")]), (log: [1])"#,
@@ -278,7 +291,7 @@ fn a_yes_holds_for_commands_votes_and_roles() {
             Verdict::Yes,
         ),
     ] {
-        let answer = ask_of_save(&format!("(nodes: [{nodes}])"), "");
+        let answer = ask_about_save(&format!("(nodes: [{nodes}])"), "");
         assert_eq!(answer.answer, verdict, "{nodes}: {}", answer.reason);
     }
 }
@@ -286,7 +299,7 @@ fn a_yes_holds_for_commands_votes_and_roles() {
 #[test]
 fn a_run_restarts_only_the_servers_that_it_needs_and_says_so() {
     let logs = "1 1 down / 1 1 / 1 / 1 / 1 down";
-    let answer = ask(logs, "S3 leads next");
+    let answer = ask_about_logs(logs, "S3 leads next");
     assert!(
         answer.reason.starts_with("S5 must restart first."),
         "{}",
@@ -294,7 +307,7 @@ fn a_run_restarts_only_the_servers_that_it_needs_and_says_so() {
     );
     assert_eq!(answer.run.unwrap().1.steps[0].0, "Restart S5.");
     assert!(
-        !ask(logs, "entry 2 of term 1 committed")
+        !ask_about_logs(logs, "entry 2 of term 1 committed")
             .reason
             .contains("restart")
     );
@@ -304,7 +317,7 @@ fn a_run_restarts_only_the_servers_that_it_needs_and_says_so() {
         ("entry 2 of term 1 lost", Verdict::Never),
     ] {
         assert_eq!(
-            ask(logs, &format!("{question} if crashed servers stay down")).answer,
+            ask_about_logs(logs, &format!("{question} if crashed servers stay down")).answer,
             verdict
         );
     }
@@ -317,18 +330,18 @@ fn an_entry_in_a_snapshot_is_committed() {
             "(nodes: [(snapshot: (last: (index: 3, term: {term}), state: {{}})), (term: {term}), (term: {term}, log: [1])])"
         )
     };
-    let asked = |term, question| ask_of_save(&nodes(term), question).answer;
-    assert_eq!(asked(1, "entry 1 of term 1 committed"), Verdict::Yes);
-    assert_eq!(asked(1, "entry 1 of term 1 lost"), Verdict::Never);
-    assert_eq!(asked(1, "entry 2 of term 2 committed"), Verdict::Never);
-    assert_eq!(asked(2, "entry 1 of term 1 lost"), Verdict::Unknown);
+    let verdict = |term, question| ask_about_save(&nodes(term), question).answer;
+    assert_eq!(verdict(1, "entry 1 of term 1 committed"), Verdict::Yes);
+    assert_eq!(verdict(1, "entry 1 of term 1 lost"), Verdict::Never);
+    assert_eq!(verdict(1, "entry 2 of term 2 committed"), Verdict::Never);
+    assert_eq!(verdict(2, "entry 1 of term 1 lost"), Verdict::Unknown);
 }
 
 #[test]
 fn all_answers_come_at_once() {
     let answers = [
-        ask(FIGURE_8, "all"),
-        ask("A: 1 1 1 1 / B: 1 1 2 down / C: 1 1 2", "all while down"),
+        ask_about_logs(FIGURE_8, "all"),
+        ask_about_logs("A: 1 1 1 1 / B: 1 1 2 down / C: 1 1 2", "all while down"),
     ];
     insta::assert_snapshot!(answers.map(|answer| answer.sentence()).join("\n\n"));
 }
@@ -339,7 +352,7 @@ fn questions_are_understood_as_teachers_ask_them() {
         let state: State = logs.parse()?;
         ask_of_logs(&state, state.question(question)?, &mut || true).map(|answer| answer.sentence())
     };
-    for (logs, question, told) in [
+    for (logs, question, expected) in [
         ("1 1 2 / 1 3", "", "Never."),
         ("1 1 2 / 1 3 / ? / ? / ? / ?", "", "Yes."),
         ("1 2 3 / 1 1 3 / ?", "", "Never."),
@@ -356,7 +369,7 @@ fn questions_are_understood_as_teachers_ask_them() {
         ("1 2 3 4\n1 1\n1 1", "", "the indices or a log"),
     ] {
         let text = answer(logs, question).unwrap_or_else(|error| error);
-        assert!(text.contains(told), "{logs}, {question}: {text}");
+        assert!(text.contains(expected), "{logs}, {question}: {text}");
     }
     for pasted in [
         "log index 1 2\n1 1\n1",
@@ -368,15 +381,15 @@ fn questions_are_understood_as_teachers_ask_them() {
 }
 
 #[test]
-fn an_answer_begins_with_what_holds_now() {
-    let answer = ask("1 1 / 1 / 1", "S1 leads next");
+fn answer_starts_with_the_verdict_for_the_current_state() {
+    let answer = ask_about_logs("1 1 / 1 / 1", "S1 leads next");
     assert!(
         answer.sentence().starts_with("Yes. S1 wins"),
         "{}",
         answer.sentence()
     );
 
-    let answer = ask("1 / 1 2 leader / 1 2", "S1 leads next");
+    let answer = ask_about_logs("1 / 1 2 leader / 1 2", "S1 leads next");
     let expected = "Not now. It needs 2 votes, and only S1 would vote for it.";
     assert!(answer.sentence().starts_with(expected), "{}", answer.sentence());
     assert_eq!(answer.answer, Verdict::Yes);
@@ -390,17 +403,12 @@ fn a_run_ends_with_the_typed_leader_and_commands() {
         "1 1 t3 leader / 1 1 2 / 1 1",
     ] {
         let state: State = logs.parse().unwrap();
-        let (start, run) = ask(logs, "").run.unwrap();
+        let (start, run) = ask_about_logs(logs, "").run.unwrap();
 
-        let mut world = World::<KeyValue>::restore(start.image, HostKind::Inline, None).unwrap();
-        for timed in run.commands {
-            world.run_into(timed.at, timed.after);
-            world.command(timed.command).unwrap();
-        }
-        let (reached, typed) = (world.snapshot(), state.save().unwrap());
-        let typed = World::<KeyValue>::restore(typed.image, HostKind::Inline, None)
-            .unwrap()
-            .snapshot();
+        let mut world = restore_world(start.image);
+        replay_commands(&mut world, &run.commands);
+        let reached = world.snapshot();
+        let typed = restore_world(state.save().unwrap().image).snapshot();
 
         assert_eq!(reached.leaders()[0].id, NodeId::new(1), "{logs}");
         for (reached, typed) in reached.nodes.iter().zip(&typed.nodes) {
@@ -419,14 +427,14 @@ fn a_run_ends_with_the_typed_leader_and_commands() {
         }
     }
     assert!(
-        ask("1:x=1 / 1:x=2 / 1", "")
+        ask_about_logs("1:x=1 / 1:x=2 / 1", "")
             .sentence()
             .starts_with("Never. S1 and S2 have different commands")
     );
 }
 
 #[test]
-fn a_printed_state_is_read_again_with_its_labels() {
+fn printed_state_parses_back_with_its_labels() {
     for logs in [
         "figure-2 / 10 11 12 / S0: 3 / S1: 3 3 4 / S2: -",
         "leader for term 3: (1, set x 3) 2:put(k,v) / (a) 1 / (b) ?",
@@ -435,7 +443,10 @@ fn a_printed_state_is_read_again_with_its_labels() {
         let printed = format!("{:#}", logs.parse::<State>().unwrap());
         assert_eq!(format!("{:#}", printed.parse::<State>().unwrap()), printed);
     }
-    assert_eq!(ask("slot: 1 2 3 / 1 1 2 / 1 1 / 1", "").answer, Verdict::Yes);
+    assert_eq!(
+        ask_about_logs("slot: 1 2 3 / 1 1 2 / 1 1 / 1", "").answer,
+        Verdict::Yes
+    );
 }
 
 #[test]
@@ -446,14 +457,15 @@ fn plain_figure_2_has_the_same_answers() {
         "1 1 t2 leader / 1 1 1 / 1 down",
     ] {
         for question in ["", "all"] {
-            let [whole, plain] = ["", "figure-2"].map(|word| ask(&format!("{word} {logs}"), question));
-            assert_eq!(whole.sentence(), plain.sentence());
+            let [default, plain] =
+                ["", "figure-2"].map(|word| ask_about_logs(&format!("{word} {logs}"), question));
+            assert_eq!(default.sentence(), plain.sentence());
         }
     }
 }
 
 #[test]
-fn a_match_index_needs_the_entry() {
+fn match_index_requires_the_follower_to_have_the_entry() {
     for (log, expected) in [("1, 1", Verdict::Yes), ("1", Verdict::Never)] {
         let text = format!(
             "(nodes: [(role: Leader, log: [1, 1], commit: 2, peers: [(node: 2, matched: 2)]), (log: [{log}]), (log: [1, 1])])"

@@ -5,39 +5,24 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::save::{self, Origin, Overwrite, Save, SaveError, Shelf};
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, Settings, TimedCommand, World, WorldOptions};
+use raft_simulator::playground::{Command, Settings, TimedCommand};
 use tempfile::TempDir;
 
-fn cluster(nodes: u64) -> World<KeyValue> {
-    let options = WorldOptions {
-        nodes,
-        seed: 3,
-        settings: Settings::default(),
-        host: HostKind::Inline,
-        data_dir: None,
-    };
-    World::new(options).expect("a cluster of a few nodes")
-}
+use crate::{
+    assert_saves_refused, capture_save, expect_save_error, new_world, restore_world, run_for_millis,
+    run_until_leader,
+};
 
-fn some_save(title: &str) -> Save {
+const SEED: u64 = 3;
+
+fn new_save_with_title(title: &str) -> Save {
     Save {
         title: Some(title.to_owned()),
-        notes: Vec::new(),
-        image: cluster(3).image().expect("no disk has failed"),
-        then: Vec::new(),
-        solution: None,
+        ..capture_save(&mut new_world(3, SEED, Settings::default()))
     }
 }
 
-fn refused(text: &str) -> String {
-    match save::parse(text, "x.ron") {
-        Ok(_) => panic!("{text} was taken"),
-        Err(error) => error.to_string(),
-    }
-}
-
-fn names(folder: &Path) -> Vec<String> {
+fn sorted_file_names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap();
     let mut names: Vec<String> = entries
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
@@ -46,34 +31,25 @@ fn names(folder: &Path) -> Vec<String> {
     names
 }
 
-fn title(shelf: &Shelf, name: &str) -> Option<String> {
+fn load_title(shelf: &Shelf, name: &str) -> Option<String> {
     shelf.load(name).unwrap().title
 }
 
-struct Place {
+/// A save store in a temporary folder.
+struct TempShelf {
     folder: TempDir,
     shelf: Shelf,
 }
 
-fn place() -> Place {
+fn new_temp_shelf() -> TempShelf {
     let folder = TempDir::new().unwrap();
     let shelf = Shelf::new(folder.path(), Some(folder.path().join("state/deep/last.ron")));
-    Place { folder, shelf }
-}
-
-/// Requires that each text is refused with a one-line error that contains these words.
-fn assert_refused<const COUNT: usize>(cases: [(&str, &str); COUNT]) {
-    for (text, expected) in cases {
-        let error = refused(text);
-        let is_told = error.starts_with("x.ron: ") && error.contains(expected);
-        assert!(is_told, "{text}\n  says {error}\n  not  {expected}");
-        assert!(!error.contains('\n'), "{error}");
-    }
+    TempShelf { folder, shelf }
 }
 
 #[test]
-fn a_mistake_in_the_form_is_told_with_its_place() {
-    assert_refused([
+fn format_errors_name_their_position() {
+    assert_saves_refused([
         (
             "",
             "line 1, column 1: the text is empty; the shortest that would do is (nodes: 5)",
@@ -122,8 +98,8 @@ fn a_mistake_in_the_form_is_told_with_its_place() {
 
 /// Typical mistakes when editing a save by hand. The error names the mistake and its position.
 #[test]
-fn a_slip_of_the_editor_is_named_where_it_stands() {
-    assert_refused([
+fn typing_mistakes_are_named_with_their_position() {
+    assert_saves_refused([
         ("// nothing yet\n", "line 1, column 1: the text is empty"),
         (
             "{\"nodes\": 5}",
@@ -185,10 +161,10 @@ fn a_slip_of_the_editor_is_named_where_it_stands() {
     ]);
 }
 
-/// Mistakes of authors who know other formats. The parser reports them as something else.
+/// Mistakes of authors who are used to other formats. RON's errors for them would be misleading.
 #[test]
-fn a_value_in_another_form_is_explained() {
-    assert_refused([
+fn syntax_from_other_formats_is_explained() {
+    assert_saves_refused([
         (
             "(notes: [\"The \"forgotten\" entry\"], nodes: 3)",
             "line 1, column 16: the text ends at the quotation mark before this; inside a text, write \\\"",
@@ -276,17 +252,17 @@ fn a_note_about_a_missing_server_is_refused() {
             "there is no S4. The servers are S1 to S3",
         ),
     ] {
-        let error = refused(&lecture(rest));
+        let error = expect_save_error(&lecture(rest));
         assert!(
             error.starts_with("x.ron: line 3, column 3: ") && error.contains(expected),
             "{error}"
         );
     }
-    assert_refused([(
+    assert_saves_refused([(
         "(notes: [(text: \"one\", until: \"S1 leads or S26 leads\")], nodes: 5)",
         "line 1, column 10: there is no S26",
     )]);
-    // Whether these are possible depends on the moment, or on the user.
+    // These are accepted, because their validity depends on timing or on the user's actions.
     for rest in [
         "do: [Crash(leader), Cut(from: leader, to: 1), Restart(3), Drop(17)]",
         "do: [Join, Crash(4)]",
@@ -297,9 +273,9 @@ fn a_note_about_a_missing_server_is_refused() {
     save::parse(joins, "x.ron").unwrap_or_else(|error| panic!("{error}"));
 }
 
-/// A timer that never expires in a scene is possible.
+/// A scene may set a timer that is too long to expire while the scene runs.
 #[test]
-fn a_timer_can_be_long() {
+fn accepts_long_timers() {
     for timer in ["30", "60", "1000", "3600"] {
         let text = format!("(nodes: [(timer: {timer}), ()])");
         save::parse(&text, "x.ron").unwrap_or_else(|error| panic!("{error}"));
@@ -309,8 +285,8 @@ fn a_timer_can_be_long() {
 }
 
 #[test]
-fn a_cluster_that_can_not_be_is_told() {
-    assert_refused([
+fn rejects_impossible_clusters() {
+    assert_saves_refused([
         ("(nodes: 0)", "a cluster has 1 to 25 servers, not 0"),
         ("(nodes: [])", "a cluster has 1 to 25 servers, not 0"),
         ("(nodes: 1000)", "a cluster has 1 to 25 servers, not 1000"),
@@ -368,8 +344,8 @@ fn a_cluster_that_can_not_be_is_told() {
 }
 
 #[test]
-fn a_node_that_can_not_be_is_told_by_its_name() {
-    assert_refused([
+fn rejects_an_impossible_server_and_names_it() {
+    assert_saves_refused([
         (
             "(nodes: [(vote: 7)])",
             "S1: there is no S7. The servers are S1 to S1",
@@ -442,32 +418,23 @@ fn a_node_that_can_not_be_is_told_by_its_name() {
 }
 
 #[test]
-fn a_disk_that_says_something_else_is_told_apart_and_can_be_left_out() {
-    let mut world = cluster(3);
-    while world.leader().is_none() {
-        assert!(world.step());
-    }
-    world.run_until(world.now().after(std::time::Duration::from_millis(200)));
-    let image = world.image().unwrap();
-    let text = save::render(&Save {
-        title: None,
-        notes: Vec::new(),
-        image,
-        then: Vec::new(),
-        solution: None,
-    });
+fn rejects_a_disk_that_contradicts_the_log_and_rebuilds_an_omitted_one() {
+    let mut world = new_world(3, SEED, Settings::default());
+    run_until_leader(&mut world);
+    run_for_millis(&mut world, 200);
+    let text = save::render(&capture_save(&mut world));
     let changed = text.replace("log: [1]", "log: [1, (1, \"x=9\")]");
     assert_ne!(text, changed);
-    let error = refused(&changed);
+    let error = expect_save_error(&changed);
     assert!(
         error.contains("S1: its disk does not hold this term, vote, snapshot and log; delete its `disk:`"),
         "{error}"
     );
     let is_disk = |line: &&str| line.trim_start().starts_with("disk: ");
-    let kept: Vec<&str> = changed.lines().filter(|line| !is_disk(line)).collect();
-    let without = kept.join("\n");
-    let save = save::parse(&without, "x.ron").expect("a disk is made that holds the log");
-    let mut world: World<KeyValue> = World::restore(save.image, HostKind::Inline, None).unwrap();
+    let other_lines: Vec<&str> = changed.lines().filter(|line| !is_disk(line)).collect();
+    let without_disks = other_lines.join("\n");
+    let save = save::parse(&without_disks, "x.ron").expect("a disk is made that holds the log");
+    let mut world = restore_world(save.image);
     assert!(
         world
             .snapshot()
@@ -478,14 +445,14 @@ fn a_disk_that_says_something_else_is_told_apart_and_can_be_left_out() {
 }
 
 #[test]
-fn a_count_of_nodes_is_a_cluster_that_has_just_started() {
-    let fresh = cluster(3).snapshot();
+fn node_count_loads_as_a_fresh_cluster() {
+    let fresh = new_world(3, SEED, Settings::default()).snapshot();
     let save = save::parse("(seed: 3, nodes: 3)", "x.ron").unwrap();
-    let mut world: World<KeyValue> = World::restore(save.image, HostKind::Inline, None).unwrap();
-    for (one, other) in world.snapshot().nodes.iter().zip(fresh.nodes) {
+    let mut world = restore_world(save.image);
+    for (loaded, expected) in world.snapshot().nodes.iter().zip(fresh.nodes) {
         assert_eq!(
-            (one.timer, &one.role, one.term),
-            (other.timer, &other.role, other.term)
+            (loaded.timer, &loaded.role, loaded.term),
+            (expected.timer, &expected.role, expected.term)
         );
     }
     assert_eq!(world.settings(), &fresh.settings);
@@ -495,16 +462,20 @@ fn a_count_of_nodes_is_a_cluster_that_has_just_started() {
 fn lists_depth_and_length_are_bounded() {
     let many = format!("(nodes: [{}])", "(),".repeat(26));
     assert!(
-        refused(&many).contains("this list can have at most 25"),
+        expect_save_error(&many).contains("this list can have at most 25"),
         "{}",
-        refused(&many)
+        expect_save_error(&many)
     );
     let deep = format!(
         "(nodes: 3, title: {}\"x\"{})",
         "Some(".repeat(10_000),
         ")".repeat(10_000)
     );
-    assert!(refused(&deep).contains("line 1, column"), "{}", refused(&deep));
+    assert!(
+        expect_save_error(&deep).contains("line 1, column"),
+        "{}",
+        expect_save_error(&deep)
+    );
     let long = format!(
         "(nodes: 3, title: \"{}\")",
         "x".repeat(usize::try_from(save::BYTES_MAX).unwrap())
@@ -513,14 +484,14 @@ fn lists_depth_and_length_are_bounded() {
     let hollow = "(nodes: [(disk: (last_file: 1, last_op: 1, files: [(number: 1, durable_name: \"a\", durable: \"\", \
                   unsynced: [(number: 1, op: SetLen(99999999999))])]))])";
     assert!(
-        refused(hollow).contains("the disks hold more than 64 MiB"),
+        expect_save_error(hollow).contains("the disks hold more than 64 MiB"),
         "{}",
-        refused(hollow)
+        expect_save_error(hollow)
     );
 }
 
 #[test]
-fn texts_for_people_come_without_what_breaks_a_screen() {
+fn replaces_control_characters_in_title_and_notes() {
     let text = r#"(nodes: 3, title: "a\u{1b}[2Jb\u{202e}c\u{200b}", notes: ["one\ntwo\u{7}"])"#;
     let save = save::parse(text, "x.ron").unwrap();
     assert_eq!(save.title.as_deref(), Some("a\u{fffd}[2Jb\u{fffd}c\u{fffd}"));
@@ -528,18 +499,21 @@ fn texts_for_people_come_without_what_breaks_a_screen() {
 }
 
 #[test]
-fn a_plain_name_goes_to_saves_where_there_is_such_a_folder() {
-    let Place { folder, shelf } = place();
-    let at = |rest: &str| folder.path().join(rest);
-    assert_eq!(shelf.target("before").unwrap(), at("before.ron"));
-    fs::create_dir(at("saves")).unwrap();
-    assert_eq!(shelf.target("before").unwrap(), at("saves/before.ron"));
+fn plain_name_resolves_to_the_saves_folder_if_it_exists() {
+    let TempShelf { folder, shelf } = new_temp_shelf();
+    let in_folder = |rest: &str| folder.path().join(rest);
+    assert_eq!(shelf.target("before").unwrap(), in_folder("before.ron"));
+    fs::create_dir(in_folder("saves")).unwrap();
+    assert_eq!(shelf.target("before").unwrap(), in_folder("saves/before.ron"));
     assert_eq!(
         shelf.target("before.ron").unwrap(),
-        at("before.ron"),
+        in_folder("before.ron"),
         "with an extension it is a path"
     );
-    assert_eq!(shelf.target("there/before").unwrap(), at("there/before.ron"));
+    assert_eq!(
+        shelf.target("there/before").unwrap(),
+        in_folder("there/before.ron")
+    );
     assert_eq!(
         shelf.target("/abs/before.save").unwrap(),
         PathBuf::from("/abs/before.save")
@@ -564,30 +538,30 @@ fn a_plain_name_goes_to_saves_where_there_is_such_a_folder() {
 }
 
 #[test]
-fn what_is_saved_under_a_name_is_loaded_by_it() {
-    let Place { folder, shelf } = place();
+fn saves_are_loaded_and_listed_by_name() {
+    let TempShelf { folder, shelf } = new_temp_shelf();
     let path = shelf.target("mine").unwrap();
-    let written = save::write(&path, &some_save("Mine"), Overwrite::Ask).unwrap();
+    let written = save::write(&path, &new_save_with_title("Mine"), Overwrite::Ask).unwrap();
     assert!(written.is_absolute());
     for name in ["mine", "mine.ron", written.to_str().unwrap()] {
-        assert_eq!(title(&shelf, name).as_deref(), Some("Mine"), "{name}");
+        assert_eq!(load_title(&shelf, name).as_deref(), Some("Mine"), "{name}");
     }
-    assert_eq!(title(&shelf, "figure-7").as_deref(), Some("Figure 7"));
+    assert_eq!(load_title(&shelf, "figure-7").as_deref(), Some("Figure 7"));
     save::write(
         &shelf.target("figure-7").unwrap(),
-        &some_save("Own"),
+        &new_save_with_title("Own"),
         Overwrite::Ask,
     )
     .unwrap();
     assert_eq!(
-        title(&shelf, "figure-7").as_deref(),
+        load_title(&shelf, "figure-7").as_deref(),
         Some("Own"),
         "a file comes before a shipped save"
     );
     assert!(matches!(shelf.load("last"), Err(SaveError::NoLast)));
-    shelf.write_last(&some_save("Last")).unwrap();
-    shelf.write_last(&some_save("Last of all")).unwrap();
-    assert_eq!(title(&shelf, "last").as_deref(), Some("Last of all"));
+    shelf.write_last(&new_save_with_title("Last")).unwrap();
+    shelf.write_last(&new_save_with_title("Last of all")).unwrap();
+    assert_eq!(load_title(&shelf, "last").as_deref(), Some("Last of all"));
     fs::write(folder.path().join("script.ron"), "(commands: [])").unwrap();
     fs::write(folder.path().join("broken.ron"), "(nodes").unwrap();
     let listed = shelf.list();
@@ -604,8 +578,8 @@ fn what_is_saved_under_a_name_is_loaded_by_it() {
 }
 
 #[test]
-fn an_unknown_name_is_answered_with_those_there_are() {
-    let Place { shelf, .. } = place();
+fn error_for_an_unknown_name_lists_the_scenes() {
+    let TempShelf { shelf, .. } = new_temp_shelf();
     let error = shelf.load("figure7").unwrap_err().to_string();
     let scenes = save::shipped_names().collect::<Vec<_>>().join(", ");
     assert_eq!(
@@ -625,51 +599,56 @@ fn an_unknown_name_is_answered_with_those_there_are() {
 }
 
 #[test]
-fn overwriting_asks_and_replaces_as_a_whole() {
-    let Place { folder, shelf } = place();
+fn overwriting_needs_confirmation_and_leaves_no_temporary_file() {
+    let TempShelf { folder, shelf } = new_temp_shelf();
     let path = shelf.target("mine").unwrap();
-    save::write(&path, &some_save("First"), Overwrite::Ask).unwrap();
-    let again = save::write(&path, &some_save("Second"), Overwrite::Ask);
+    save::write(&path, &new_save_with_title("First"), Overwrite::Ask).unwrap();
+    let again = save::write(&path, &new_save_with_title("Second"), Overwrite::Ask);
     assert!(matches!(again, Err(SaveError::Exists { .. })), "{again:?}");
-    assert_eq!(title(&shelf, "mine").as_deref(), Some("First"));
-    save::write(&path, &some_save("Second"), Overwrite::Replace).unwrap();
-    assert_eq!(title(&shelf, "mine").as_deref(), Some("Second"));
-    assert_eq!(names(folder.path()), ["mine.ron"], "nothing is left beside it");
+    assert_eq!(load_title(&shelf, "mine").as_deref(), Some("First"));
+    save::write(&path, &new_save_with_title("Second"), Overwrite::Replace).unwrap();
+    assert_eq!(load_title(&shelf, "mine").as_deref(), Some("Second"));
+    assert_eq!(
+        sorted_file_names(folder.path()),
+        ["mine.ron"],
+        "nothing is left beside it"
+    );
 }
 
 #[cfg(unix)]
 #[test]
 fn a_symbolic_link_is_replaced_and_not_followed() {
-    let Place { folder, shelf } = place();
-    let (target, link) = (folder.path().join("precious"), folder.path().join("link.ron"));
+    let TempShelf { folder, shelf } = new_temp_shelf();
+    let target = folder.path().join("precious");
+    let link = folder.path().join("link.ron");
     fs::write(&target, "precious").unwrap();
     std::os::unix::fs::symlink(&target, &link).unwrap();
-    let asked = save::write(&link, &some_save("New"), Overwrite::Ask);
+    let asked = save::write(&link, &new_save_with_title("New"), Overwrite::Ask);
     assert!(matches!(asked, Err(SaveError::Exists { .. })));
-    save::write(&link, &some_save("New"), Overwrite::Replace).unwrap();
+    save::write(&link, &new_save_with_title("New"), Overwrite::Replace).unwrap();
     assert_eq!(fs::read_to_string(&target).unwrap(), "precious");
-    assert_eq!(title(&shelf, "link").as_deref(), Some("New"));
+    assert_eq!(load_title(&shelf, "link").as_deref(), Some("New"));
 }
 
 #[test]
-fn what_can_not_be_written_destroys_nothing() {
-    let Place { folder, .. } = place();
+fn failed_write_leaves_existing_files_intact() {
+    let TempShelf { folder, .. } = new_temp_shelf();
     let taken = folder.path().join("taken.ron");
     fs::create_dir(&taken).unwrap();
     fs::write(taken.join("inside"), "kept").unwrap();
     for path in [taken.clone(), folder.path().join("no/such/folder/x.ron")] {
-        let error = save::write(&path, &some_save("New"), Overwrite::Replace).unwrap_err();
+        let error = save::write(&path, &new_save_with_title("New"), Overwrite::Replace).unwrap_err();
         assert!(matches!(error, SaveError::Write { .. }), "{error}");
         assert!(error.to_string().contains("was not saved: "), "{error}");
     }
     assert_eq!(fs::read_to_string(taken.join("inside")).unwrap(), "kept");
-    assert_eq!(names(folder.path()), ["taken.ron"]);
+    assert_eq!(sorted_file_names(folder.path()), ["taken.ron"]);
 }
 
 #[cfg(target_os = "linux")]
 #[test]
-fn only_texts_are_read_and_no_more_than_fits() {
-    let Place { folder, shelf } = place();
+fn rejects_folders_binary_files_and_oversized_files() {
+    let TempShelf { folder, shelf } = new_temp_shelf();
     assert!(matches!(shelf.load("/dev/zero"), Err(SaveError::TooLarge { .. })));
     assert!(matches!(
         shelf.load(folder.path().to_str().unwrap()),
@@ -697,7 +676,7 @@ fn only_texts_are_read_and_no_more_than_fits() {
 
 #[test]
 fn a_newer_save_is_refused_and_left_as_it_is() {
-    let Place { folder, shelf } = place();
+    let TempShelf { folder, shelf } = new_temp_shelf();
     let path = folder.path().join("newer.ron");
     let text = "(version: 7, nodes: {1: \"of another kind\"}, sparkles: true)";
     fs::write(&path, text).unwrap();
@@ -708,8 +687,8 @@ fn a_newer_save_is_refused_and_left_as_it_is() {
 
 /// A save contains the scheduled commands, in order. Commands in the past are refused.
 #[test]
-fn what_is_still_to_be_done_is_kept() {
-    let mut save = some_save("then");
+fn scheduled_commands_survive_saving_and_loading() {
+    let mut save = new_save_with_title("then");
     let timed = |millis: u64, after, command| TimedCommand {
         at: VirtualTime::from_nanos(millis * 1_000_000),
         after,
@@ -735,7 +714,7 @@ fn what_is_still_to_be_done_is_kept() {
 /// Notes with questions and notes with conditions can be written and read. A note with both, or
 /// with an invalid condition, is refused with its position.
 #[test]
-fn notes_ask_or_wait() {
+fn note_has_a_question_or_a_condition_but_not_both() {
     let text = r#"(
         notes: [
             "Look",
@@ -748,12 +727,12 @@ fn notes_ask_or_wait() {
     assert_eq!(save.notes[1].answer.as_deref(), Some("S3"));
     let again = save::parse(&save::render(&save), "again").expect("what was written can be read");
     assert_eq!(again.notes, save.notes);
-    let refused = |from: &str, to: &str| {
+    let error_after_replacing = |from: &str, to: &str| {
         let error = save::parse(&text.replace(from, to), "by hand").expect_err(to);
         error.to_string()
     };
-    let both = refused("answer: \"S3\"", "answer: \"S3\", until: \"a leader\"");
+    let both = error_after_replacing("answer: \"S3\"", "answer: \"S3\", until: \"a leader\"");
     assert!(both.contains("not both"), "{both}");
-    let none = refused("you crash and", "you sleep and");
+    let none = error_after_replacing("you crash and", "you sleep and");
     assert!(none.contains("`you sleep` is not a condition"), "{none}");
 }

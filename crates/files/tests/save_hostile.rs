@@ -3,20 +3,19 @@
 
 mod bounds;
 
-use std::time::Duration;
-
 use proptest::prelude::*;
 use proptest::sample::Index;
 use raft_consensus::types::NodeId;
 use raft_play_files::save::{self, Save};
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{
-    Command, HostKind, LinkSettings, NodeImage, Settings, Span, Stop, TraceEvent, World, WorldOptions,
+use raft_simulator::playground::{Command, LinkSettings, NodeImage, Settings, Span};
+
+use crate::{
+    capture_save, drain_failure_reasons, new_world, restore_world, run_for_millis, run_until_leader,
 };
 
 /// Returns a save that uses all features: pending messages, writes and answers, a frozen server
 /// with a backlog, a stopped server and a partition.
-fn rich(seed: u64) -> String {
+fn render_save_with_all_features(seed: u64) -> String {
     let slow = Span::try_from((20_000, 90_000)).expect("shorter than an hour");
     let link = LinkSettings {
         duplication_ppm: 200_000,
@@ -28,18 +27,9 @@ fn rich(seed: u64) -> String {
         ..Settings::default()
     };
     settings.disk.latency = slow;
-    let options = WorldOptions {
-        nodes: 4,
-        seed,
-        settings,
-        host: HostKind::Inline,
-        data_dir: None,
-    };
-    let mut world: World<KeyValue> = World::new(options).expect("four nodes");
-    while world.leader().is_none() {
-        assert!(world.step());
-    }
-    let leader = world.leader().expect("it was just there");
+
+    let mut world = new_world(4, seed, settings);
+    let leader = run_until_leader(&mut world);
     let [frozen, down] = [1, 2].map(|step| NodeId::new((leader.number() + step - 1) % 4 + 1));
     world.command(Command::Freeze(frozen)).expect("it is up");
     world.command(Command::Crash(down)).expect("it is up");
@@ -48,52 +38,52 @@ fn rich(seed: u64) -> String {
         world
             .command(Command::Propose { to: None, command })
             .expect("somebody leads");
-        world.run_until(world.now().after(Duration::from_millis(15)));
+        run_for_millis(&mut world, 15);
     }
     let command = "y=1".to_owned();
     let to = Some(frozen);
     world
         .command(Command::Propose { to, command })
         .expect("it is frozen, not down");
-    let mut image = world.image().expect("no disk has failed");
+
+    // Run until a server holds back a message, so that the save contains `held`.
+    let mut save = capture_save(&mut world);
     let holds_back = |node: &NodeImage| {
         node.process
             .as_ref()
             .is_some_and(|process| !process.memory.held.is_empty())
     };
-    while !image.nodes.iter().any(holds_back) {
+    while !save.image.nodes.iter().any(holds_back) {
         assert!(world.step());
-        image = world.image().expect("no disk has failed");
+        save = capture_save(&mut world);
     }
     save::render(&Save {
         title: Some("Rich".to_owned()),
         notes: vec!["One".into()],
-        image,
-        then: Vec::new(),
-        solution: None,
+        ..save
     })
 }
 
-/// A change of the text.
+/// A random edit of a save's text. Each `Index` selects a number, word, line or byte.
 #[derive(Clone, Debug)]
-enum Harm {
+enum Mutation {
     /// Replaces a number.
-    Number(Index, u64),
+    ReplaceNumber(Index, u64),
     /// Replaces a number by another one from the text.
-    Exchange(Index, Index),
+    CopyNumber(Index, Index),
     /// Deletes a line.
-    Drop(Index),
+    DeleteLine(Index),
     /// Duplicates a line.
-    Double(Index),
+    DuplicateLine(Index),
     /// Replaces a word by another one from the text.
-    Word(Index, Index),
+    CopyWord(Index, Index),
     /// Replaces a byte.
-    Byte(Index, u8),
+    ReplaceByte(Index, u8),
     /// Truncates the text.
-    Cut(Index),
+    Truncate(Index),
 }
 
-fn harm() -> impl Strategy<Value = Harm> {
+fn any_mutation() -> impl Strategy<Value = Mutation> {
     let number = prop_oneof![
         0..8_u64,
         Just(1 << 62),
@@ -102,78 +92,80 @@ fn harm() -> impl Strategy<Value = Harm> {
         250_000_000..600_000_000_u64
     ];
     prop_oneof![
-        8 => (any::<Index>(), number).prop_map(|(at, number)| Harm::Number(at, number)),
-        8 => (any::<Index>(), any::<Index>()).prop_map(|(at, from)| Harm::Exchange(at, from)),
-        6 => any::<Index>().prop_map(Harm::Drop),
-        2 => any::<Index>().prop_map(Harm::Double),
-        4 => (any::<Index>(), any::<Index>()).prop_map(|(at, from)| Harm::Word(at, from)),
-        1 => (any::<Index>(), 32..127_u8).prop_map(|(at, byte)| Harm::Byte(at, byte)),
-        1 => any::<Index>().prop_map(Harm::Cut),
+        8 => (any::<Index>(), number).prop_map(|(position, number)| Mutation::ReplaceNumber(position, number)),
+        8 => (any::<Index>(), any::<Index>()).prop_map(|(position, source)| Mutation::CopyNumber(position, source)),
+        6 => any::<Index>().prop_map(Mutation::DeleteLine),
+        2 => any::<Index>().prop_map(Mutation::DuplicateLine),
+        4 => (any::<Index>(), any::<Index>()).prop_map(|(position, source)| Mutation::CopyWord(position, source)),
+        1 => (any::<Index>(), 32..127_u8).prop_map(|(position, byte)| Mutation::ReplaceByte(position, byte)),
+        1 => any::<Index>().prop_map(Mutation::Truncate),
     ]
 }
 
-/// Returns the positions of all words or numbers. Long ones are skipped, because they are disk
-/// contents, which have their own tests.
-fn runs(text: &str, is_part: fn(char) -> bool) -> Vec<std::ops::Range<usize>> {
-    let mut runs: Vec<std::ops::Range<usize>> = Vec::new();
-    for (at, character) in text.char_indices().filter(|(_, character)| is_part(*character)) {
-        match runs.last_mut() {
-            Some(run) if run.end == at => run.end += character.len_utf8(),
-            Some(_) | None => runs.push(at..at + character.len_utf8()),
+/// Returns the byte range of each word or number, which consists of characters that match
+/// `is_part`. Skips long ones, because they are disk contents, which are tested separately.
+fn find_tokens(text: &str, is_part: fn(char) -> bool) -> Vec<std::ops::Range<usize>> {
+    let mut tokens: Vec<std::ops::Range<usize>> = Vec::new();
+    for (position, character) in text.char_indices().filter(|(_, character)| is_part(*character)) {
+        match tokens.last_mut() {
+            Some(token) if token.end == position => token.end += character.len_utf8(),
+            Some(_) | None => tokens.push(position..position + character.len_utf8()),
         }
     }
-    runs.retain(|run| run.len() < 30);
-    runs
+    tokens.retain(|token| token.len() < 30);
+    tokens
 }
 
-fn harmed(text: &str, harm: &Harm) -> String {
+fn apply_mutation(text: &str, mutation: &Mutation) -> String {
     if text.lines().count() < 20 {
         return text.to_owned();
     }
-    let digits = |text| runs(text, |character| character.is_ascii_digit());
-    let words = |text| runs(text, |character| character.is_alphabetic() || character == '_');
-    let replaced = |run: std::ops::Range<usize>, with: &str| {
+    let digits = |text| find_tokens(text, |character| character.is_ascii_digit());
+    let words = |text| find_tokens(text, |character| character.is_alphabetic() || character == '_');
+    let replaced = |token: std::ops::Range<usize>, with: &str| {
         let mut text = text.to_owned();
-        text.replace_range(run, with);
+        text.replace_range(token, with);
         text
     };
     let lines: Vec<&str> = text.lines().collect();
-    let pick = |runs: &[std::ops::Range<usize>], at: &Index| runs[at.index(runs.len())].clone();
-    match harm {
-        Harm::Number(at, number) => replaced(pick(&digits(text), at), &number.to_string()),
-        Harm::Exchange(at, from) => {
+    let pick =
+        |tokens: &[std::ops::Range<usize>], position: &Index| tokens[position.index(tokens.len())].clone();
+    match mutation {
+        Mutation::ReplaceNumber(position, number) => {
+            replaced(pick(&digits(text), position), &number.to_string())
+        }
+        Mutation::CopyNumber(position, source) => {
             let digits = digits(text);
-            replaced(pick(&digits, at), &text[pick(&digits, from)])
+            replaced(pick(&digits, position), &text[pick(&digits, source)])
         }
-        Harm::Word(at, from) => {
+        Mutation::CopyWord(position, source) => {
             let words = words(text);
-            replaced(pick(&words, at), &text[pick(&words, from)])
+            replaced(pick(&words, position), &text[pick(&words, source)])
         }
-        Harm::Drop(at) => {
+        Mutation::DeleteLine(position) => {
             let mut lines = lines;
-            lines.remove(at.index(lines.len()));
+            lines.remove(position.index(lines.len()));
             lines.join("\n")
         }
-        Harm::Double(at) => {
+        Mutation::DuplicateLine(position) => {
             let mut lines = lines;
-            let at = at.index(lines.len());
-            lines.insert(at, lines[at]);
+            let position = position.index(lines.len());
+            lines.insert(position, lines[position]);
             lines.join("\n")
         }
-        Harm::Byte(at, byte) => {
-            let at = at.index(text.len());
-            replaced(at..at + 1, &char::from(*byte).to_string())
+        Mutation::ReplaceByte(position, byte) => {
+            let position = position.index(text.len());
+            replaced(position..position + 1, &char::from(*byte).to_string())
         }
-        Harm::Cut(at) => text[..at.index(text.len())].to_owned(),
+        Mutation::Truncate(position) => text[..position.index(text.len())].to_owned(),
     }
 }
 
-/// Runs a cluster for a while. Returns the internal errors of its servers.
-fn bugs(save: Save) -> Vec<String> {
-    let mut world: World<KeyValue> =
-        World::restore(save.image, HostKind::Inline, None).expect("parsing has tried it");
+/// Thaws, times out, powers off and restarts each server of a save. Returns their internal errors.
+fn find_internal_errors(save: Save) -> Vec<String> {
+    let mut world = restore_world(save.image);
     let nodes = world.snapshot().nodes.len() as u64;
-    for act in [
+    for make_command in [
         Command::Thaw,
         Command::FireTimer,
         Command::CutPower,
@@ -181,7 +173,7 @@ fn bugs(save: Save) -> Vec<String> {
     ] {
         for id in (1..=nodes).map(NodeId::new) {
             // Ignore commands that are invalid at this moment.
-            drop(world.command(act(id)));
+            drop(world.command(make_command(id)));
             for _ in 0..20 {
                 world.step();
             }
@@ -189,22 +181,17 @@ fn bugs(save: Save) -> Vec<String> {
         }
     }
     world.image().expect("no disk has failed");
-    let failed = world
-        .drain_records()
+
+    let reasons = drain_failure_reasons(&mut world);
+    reasons
         .into_iter()
-        .filter_map(|record| match record.what {
-            TraceEvent::Stopped {
-                how: Stop::Failed { reason },
-                ..
-            } => Some(reason),
-            _ => None,
-        });
-    failed.filter(|reason| reason.contains("a bug")).collect()
+        .filter(|reason| reason.contains("a bug"))
+        .collect()
 }
 
 #[test]
-fn the_save_that_is_harmed_says_everything() {
-    let text = rich(1);
+fn unmutated_save_uses_all_features_and_runs() {
+    let text = render_save_with_all_features(1);
     for word in [
         "messages:",
         "writes:",
@@ -217,17 +204,20 @@ fn the_save_that_is_harmed_says_everything() {
     ] {
         assert!(text.contains(word), "no {word} in\n{text}");
     }
-    assert_eq!(bugs(save::parse(&text, "rich").expect("it is sound")), [""; 0]);
+    assert_eq!(
+        find_internal_errors(save::parse(&text, "rich").expect("it is sound")),
+        [""; 0]
+    );
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 400, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_harmed_save_is_refused_or_runs(seed in 0..8_u64, harms in prop::collection::vec(harm(), 1..4)) {
-        let text = harms.iter().fold(rich(seed), |text, harm| harmed(&text, harm));
+    fn mutated_save_is_refused_or_runs(seed in 0..8_u64, mutations in prop::collection::vec(any_mutation(), 1..4)) {
+        let text = mutations.iter().fold(render_save_with_all_features(seed), |text, mutation| apply_mutation(&text, mutation));
         match save::parse(&text, "harmed") {
-            Ok(save) => prop_assert_eq!(bugs(save), Vec::<String>::new()),
+            Ok(save) => prop_assert_eq!(find_internal_errors(save), Vec::<String>::new()),
             Err(error) => prop_assert!(!error.to_string().contains('\n')),
         }
     }

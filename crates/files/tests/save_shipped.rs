@@ -8,56 +8,63 @@ use raft_play_files::save::{Origin, Save, Shelf, shipped_names};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{ClusterView, Command, Condition, HostKind, NodeView, RoleView, World};
 
+use crate::{restore_world, run_for_millis};
+
 /// Returns a store that only contains the built-in saves.
-fn shipped() -> Shelf {
+fn shelf_of_shipped_saves() -> Shelf {
     Shelf::new("/nonexistent", None)
 }
 
-fn opened(name: &str) -> World<KeyValue> {
-    let Save { image, .. } = shipped().load(name).expect("it comes with the program");
-    World::restore(image, HostKind::Inline, None).expect("loading has tried it")
+fn open_shipped_save(name: &str) -> World<KeyValue> {
+    let Save { image, .. } = shelf_of_shipped_saves()
+        .load(name)
+        .expect("it comes with the program");
+    restore_world(image)
 }
 
 fn id(number: u64) -> NodeId {
     NodeId::new(number)
 }
 
-fn run(world: &mut World<KeyValue>, millis: u64) -> ClusterView {
-    world.run_until(world.now().after(Duration::from_millis(millis)));
+/// Runs the cluster for `millis`, asserts that it violates no property, and returns its state.
+fn run_without_violations(world: &mut World<KeyValue>, millis: u64) -> ClusterView {
+    run_for_millis(world, millis);
     assert_eq!(world.violations(), []);
     world.snapshot()
 }
 
-fn leaders(cluster: &ClusterView) -> Vec<(u64, u64)> {
+/// Returns the server number and term of each leader.
+fn leaders_with_terms(cluster: &ClusterView) -> Vec<(u64, u64)> {
     let leaders = cluster.leaders().into_iter();
     leaders
         .map(|node| (node.id.number(), node.term.number()))
         .collect()
 }
 
-fn terms(node: &NodeView) -> Vec<u64> {
+fn log_terms(node: &NodeView) -> Vec<u64> {
     node.log.iter().map(|(_, entry)| entry.term.number()).collect()
 }
 
-fn values(node: &NodeView) -> Vec<String> {
+fn log_commands(node: &NodeView) -> Vec<String> {
     let commands = node.log.iter().filter_map(|(_, entry)| entry.payload.command());
     commands
         .map(|command| String::from_utf8_lossy(command).into_owned())
         .collect()
 }
 
-fn node(cluster: &ClusterView, number: u64) -> &NodeView {
+fn find_node(cluster: &ClusterView, number: u64) -> &NodeView {
     cluster.node(id(number)).expect("it is one of the nodes")
 }
 
 fn propose(world: &mut World<KeyValue>, to: u64, command: &str) {
-    let (to, command) = (Some(id(to)), command.to_owned());
+    let to = Some(id(to));
+    let command = command.to_owned();
     world.command(Command::Propose { to, command }).expect("it is up");
 }
 
 #[test]
-fn each_has_a_title_and_notes_that_fit_their_strip() {
-    let listed = shipped().list();
+fn each_shipped_save_has_a_title_and_short_notes() {
+    let listed = shelf_of_shipped_saves().list();
     let names: Vec<&str> = listed.iter().map(|save| save.name.as_str()).collect();
     assert_eq!(names, shipped_names().collect::<Vec<_>>());
     for save in listed {
@@ -65,7 +72,7 @@ fn each_has_a_title_and_notes_that_fit_their_strip() {
         let name = &save.name;
         assert!(save.title.unwrap().is_some(), "{name} needs a `title`");
 
-        let Save { notes, image, .. } = shipped().load(name).unwrap();
+        let Save { notes, image, .. } = shelf_of_shipped_saves().load(name).unwrap();
         assert!((2..=6).contains(&notes.len()), "{name} needs 2 to 6 notes");
         let texts = notes
             .iter()
@@ -81,15 +88,15 @@ fn each_has_a_title_and_notes_that_fit_their_strip() {
 }
 
 #[test]
-fn five_nodes_elect_a_leader_commit_and_outlive_it() {
-    let mut world = opened("five-nodes");
-    assert_eq!(leaders(&world.snapshot()), [], "no leader yet");
-    let elected = leaders(&run(&mut world, 1000));
+fn five_nodes_elect_a_leader_commit_and_survive_its_crash() {
+    let mut world = open_shipped_save("five-nodes");
+    assert_eq!(leaders_with_terms(&world.snapshot()), [], "no leader yet");
+    let elected = leaders_with_terms(&run_without_violations(&mut world, 1000));
     let [(leader, term)] = elected[..] else {
         panic!("one leader, not {elected:?}")
     };
     propose(&mut world, leader, "x=1");
-    let cluster = run(&mut world, 200);
+    let cluster = run_without_violations(&mut world, 200);
     assert!(
         cluster
             .nodes
@@ -97,78 +104,87 @@ fn five_nodes_elect_a_leader_commit_and_outlive_it() {
             .all(|node| node.contents == [("x".to_owned(), "1".to_owned())])
     );
     world.command(Command::Crash(id(leader))).unwrap();
-    let elected = leaders(&run(&mut world, 2000));
+    let elected = leaders_with_terms(&run_without_violations(&mut world, 2000));
     let [(next, later)] = elected[..] else {
         panic!("one leader, not {elected:?}")
     };
     assert!(next != leader && later > term);
     world.command(Command::Restart(id(leader))).unwrap();
-    let cluster = run(&mut world, 500);
+    let cluster = run_without_violations(&mut world, 500);
     assert_eq!(
-        node(&cluster, leader).role,
+        find_node(&cluster, leader).role,
         RoleView::Follower {
             leader: Some(id(next))
         }
     );
-    let two = [next, next % 5 + 1].map(id);
+    let minority = [next, next % 5 + 1].map(id);
     world
         .command(Command::Partition(vec![
-            two.to_vec(),
-            (1..=5).map(id).filter(|id| !two.contains(id)).collect(),
+            minority.to_vec(),
+            (1..=5).map(id).filter(|id| !minority.contains(id)).collect(),
         ]))
         .unwrap();
     propose(&mut world, next, "x=2");
-    let parted = run(&mut world, 1000);
-    let of_two = node(&parted, next);
+    let partitioned = run_without_violations(&mut world, 1000);
+    let minority_leader = find_node(&partitioned, next);
     assert!(
-        of_two.commit < of_two.log.last_index(),
+        minority_leader.commit < minority_leader.log.last_index(),
         "two of five commit nothing"
     );
     assert!(
-        parted.leaders().iter().any(|leader| !two.contains(&leader.id)),
+        partitioned
+            .leaders()
+            .iter()
+            .any(|leader| !minority.contains(&leader.id)),
         "three of five elect a leader"
     );
 }
 
 #[test]
-fn one_node_leads_as_soon_as_its_vote_is_on_its_disk_and_finds_its_commit_index_again() {
-    let mut world = opened("one-node");
-    while leaders(&world.snapshot()).is_empty() {
+fn single_node_leads_after_syncing_its_vote_and_recovers_its_commit_index() {
+    let mut world = open_shipped_save("one-node");
+    while leaders_with_terms(&world.snapshot()).is_empty() {
         assert!(world.step());
     }
-    assert_eq!(leaders(&world.snapshot()), [(1, 1)]);
+    assert_eq!(leaders_with_terms(&world.snapshot()), [(1, 1)]);
     let records = world.drain_records();
     let events: Vec<String> = records
         .iter()
         .map(|record| format!("{:?}", record.what))
         .collect();
-    let at = |word: &str| events.iter().position(|event| event.contains(word)).unwrap();
-    assert!(at("Flushed") < at("BecameLeader"), "{events:#?}");
-    run(&mut world, 100);
+    let position_of = |word: &str| events.iter().position(|event| event.contains(word)).unwrap();
+    assert!(
+        position_of("Flushed") < position_of("BecameLeader"),
+        "{events:#?}"
+    );
+    run_without_violations(&mut world, 100);
     propose(&mut world, 1, "x=1");
     let before = world.snapshot();
     assert!(
-        node(&before, 1).commit < node(&before, 1).log.last_index(),
+        find_node(&before, 1).commit < find_node(&before, 1).log.last_index(),
         "not on disk yet"
     );
-    assert_eq!(node(&run(&mut world, 10), 1).commit, LogIndex::new(2));
+    assert_eq!(
+        find_node(&run_without_violations(&mut world, 10), 1).commit,
+        LogIndex::new(2)
+    );
     world.command(Command::Crash(id(1))).unwrap();
     world.command(Command::Restart(id(1))).unwrap();
     let back = world.snapshot();
     assert_eq!(
-        (node(&back, 1).commit, terms(node(&back, 1))),
+        (find_node(&back, 1).commit, log_terms(find_node(&back, 1))),
         (LogIndex::GENESIS, vec![1, 1])
     );
-    let later = run(&mut world, 1000);
+    let later = run_without_violations(&mut world, 1000);
     assert_eq!(
-        (leaders(&later), node(&later, 1).commit),
+        (leaders_with_terms(&later), find_node(&later, 1).commit),
         (vec![(1, 2)], LogIndex::new(3))
     );
 }
 
 #[test]
 fn the_vote_is_split_two_to_two_and_a_later_term_has_a_leader() {
-    let mut world = opened("split-vote");
+    let mut world = open_shipped_save("split-vote");
     world.run_until(VirtualTime::default().after(Duration::from_millis(195)));
     let cluster = world.snapshot();
     let votes: Vec<u64> = cluster
@@ -178,37 +194,53 @@ fn the_vote_is_split_two_to_two_and_a_later_term_has_a_leader() {
         .collect();
     assert_eq!(votes, [1, 2, 1, 2]);
     for (candidate, others) in [(1, [1, 3]), (2, [2, 4])] {
-        let RoleView::Candidate { granted, .. } = &node(&cluster, candidate).role else {
+        let RoleView::Candidate { granted, .. } = &find_node(&cluster, candidate).role else {
             panic!("S{candidate} stands for election")
         };
         assert_eq!(granted, &BTreeSet::from(others.map(id)));
     }
-    let elected = leaders(&run(&mut world, 2000));
+    let elected = leaders_with_terms(&run_without_violations(&mut world, 2000));
     assert!(matches!(elected[..], [(_, term)] if term > 1), "{elected:?}");
     let mut leaders_of_term_1 = world
         .drain_records()
         .into_iter()
         .map(|record| format!("{:?}", record.what));
-    assert!(!leaders_of_term_1.any(|what| what.contains("BecameLeader") && what.contains("term: Term(1)")));
+    assert!(
+        !leaders_of_term_1.any(|event| event.contains("BecameLeader") && event.contains("term: Term(1)"))
+    );
 }
 
 #[test]
 fn the_minority_leader_commits_nothing_and_its_values_are_replaced() {
-    let mut world = opened("minority-leader");
-    assert_eq!(leaders(&world.snapshot()), [(3, 4), (1, 3)], "two leaders now");
+    let mut world = open_shipped_save("minority-leader");
+    assert_eq!(
+        leaders_with_terms(&world.snapshot()),
+        [(3, 4), (1, 3)],
+        "two leaders now"
+    );
     propose(&mut world, 1, "x=4");
     propose(&mut world, 3, "x=5");
-    let parted = run(&mut world, 1000);
-    assert_eq!(leaders(&parted), [(3, 4), (1, 3)], "and both stay");
-    assert_eq!(node(&parted, 1).commit, LogIndex::new(4));
-    assert_eq!(parted.disks_holding(node(&parted, 1), LogIndex::new(6)), 2);
-    assert_eq!(node(&parted, 3).commit, LogIndex::new(6));
-    assert_eq!(parted.disks_holding(node(&parted, 3), LogIndex::new(6)), 3);
+    let partitioned = run_without_violations(&mut world, 1000);
+    assert_eq!(
+        leaders_with_terms(&partitioned),
+        [(3, 4), (1, 3)],
+        "and both stay"
+    );
+    assert_eq!(find_node(&partitioned, 1).commit, LogIndex::new(4));
+    assert_eq!(
+        partitioned.disks_holding(find_node(&partitioned, 1), LogIndex::new(6)),
+        2
+    );
+    assert_eq!(find_node(&partitioned, 3).commit, LogIndex::new(6));
+    assert_eq!(
+        partitioned.disks_holding(find_node(&partitioned, 3), LogIndex::new(6)),
+        3
+    );
     world.command(Command::Heal).unwrap();
-    let healed = run(&mut world, 1000);
-    assert_eq!(leaders(&healed), [(3, 4)], "the later term wins");
+    let healed = run_without_violations(&mut world, 1000);
+    assert_eq!(leaders_with_terms(&healed), [(3, 4)], "the later term wins");
     for node in &healed.nodes {
-        assert_eq!(values(node), ["x=1", "x=2", "x=5"], "{}", node.id);
+        assert_eq!(log_commands(node), ["x=1", "x=2", "x=5"], "{}", node.id);
         assert_eq!(
             (node.commit, node.contents[0].1.as_str()),
             (LogIndex::new(6), "5")
@@ -217,8 +249,8 @@ fn the_minority_leader_commits_nothing_and_its_values_are_replaced() {
 }
 
 #[test]
-fn the_leader_of_figure_7_brings_every_log_in_line() {
-    let mut world = opened("figure-7");
+fn leader_of_figure_7_repairs_every_log() {
+    let mut world = open_shipped_save("figure-7");
     let before = world.snapshot();
     let mut voters = None;
     while world.snapshot().leaders().is_empty() {
@@ -228,7 +260,7 @@ fn the_leader_of_figure_7_brings_every_log_in_line() {
             "no leader"
         );
         let cluster = world.snapshot();
-        if let RoleView::Candidate { granted, refused } = &node(&cluster, 1).role {
+        if let RoleView::Candidate { granted, refused } = &find_node(&cluster, 1).role {
             voters = Some((granted.clone(), refused.clone()));
         }
     }
@@ -237,15 +269,15 @@ fn the_leader_of_figure_7_brings_every_log_in_line() {
         refused.is_subset(&BTreeSet::from([4, 5].map(id))),
         "only c and d refuse: {refused:?}"
     );
-    let after = run(&mut world, 1000);
-    assert_eq!(leaders(&after), [(1, 8)]);
+    let after = run_without_violations(&mut world, 1000);
+    assert_eq!(leaders_with_terms(&after), [(1, 8)]);
     let granted: Vec<u64> = (1..=7)
-        .filter(|voter| node(&after, *voter).vote == Some(id(1)))
+        .filter(|voter| find_node(&after, *voter).vote == Some(id(1)))
         .collect();
     assert_eq!(granted, [1, 2, 3, 6, 7], "a, b, e and f can vote for it");
     for node in &after.nodes {
         assert_eq!(node.condition, Condition::Up);
-        assert_eq!(terms(node), [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8], "{}", node.id);
+        assert_eq!(log_terms(node), [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 8], "{}", node.id);
         assert_eq!(node.commit, LogIndex::new(11));
     }
     for (follower, gone) in [
@@ -256,8 +288,8 @@ fn the_leader_of_figure_7_brings_every_log_in_line() {
         (6, vec![6, 7]),
         (7, (4..=11).collect()),
     ] {
-        let old = &node(&before, follower).log;
-        let new = &node(&after, 1).log;
+        let old = &find_node(&before, follower).log;
+        let new = &find_node(&after, 1).log;
         let differs = |index: &u64| old.term_at(LogIndex::new(*index)) != new.term_at(LogIndex::new(*index));
         let removed: Vec<u64> = (1..=old.len()).filter(differs).collect();
         assert_eq!(removed, gone, "S{follower}");
@@ -266,21 +298,25 @@ fn the_leader_of_figure_7_brings_every_log_in_line() {
 
 #[test]
 fn a_command_that_is_sent_twice_takes_effect_twice_and_in_a_session_once() {
-    let mut world = opened("duplicate-command");
+    let mut world = open_shipped_save("duplicate-command");
     world.command(Command::Crash(id(2))).unwrap();
-    let cluster = run(&mut world, 2_000);
-    let x = |cluster: &ClusterView| node(cluster, 1).contents.clone();
-    let is = |value: &str| vec![("x".to_owned(), value.to_owned())];
-    assert_eq!(x(&cluster), is("a"), "the next leader has it");
+    let cluster = run_without_violations(&mut world, 2_000);
+    let contents_of_s1 = |cluster: &ClusterView| find_node(cluster, 1).contents.clone();
+    let x_equals = |value: &str| vec![("x".to_owned(), value.to_owned())];
+    assert_eq!(contents_of_s1(&cluster), x_equals("a"), "the next leader has it");
     world.command(Command::Retry { to: None }).unwrap();
-    assert_eq!(x(&run(&mut world, 500)), is("aa"), "applied twice");
+    assert_eq!(
+        contents_of_s1(&run_without_violations(&mut world, 500)),
+        x_equals("aa"),
+        "applied twice"
+    );
     let timeout_ms = Command::SESSION_TIMEOUT_MS;
     world
         .command(Command::OpenSession { to: None, timeout_ms })
         .unwrap();
-    run(&mut world, 500);
+    run_without_violations(&mut world, 500);
     let session = SessionId::new(5);
-    let open: Vec<_> = node(&world.snapshot(), 1)
+    let open: Vec<_> = find_node(&world.snapshot(), 1)
         .sessions
         .iter()
         .map(|(id, _)| id)
@@ -293,7 +329,14 @@ fn a_command_that_is_sent_twice_takes_effect_twice_and_in_a_session_once() {
         command: "append x b".to_owned(),
     };
     world.command(in_session).unwrap();
-    assert_eq!(x(&run(&mut world, 500)), is("aab"));
+    assert_eq!(
+        contents_of_s1(&run_without_violations(&mut world, 500)),
+        x_equals("aab")
+    );
     world.command(Command::Retry { to: None }).unwrap();
-    assert_eq!(x(&run(&mut world, 500)), is("aab"), "executed once");
+    assert_eq!(
+        contents_of_s1(&run_without_violations(&mut world, 500)),
+        x_equals("aab"),
+        "executed once"
+    );
 }

@@ -15,34 +15,35 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use raft_consensus::types::Payload;
 use raft_play_files::save;
-use raft_play_files::save::script::Script;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::playground::{Condition, HostKind, Narrator, NodeView, RoleView, Weight, World};
+use raft_simulator::playground::{Condition, Narrator, NodeView, RoleView, Weight, World};
+
+use crate::{parse_command, parse_duration, restore_world};
 
 /// A scenario file: the text before the first `>`, and the commands.
 struct Scenario<'a> {
     head: &'a str,
-    deeds: Vec<&'a str>,
+    commands: Vec<&'a str>,
 }
 
 impl<'a> Scenario<'a> {
-    fn of(text: &'a str) -> Self {
-        let head_bytes = text.find("\n>").map_or(text.len(), |at| at + 1);
-        let deeds = text[head_bytes..]
+    /// Parses a save such as `(nodes: 3)`, followed by lines such as `> run 300ms`.
+    fn parse(text: &'a str) -> Self {
+        let head_bytes = text.find("\n>").map_or(text.len(), |newline| newline + 1);
+        let commands = text[head_bytes..]
             .lines()
             .filter_map(|line| line.strip_prefix("> "));
         Self {
             head: &text[..head_bytes],
-            deeds: deeds.collect(),
+            commands: commands.collect(),
         }
     }
 
     /// Returns the properties that the scenario is expected to violate.
-    fn violates(&self) -> Vec<&'a str> {
+    fn expected_violations(&self) -> Vec<&'a str> {
         let named = self
             .head
             .lines()
@@ -51,88 +52,90 @@ impl<'a> Scenario<'a> {
     }
 
     /// Runs the scenario. Returns the expected content of the file, and the violated properties.
-    fn played(&self) -> (String, Vec<&'static str>) {
-        let mut stage = Stage::of(self.head);
+    fn play(&self) -> (String, Vec<&'static str>) {
+        let mut runner = NarratedWorld::from_save_text(self.head);
         let mut text = self.head.to_owned();
-        for deed in &self.deeds {
-            writeln!(text, "> {deed}").expect("a text takes everything");
-            text.push_str(&stage.carry_out(deed));
+        for command in &self.commands {
+            writeln!(text, "> {command}").expect("a text takes everything");
+            text.push_str(&runner.execute_line(command));
         }
-        let violations = stage.world.violations().iter();
-        let broken: BTreeSet<&str> = violations.map(|one| one.property.name()).collect();
+        let violations = runner.world.violations().iter();
+        let broken: BTreeSet<&str> = violations.map(|violation| violation.property.name()).collect();
         (text, broken.into_iter().collect())
     }
 }
 
 /// A cluster with its narrator.
-struct Stage {
+struct NarratedWorld {
     world: World<KeyValue>,
     narrator: Narrator,
 }
 
-impl Stage {
-    fn of(head: &str) -> Self {
+impl NarratedWorld {
+    fn from_save_text(head: &str) -> Self {
         let save = save::parse(head, "the scenario's save").expect("the scenario begins with a save");
-        let mut world = World::restore(save.image, HostKind::Inline, None).expect("parsing has tried it");
+        let mut world = restore_world(save.image);
         let narrator = Narrator::from_here::<KeyValue>(&world.snapshot());
         Self { world, narrator }
     }
 
-    fn carry_out(&mut self, deed: &str) -> String {
-        match deed.split_once(' ').unwrap_or((deed, "")) {
-            ("run", time) => self.run(time, Weight::Step),
-            ("all", time) => self.run(time, Weight::Routine),
-            ("show", "") => self.show(),
-            _ => self.command(deed),
+    /// Executes one line, e.g. `run 300ms`, `show` or `Crash(3)`, and returns its output.
+    fn execute_line(&mut self, command: &str) -> String {
+        match command.split_once(' ').unwrap_or((command, "")) {
+            ("run", time) => self.run_for(time, Weight::Step),
+            ("all", time) => self.run_for(time, Weight::Routine),
+            ("show", "") => self.format_servers(),
+            _ => self.execute_command(command),
         }
     }
 
-    fn run(&mut self, time: &str, least: Weight) -> String {
-        let millis: u64 = time
-            .strip_suffix("ms")
-            .and_then(|number| number.parse().ok())
-            .unwrap_or_else(|| panic!("`{time}` is no time such as 300ms"));
-        let end = self.world.now().after(Duration::from_millis(millis));
-        let mut told = String::new();
+    /// Runs the cluster for a duration such as `300ms`, and returns the story of that time.
+    fn run_for(&mut self, time: &str, min_weight: Weight) -> String {
+        let end = self.world.now().after(parse_duration(time));
+        let mut story = String::new();
         self.world.run_until(end);
         // Continue after a violation, so that the output shows its consequences.
         while self.world.violation().is_some() {
-            told += &self.tell(least);
+            story += &self.drain_story(min_weight);
             self.world.go_on();
             self.world.run_until(end);
         }
-        told + &self.tell(least)
+        story + &self.drain_story(min_weight)
     }
 
-    fn tell(&mut self, least: Weight) -> String {
-        let mut told = String::new();
+    /// Narrates the events since the last call, omitting lines below `min_weight`.
+    fn drain_story(&mut self, min_weight: Weight) -> String {
+        let mut story = String::new();
         for record in self.world.drain_records() {
-            if let Some(line) = self.narrator.tell(&record).filter(|line| line.weight >= least) {
-                writeln!(told, "{:>9}  {}", line.at, line.long).expect("a text takes everything");
+            if let Some(line) = self
+                .narrator
+                .tell(&record)
+                .filter(|line| line.weight >= min_weight)
+            {
+                writeln!(story, "{:>9}  {}", line.at, line.long).expect("a text takes everything");
             }
         }
-        told
+        story
     }
 
-    fn command(&mut self, deed: &str) -> String {
-        let script = format!("(commands: [(at: 0, do: {deed})])");
-        let script = Script::parse(&script).unwrap_or_else(|error| panic!("`{deed}`: {error}"));
-        match self.world.command(script.commands[0].command.clone()) {
-            Ok(()) => self.tell(Weight::Step),
+    /// Executes a command such as `Crash(3)`. Returns its story, or the reason why it was refused.
+    fn execute_command(&mut self, command: &str) -> String {
+        match self.world.command(parse_command(command)) {
+            Ok(()) => self.drain_story(Weight::Step),
             Err(refusal) => format!("           refused: {refusal}\n"),
         }
     }
 
-    fn show(&mut self) -> String {
+    fn format_servers(&mut self) -> String {
         let cluster = self.world.snapshot();
-        let lines = cluster.nodes.iter().map(shown);
+        let lines = cluster.nodes.iter().map(format_server);
         lines.fold(String::new(), |text, line| text + &line + "\n")
     }
 }
 
 /// Formats the state of a server: `S1 leads term 3, 1 2 3(x=1)┃3`. The bar is after the last
 /// committed entry. `▣4` stands for a snapshot up to entry 4.
-fn shown(node: &NodeView) -> String {
+fn format_server(node: &NodeView) -> String {
     let role = match (&node.role, node.condition) {
         (_, Condition::Down) => "is down in",
         (_, Condition::Frozen) => "is frozen in",
@@ -148,12 +151,12 @@ fn shown(node: &NodeView) -> String {
         write!(log, " ▣{base}{space}").expect("a text takes everything");
     }
     for (index, entry) in node.log.iter() {
-        let what = match &entry.payload {
+        let payload = match &entry.payload {
             Payload::Noop => String::new(),
             carried => format!("({})", carried.brief(KeyValue::describe)),
         };
         let space = if index == node.commit { '┃' } else { ' ' };
-        write!(log, " {}{what}{space}", entry.term).expect("a text takes everything");
+        write!(log, " {}{payload}{space}", entry.term).expect("a text takes everything");
     }
     format!(
         "           {} {role} term {}:{}",
@@ -165,7 +168,7 @@ fn shown(node: &NodeView) -> String {
     .to_owned()
 }
 
-fn files() -> Vec<PathBuf> {
+fn list_scenario_files() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios");
     let entries = std::fs::read_dir(folder).expect("the folder of scenarios");
     let mut files: Vec<PathBuf> = entries.map(|entry| entry.expect("a file of it").path()).collect();
@@ -174,34 +177,39 @@ fn files() -> Vec<PathBuf> {
 }
 
 #[test]
-fn every_scenario_goes_as_its_file_tells() {
-    let renew = std::env::var_os("RAFT_PLAY_GOLDEN").is_some();
-    for file in files() {
+fn every_scenario_produces_the_output_in_its_file() {
+    let should_update_files = std::env::var_os("RAFT_PLAY_GOLDEN").is_some();
+    for file in list_scenario_files() {
         let text = std::fs::read_to_string(&file).expect("a scenario is text");
-        let scenario = Scenario::of(&text);
-        let (played, broken) = scenario.played();
-        if renew {
+        let scenario = Scenario::parse(&text);
+        let (played, broken) = scenario.play();
+        if should_update_files {
             std::fs::write(&file, &played).expect("the file can be written");
-        } else if let Some((line, (expected, found))) = first_difference(&text, &played) {
+        } else if let Some((line, (expected, actual))) = first_difference(&text, &played) {
             panic!(
-                "{}:{line}: the file has\n{expected}\nbut it went\n{found}",
+                "{}:{line}: the file has\n{expected}\nbut it went\n{actual}",
                 file.display()
             );
         }
-        assert_eq!(broken, scenario.violates(), "{}: what was broken", file.display());
+        assert_eq!(
+            broken,
+            scenario.expected_violations(),
+            "{}: what was broken",
+            file.display()
+        );
     }
 }
 
-/// Returns the first line that differs, with its number from 1.
-fn first_difference<'a>(expected: &'a str, found: &'a str) -> Option<(usize, (&'a str, &'a str))> {
+/// Returns the number (from 1) of the first line that differs, and both versions of that line.
+fn first_difference<'a>(expected: &'a str, actual: &'a str) -> Option<(usize, (&'a str, &'a str))> {
     let ends = std::iter::repeat("(the end)");
     let lines = expected
         .lines()
         .chain(ends.clone())
-        .zip(found.lines().chain(ends));
-    let count = expected.lines().count().max(found.lines().count());
+        .zip(actual.lines().chain(ends));
+    let count = expected.lines().count().max(actual.lines().count());
     (1..)
         .zip(lines)
         .take(count)
-        .find(|(_, (expected, found))| expected != found)
+        .find(|(_, (expected, actual))| expected != actual)
 }

@@ -1,84 +1,85 @@
 //! The built-in scenes do what their notes say.
 //!
-//! Each scene is played without a screen, with commands, time, and conditions as in the notes. The
-//! test also turns the notes like a user. Questions are answered at once. Conditions must be met by
-//! the run. At the end, the last note must be reached.
-
-use std::time::Duration;
+//! Each test plays a scene without a screen, with the commands, times and conditions of its notes.
+//! It advances through the notes as a user would: it skips questions at once, and waits until the
+//! run meets each condition. The run must reach the last note.
 
 use raft_play_files::lesson::{Condition, Guide, Step, Watch};
-use raft_play_files::save::{self, Save, script::Script};
+use raft_play_files::save::{self, Save};
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{HostKind, TimedCommand, World};
+use raft_simulator::playground::{TimedCommand, World};
+
+use crate::{parse_command, parse_duration, read_repo_file, restore_world};
 
 /// A scene that is being played, with the current note.
-struct Play {
+struct ScenePlayer {
     name: &'static str,
     world: World<KeyValue>,
     commands: Vec<TimedCommand>,
     steps: Vec<Step>,
-    current: usize,
+    note_index: usize,
     guide: Guide,
 }
 
-impl Play {
-    fn of(name: &'static str) -> Self {
-        let (world, notes) = begun(name);
-        let mut play = Self {
+impl ScenePlayer {
+    fn new(name: &'static str) -> Self {
+        let (world, notes) = load_scene(name);
+        let mut player = Self {
             name,
             world,
             commands: Vec::new(),
             steps: notes,
-            current: 0,
+            note_index: 0,
             guide: Guide::default(),
         };
-        play.follow();
-        play
+        player.advance_notes();
+        player
     }
 
     /// Executes these lines: `run 300ms`, `expect` with a condition, `home` to go back to the
     /// beginning, or a command.
-    fn plays(&mut self, script: &str) {
+    fn execute_script(&mut self, script: &str) {
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty()) {
             match line.split_once(' ') {
-                Some(("run", time)) => self.run(time),
-                Some(("expect", condition)) => self.expect(condition),
-                None if line == "home" => (self.world, self.commands) = (begun(self.name).0, Vec::new()),
-                Some(_) | None => self.command(line),
+                Some(("run", time)) => self.run_for(time),
+                Some(("expect", condition)) => self.assert_condition(condition),
+                None if line == "home" => {
+                    self.world = load_scene(self.name).0;
+                    self.commands = Vec::new();
+                }
+                Some(_) | None => self.execute_command(line),
             }
-            self.follow();
+            self.advance_notes();
         }
     }
 
-    /// Runs the cluster, and continues after violations.
-    fn run(&mut self, time: &str) {
-        let millis = time.strip_suffix("ms").and_then(|millis| millis.parse().ok());
-        let until = self
-            .world
-            .now()
-            .after(Duration::from_millis(millis.expect("so many ms")));
+    /// Runs the cluster for a duration such as `300ms`, and continues after violations.
+    fn run_for(&mut self, time: &str) {
+        let until = self.world.now().after(parse_duration(time));
         while self.world.next_event_at().is_some_and(|at| at <= until) {
             if !self.world.step() {
                 self.world.go_on();
             }
-            self.follow();
+            self.advance_notes();
         }
         self.world.go_on();
         self.world.run_until(until);
     }
 
-    fn command(&mut self, line: &str) {
-        let text = format!("(commands: [(at: 0, do: {line})])");
-        let script = Script::parse(&text).unwrap_or_else(|error| panic!("`{line}`: {error}"));
-        let mut given = script.commands[0].clone();
-        given.at = self.world.now();
-        let carried_out = self.world.command(given.command.clone());
-        carried_out.unwrap_or_else(|error| panic!("{}: {line}: {error}", self.name));
+    fn execute_command(&mut self, line: &str) {
+        let timed = TimedCommand {
+            at: self.world.now(),
+            after: 0,
+            command: parse_command(line),
+        };
+        let result = self.world.command(timed.command.clone());
+        result.unwrap_or_else(|error| panic!("{}: {line}: {error}", self.name));
         self.world.go_on();
-        self.commands.push(given);
+        self.commands.push(timed);
     }
 
-    fn expect(&mut self, condition: &str) {
+    /// Asserts a condition such as `S3 leads term 1`.
+    fn assert_condition(&mut self, condition: &str) {
         let condition: Condition = condition.parse().unwrap_or_else(|error| panic!("{error}"));
         let cluster = self.world.snapshot();
         let mut watch = Watch::new(condition);
@@ -97,48 +98,50 @@ impl Play {
         );
     }
 
-    /// Turns the notes as far as possible, like a user.
-    fn follow(&mut self) {
+    /// Advances to the first note whose condition is not met, or to the last note.
+    fn advance_notes(&mut self) {
         let snapshot = self.world.snapshot();
-        while self.current + 1 < self.steps.len() {
+        while self.note_index + 1 < self.steps.len() {
             let is_over = self
                 .guide
-                .follow(&self.steps, self.current, &snapshot, &self.commands);
-            if !is_over && self.steps[self.current].until.is_some() {
+                .follow(&self.steps, self.note_index, &snapshot, &self.commands);
+            if !is_over && self.steps[self.note_index].until.is_some() {
                 return;
             }
-            self.current += 1;
+            self.note_index += 1;
         }
     }
 }
 
-/// Returns the beginning of a scene, and its notes.
-fn begun(name: &str) -> (World<KeyValue>, Vec<Step>) {
-    let path = format!("{}/../../saves/{name}.ron", env!("CARGO_MANIFEST_DIR"));
-    let text = std::fs::read_to_string(path).expect("the scene is there");
+/// Returns the initial cluster of a scene, and its notes.
+fn load_scene(name: &str) -> (World<KeyValue>, Vec<Step>) {
+    let text = read_repo_file(&format!("saves/{name}.ron"));
     let Save { notes, image, .. } = save::parse(&text, name).unwrap_or_else(|error| panic!("{error}"));
-    let world = World::restore(image, HostKind::Inline, None).expect("parsing has tried it");
-    (world, notes)
+    (restore_world(image), notes)
 }
 
-/// Plays a scene, and requires that the last note is reached.
+/// Plays a scene with `script`, and asserts that it reaches the last note.
 #[track_caller]
-fn through(name: &'static str, script: &str) {
-    let mut play = Play::of(name);
-    play.plays(script);
-    let step = &play.steps[play.current];
-    assert_eq!(play.current + 1, play.steps.len(), "{name} waits at: {step:?}");
+fn play_to_last_note(name: &'static str, script: &str) {
+    let mut player = ScenePlayer::new(name);
+    player.execute_script(script);
+    let step = &player.steps[player.note_index];
+    assert_eq!(
+        player.note_index + 1,
+        player.steps.len(),
+        "{name} waits at: {step:?}"
+    );
 }
 
-/// Plays a scene with another course of events.
+/// Plays a scene with a script that departs from its notes. Only the `expect` lines are checked.
 #[track_caller]
-fn otherwise(name: &'static str, script: &str) {
-    Play::of(name).plays(script);
+fn play_alternative(name: &'static str, script: &str) {
+    ScenePlayer::new(name).execute_script(script);
 }
 
 #[test]
-fn election() {
-    through(
+fn election_scene_elects_commits_and_survives_a_leader_crash() {
+    play_to_last_note(
         "election",
         "run 180ms
         expect S3 leads term 1
@@ -156,8 +159,8 @@ fn election() {
 }
 
 #[test]
-fn figure_8() {
-    through(
+fn figure_8_scene_overwrites_the_entry_only_while_uncommitted() {
+    play_to_last_note(
         "figure-8",
         "run 100ms
         FireTimer(5)
@@ -170,7 +173,7 @@ fn figure_8() {
         expect commit 3 at S1
         expect no violation",
     );
-    otherwise(
+    play_alternative(
         "figure-8",
         "Heal
         run 250ms
@@ -180,7 +183,7 @@ fn figure_8() {
         expect x is 2 at S5
         expect no violation",
     );
-    otherwise(
+    play_alternative(
         "figure-8",
         "Heal
         run 105ms
@@ -193,8 +196,8 @@ fn figure_8() {
 }
 
 #[test]
-fn disruptive_server() {
-    through(
+fn disruptive_server_scene_keeps_its_leader_with_pre_vote() {
+    play_to_last_note(
         "disruptive-server",
         "run 2500ms
         expect term 5
@@ -204,7 +207,7 @@ fn disruptive_server() {
         expect a leader
         expect entry x=1 at S3",
     );
-    otherwise(
+    play_alternative(
         "disruptive-server",
         "PreVote(On)
         run 2500ms
@@ -216,8 +219,8 @@ fn disruptive_server() {
 }
 
 #[test]
-fn one_way_link() {
-    through(
+fn one_way_link_scene_recovers_with_check_quorum() {
+    play_to_last_note(
         "one-way-link",
         "Propose(to: Some(1), command: \"x=1\")
         run 1000ms
@@ -230,8 +233,8 @@ fn one_way_link() {
 }
 
 #[test]
-fn stale_read() {
-    through(
+fn stale_read_scene_reads_stale_data_only_with_a_lease_and_clock_drift() {
+    play_to_last_note(
         "stale-read",
         "run 400ms
         expect 2 leaders
@@ -258,14 +261,14 @@ fn stale_read() {
             run 20ms"
         )
     };
-    otherwise(
+    play_alternative(
         "stale-read",
         &format!(
             "{}\n expect no violation",
             leased("Propose(to: Some(1), command: \"y=1\")")
         ),
     );
-    otherwise(
+    play_alternative(
         "stale-read",
         &format!(
             "{}\n expect violation ReadsSeeAcknowledged",
@@ -273,7 +276,7 @@ fn stale_read() {
         ),
     );
     // As the last note suggests, with realistic times.
-    otherwise(
+    play_alternative(
         "stale-read",
         "Heal
         Lease(On)
@@ -292,8 +295,8 @@ fn stale_read() {
 }
 
 #[test]
-fn lost_vote() {
-    through(
+fn lost_vote_scene_elects_two_leaders_unless_votes_are_persisted() {
+    play_to_last_note(
         "lost-vote",
         "run 48ms
         expect S1 leads term 1
@@ -304,7 +307,7 @@ fn lost_vote() {
         expect 2 leaders
         expect violation ElectionSafety",
     );
-    otherwise(
+    play_alternative(
         "lost-vote",
         "Keep(PersistVoteBeforeAnswering)
         run 250ms
@@ -320,8 +323,8 @@ fn lost_vote() {
 }
 
 #[test]
-fn lost_entry() {
-    through(
+fn lost_entry_scene_loses_a_commit_unless_entries_are_persisted() {
+    play_to_last_note(
         "lost-entry",
         "Propose(to: Some(1), command: \"x=1\")
         run 60ms
@@ -336,7 +339,7 @@ fn lost_entry() {
         expect entry x=1 nowhere
         expect violation AcknowledgedDurable",
     );
-    otherwise(
+    play_alternative(
         "lost-entry",
         "Keep(PersistEntriesBeforeAcknowledging)
         Propose(to: Some(1), command: \"x=1\")
@@ -354,8 +357,8 @@ fn lost_entry() {
 }
 
 #[test]
-fn naive_swap() {
-    through(
+fn naive_swap_scene_is_unsafe_without_both_majorities() {
+    play_to_last_note(
         "naive-swap",
         "run 200ms
         Reconfigure(voters: [3, 4, 5])
@@ -365,7 +368,7 @@ fn naive_swap() {
         expect 2 leaders
         expect violation CommitOnDurableQuorum",
     );
-    otherwise(
+    play_alternative(
         "naive-swap",
         "Keep(JointNeedsBothMajorities)
         run 200ms
@@ -380,8 +383,8 @@ fn naive_swap() {
 }
 
 #[test]
-fn single_server_bug() {
-    through(
+fn single_server_bug_scene_is_unsafe_without_a_commit_in_the_leaders_term() {
+    play_to_last_note(
         "single-server-bug",
         "Remove(1)
         run 300ms
@@ -392,7 +395,7 @@ fn single_server_bug() {
         expect violation ConfigurationSafety
         expect 2 leaders",
     );
-    otherwise(
+    play_alternative(
         "single-server-bug",
         "Keep(OwnTermCommitBeforeChange)
         Remove(1)
@@ -402,8 +405,8 @@ fn single_server_bug() {
 }
 
 #[test]
-fn behind_compaction() {
-    through(
+fn behind_compaction_scene_catches_up_the_restarted_server() {
+    play_to_last_note(
         "behind-compaction",
         "Propose(to: Some(1), command: \"a=1\")
         run 60ms
@@ -423,8 +426,8 @@ fn behind_compaction() {
 }
 
 #[test]
-fn three_groups() {
-    through(
+fn three_groups_scene_elects_a_leader_only_with_a_majority() {
+    play_to_last_note(
         "three-groups",
         "run 4000ms
         expect no leader
@@ -439,8 +442,8 @@ fn three_groups() {
 }
 
 #[test]
-fn slow_network() {
-    through(
+fn slow_network_scene_elects_a_leader_with_longer_timeouts() {
+    play_to_last_note(
         "slow-network",
         "run 4000ms
         expect term 6
@@ -452,8 +455,8 @@ fn slow_network() {
 }
 
 #[test]
-fn partial_connectivity() {
-    through(
+fn partial_connectivity_scene_recovers_with_pre_vote_and_check_quorum() {
+    play_to_last_note(
         "partial-connectivity",
         "run 1640ms
         expect no leader
@@ -463,7 +466,7 @@ fn partial_connectivity() {
         expect S3 leads
         expect no violation",
     );
-    otherwise(
+    play_alternative(
         "partial-connectivity",
         "PreVote(On)
         CheckQuorum(On)

@@ -5,29 +5,18 @@ use std::time::Duration;
 use proptest::prelude::*;
 use raft_consensus::types::NodeId;
 use raft_play_files::save::script::Script;
-use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, Settings, TimedCommand, World, WorldOptions};
+use raft_simulator::playground::{Command, Settings, TimedCommand};
 
-fn world(seed: u64) -> World<KeyValue> {
-    let options = WorldOptions {
-        nodes: 3,
-        seed,
-        settings: Settings::default(),
-        host: HostKind::Inline,
-        data_dir: None,
-    };
-    World::new(options).expect("a world of three nodes begins")
-}
+use crate::new_world;
 
-/// An action of a user.
 #[derive(Clone, Debug)]
-enum Doing {
+enum UserAction {
     Step(u8),
     Wait(Duration),
-    Give(Command),
+    Execute(Command),
 }
 
-fn any_doing() -> impl Strategy<Value = Doing> {
+fn any_user_action() -> impl Strategy<Value = UserAction> {
     let node = || (1..=3u64).prop_map(NodeId::new);
     let command = prop_oneof![
         Just(Command::Propose {
@@ -48,47 +37,48 @@ fn any_doing() -> impl Strategy<Value = Doing> {
         Just(Command::Heal),
     ];
     prop_oneof![
-        3 => (1..20u8).prop_map(Doing::Step),
-        1 => (0..400_000u64).prop_map(|micros| Doing::Wait(Duration::from_micros(micros))),
-        4 => command.prop_map(Doing::Give),
+        3 => (1..20u8).prop_map(UserAction::Step),
+        1 => (0..400_000u64).prop_map(|micros| UserAction::Wait(Duration::from_micros(micros))),
+        4 => command.prop_map(UserAction::Execute),
     ]
 }
 
 proptest! {
     #[test]
-    fn a_script_of_what_was_done_does_it_again(
+    fn recorded_script_reproduces_the_run(
         seed: u64,
-        doings in proptest::collection::vec(any_doing(), 1..60),
+        actions in proptest::collection::vec(any_user_action(), 1..60),
     ) {
-        let mut by_hand = world(seed);
+        let mut original = new_world(3, seed, Settings::default());
         let mut commands = Vec::new();
-        for doing in doings {
-            match doing {
-                Doing::Step(events) => (0..events).for_each(|_| {
-                    by_hand.step();
+        for action in actions {
+            match action {
+                UserAction::Step(events) => (0..events).for_each(|_| {
+                    original.step();
                 }),
-                Doing::Wait(time) => by_hand.run_until(by_hand.now().after(time)),
-                Doing::Give(command) => {
-                    let (at, after) = (by_hand.now(), by_hand.carried_out());
-                    if by_hand.command(command.clone()).is_ok() {
+                UserAction::Wait(time) => original.run_until(original.now().after(time)),
+                UserAction::Execute(command) => {
+                    let at = original.now();
+                    let after = original.carried_out();
+                    if original.command(command.clone()).is_ok() {
                         commands.push(TimedCommand { at, after, command });
                     }
                 }
             }
         }
-        let end = by_hand.now().after(Duration::from_millis(500));
-        by_hand.run_until(end);
+        let end = original.now().after(Duration::from_millis(500));
+        original.run_until(end);
 
         let script = Script { commands, ..Script::default() };
         let script = Script::parse(&script.text("recorded")).expect("a script that was just written");
-        let mut again = world(seed);
+        let mut replayed = new_world(3, seed, Settings::default());
         for timed in script.commands {
-            again.run_into(timed.at, timed.after);
-            prop_assert_eq!(again.command(timed.command), Ok(()));
+            replayed.run_into(timed.at, timed.after);
+            prop_assert_eq!(replayed.command(timed.command), Ok(()));
         }
-        again.run_until(end);
-        prop_assert_eq!(again.drain_records(), by_hand.drain_records());
-        prop_assert_eq!(again.trace_hash(), by_hand.trace_hash());
+        replayed.run_until(end);
+        prop_assert_eq!(replayed.drain_records(), original.drain_records());
+        prop_assert_eq!(replayed.trace_hash(), original.trace_hash());
     }
 }
 
@@ -108,7 +98,8 @@ fn commands_have_the_same_spellings_in_all_files() {
         .chain(others)
     {
         let script = Script::parse(&format!("(commands: [(at: 1, do: {command})])")).expect(command);
-        // Lectures use the same notes. Experiments are read like scripts.
+        // This also covers lectures, which use the same notes, and experiments, which are parsed
+        // like scripts.
         let note = format!("(text: \"\", lecture: (show: \"\", do: [{command}]))");
         let note: raft_play_files::lesson::Step = raft_play_files::save::ron_options()
             .from_str(&note)

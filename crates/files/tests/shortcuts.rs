@@ -1,14 +1,18 @@
 //! Scripts that miss the point of an included task must not meet its goals.
 
-use raft_play_files::homework::{Task, TaskText, grade, shipped_names};
+use raft_play_files::homework::{Task, TaskText, shipped_names};
 use raft_play_files::save::script::Script;
 
-fn meets_goals(task: &Task, commands: &str) -> bool {
+use crate::meets_all_goals;
+
+/// Returns true if a four-second run with these commands meets all goals of the task.
+fn commands_meet_goals(task: &Task, commands: &str) -> bool {
     let script = Script::parse(&task.variant.fill(&format!("(until: 4, commands: [{commands}])"))).unwrap();
-    grade(task, &script).unwrap().goals.iter().all(|goal| goal.is_met)
+    meets_all_goals(task, &script)
 }
 
-fn task(name: &str) -> Task {
+/// Returns a built-in task by name, e.g. `two-down`, or an earlier revision, e.g. `two-down@2`.
+fn load_included_task(name: &str) -> Task {
     TaskText::included(name).unwrap().task(None).unwrap()
 }
 
@@ -20,7 +24,7 @@ fn waiting_solves_no_variant() {
                 .unwrap()
                 .task(Some(&student.to_string()))
                 .unwrap();
-            assert!(!meets_goals(&task, ""), "{name}, {student}");
+            assert!(!commands_meet_goals(&task, ""), "{name}, {student}");
         }
     }
 }
@@ -41,8 +45,14 @@ fn shortcuts_meet_only_the_goals_of_earlier_revisions() {
             "(at: 0, do: Crash(1)), (at: 1, do: Propose(command: \"x=7\")), (at: 2, do: Crash(4)), (at: 2, do: Restart(4)), (at: 2, do: Restart(1))",
         ),
     ] {
-        assert!(meets_goals(&task(&format!("{name}@2")), commands), "{name}");
-        assert!(!meets_goals(&task(name), commands), "{name}");
+        assert!(
+            commands_meet_goals(&load_included_task(&format!("{name}@2")), commands),
+            "{name}"
+        );
+        assert!(
+            !commands_meet_goals(&load_included_task(name), commands),
+            "{name}"
+        );
     }
     let late_split = "(at: 0, do: FireTimer(1)), (at: 0, do: FireTimer(1)), (at: 0, do: FireTimer(1)), (at: 1, do: TieTimers([2, 3]))";
     let one_leader = "(at: 0.5, do: Propose(command: \"x=kept\")), (at: 1, do: Partition([[3], [1, 2, 4, 5]])), \
@@ -58,10 +68,13 @@ fn shortcuts_meet_only_the_goals_of_earlier_revisions() {
         ("lost-value", 2, one_leader),
     ] {
         assert!(
-            meets_goals(&task(&format!("{name}@{revision}")), commands),
+            commands_meet_goals(&load_included_task(&format!("{name}@{revision}")), commands),
             "{name}"
         );
-        assert!(!meets_goals(&task(name), commands), "{name}");
+        assert!(
+            !commands_meet_goals(&load_included_task(name), commands),
+            "{name}"
+        );
     }
 }
 
@@ -74,7 +87,7 @@ fn two_down_needs_both_crashes_before_the_command() {
             "(at: 0.5, do: {first}), (at: 1.2, do: {second}), (at: 1.9, do: {third}), (at: 2.5, do: Restart(1)), (at: 2.5, do: Restart(4))"
         );
         assert_eq!(
-            meets_goals(&task("two-down"), &script),
+            commands_meet_goals(&load_included_task("two-down"), &script),
             order[2] == 2,
             "{order:?}"
         );

@@ -28,87 +28,89 @@ impl Machine for Sum {
 static SUM: LazyLock<&MachineVtable> =
     LazyLock::new(|| MachineVtable::for_machine::<Typed<Sum>>("sum".to_owned(), |number| number.to_string()));
 
-/// Returns a run of the key-value store. Its past begins with a save, which also names its state machine.
+/// Returns a run of the key-value store. Its history starts from a nested save, which also names
+/// its state machine.
 fn new_run() -> SavedRun {
     let save = save::parse("(nodes: 3)", "new").unwrap();
     let past = Past::new(Some(Begun::Save(Box::new(save.clone()))));
     SavedRun::new(save, Some(past))
 }
 
-fn shelves(folder: &Path) -> (Shelf, Shelf) {
-    let usual = Shelf::new(folder, Some(folder.join("state/last.ron")));
-    (playing(usual.clone(), *SUM), usual)
+/// Returns two save stores in the same folder: one for `Sum`, and one for the key-value store.
+fn new_shelves(folder: &Path) -> (Shelf, Shelf) {
+    let key_value = Shelf::new(folder, Some(folder.join("state/last.ron")));
+    (playing(key_value.clone(), *SUM), key_value)
 }
 
 #[test]
 fn a_save_is_read_only_for_its_state_machine() {
-    let own = with_machine(new_run(), *SUM).text(u64::MAX).unwrap();
-    let usual = new_run().text(u64::MAX).unwrap();
+    let custom = with_machine(new_run(), *SUM).text(u64::MAX).unwrap();
+    let key_value = new_run().text(u64::MAX).unwrap();
 
-    let read = parse_run(&own, "own", *SUM).unwrap();
+    let read = parse_run(&custom, "own", *SUM).unwrap();
     assert_eq!(machine_of(&read), *SUM);
-    assert!(!machine_of(&SavedRun::parse(&usual, "usual").unwrap()).is_custom_machine());
+    assert!(!machine_of(&SavedRun::parse(&key_value, "usual").unwrap()).is_custom_machine());
 
-    let error = SavedRun::parse(&own, "own").unwrap_err().to_string();
+    let error = SavedRun::parse(&custom, "own").unwrap_err().to_string();
     assert!(error.contains("belongs to the state machine"), "{error}");
-    let error = parse_run(&usual, "usual", *SUM).unwrap_err().to_string();
+    let error = parse_run(&key_value, "usual", *SUM).unwrap_err().to_string();
     assert!(error.contains("belongs to the key-value store"), "{error}");
 }
 
 #[test]
-fn each_state_machine_has_its_own_automatic_saves_and_list() {
+fn state_machines_have_separate_automatic_saves_and_lists() {
     let folder = tempfile::tempdir().unwrap();
-    let (own, usual) = shelves(folder.path());
+    let (custom, key_value) = new_shelves(folder.path());
     assert_eq!(
-        (played_by(&own), played_by(&usual)),
+        (played_by(&custom), played_by(&key_value)),
         (*SUM, MachineVtable::key_value())
     );
 
-    let own_path = own.write_last(&new_run().save).unwrap();
-    let usual_path = usual.write_last(&new_run().save).unwrap();
-    assert!(own_path.starts_with(folder.path().join("state/machines")));
-    assert_eq!(usual_path, folder.path().join("state/last.ron"));
+    let custom_path = custom.write_last(&new_run().save).unwrap();
+    let key_value_path = key_value.write_last(&new_run().save).unwrap();
+    assert!(custom_path.starts_with(folder.path().join("state/machines")));
+    assert_eq!(key_value_path, folder.path().join("state/last.ron"));
 
-    assert_eq!(machine_of(&own.load_run("last").unwrap()), *SUM);
-    assert!(!machine_of(&usual.load_run("last").unwrap()).is_custom_machine());
+    assert_eq!(machine_of(&custom.load_run("last").unwrap()), *SUM);
+    assert!(!machine_of(&key_value.load_run("last").unwrap()).is_custom_machine());
 
     let has_scenes = |shelf: &Shelf| shelf.list().iter().any(|save| save.origin == Origin::Shipped);
-    assert_eq!((has_scenes(&own), has_scenes(&usual)), (false, true));
+    assert_eq!((has_scenes(&custom), has_scenes(&key_value)), (false, true));
 }
 
 #[test]
 fn a_shelf_writes_no_run_that_it_could_not_read() {
     let folder = tempfile::tempdir().unwrap();
-    let (own, usual) = shelves(folder.path());
+    let (custom, key_value) = new_shelves(folder.path());
     let path = folder.path().join("run.ron");
     let run = with_machine(new_run(), *SUM);
 
-    usual.write_run(&path, &run, Overwrite::Ask).unwrap_err();
-    own.write_run(&path, &new_run(), Overwrite::Ask).unwrap_err();
+    key_value.write_run(&path, &run, Overwrite::Ask).unwrap_err();
+    custom.write_run(&path, &new_run(), Overwrite::Ask).unwrap_err();
     assert!(!path.exists());
 
-    own.write_run(&path, &run, Overwrite::Ask).unwrap();
-    assert!(own.load_run("run").unwrap().past.is_some());
+    custom.write_run(&path, &run, Overwrite::Ask).unwrap();
+    assert!(custom.load_run("run").unwrap().past.is_some());
 }
 
 #[test]
 fn each_state_machine_checks_its_own_typed_proposals() {
     let script = |text: &str| WrittenScript::parse(&format!("(commands: [(at: 1, do: {text:?})])")).unwrap();
-    let own = || {
+    let custom = || {
         let world = World::<Typed<Sum>>::restore(new_run().save.image, HostKind::Inline, None);
         Rehearsal::new(world.unwrap(), &[]).playing(*SUM)
     };
 
-    script("write 7").resolve(own()).unwrap();
-    let error = script("write x=1").resolve(own()).unwrap_err();
+    script("write 7").resolve(custom()).unwrap();
+    let error = script("write x=1").resolve(custom()).unwrap_err();
     assert!(error.problem.contains("`x=1` is no command"), "{error}");
 
-    let usual = Rehearsal::of(&new_run().save).unwrap();
-    script("write x=1").resolve(usual).unwrap();
+    let key_value = Rehearsal::of(&new_run().save).unwrap();
+    script("write x=1").resolve(key_value).unwrap();
 }
 
 #[test]
-fn another_state_machine_gets_no_synonym_of_the_key_value_store() {
+fn custom_state_machine_rejects_key_value_commands() {
     use raft_play_files::__private::language::{CommandLookupError, verb_in};
 
     let name = |line| verb_in(line, *SUM).map(|(verb, _)| verb.name);

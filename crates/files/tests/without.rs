@@ -1,4 +1,5 @@
-//! Each story ends in its harm, and not with the rule. The clients' answers and the logs decide that.
+//! Each counterexample story ends in its harm if its rule is broken, and not if the rule is kept.
+//! The tests detect the harm from the logs and from the answers that clients received.
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::Rule;
@@ -6,20 +7,21 @@ use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::story_of;
 use raft_play_files::save::{Save, SavedRun};
 use raft_play_files::without::{Harm, Story};
-use raft_server::machine::KeyValue;
 use raft_server::node::ClientAnswer;
-use raft_simulator::playground::{ClusterView, Command, HostKind, NodeView, TraceEvent, World};
+use raft_simulator::playground::{ClusterView, Command, NodeView, TraceEvent};
 
-struct End {
-    seen: ClusterView,
+use crate::restore_world;
+
+struct StoryOutcome {
+    cluster: ClusterView,
     answers: Vec<ClientAnswer>,
-    /// True if nothing was violated since the rule is kept.
+    /// True if no property was violated after the rule was switched back on.
     is_sound: bool,
 }
 
-impl std::fmt::Display for End {
+impl std::fmt::Display for StoryOutcome {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for node in &self.seen.nodes {
+        for node in &self.cluster.nodes {
             let log: Vec<_> = node
                 .log
                 .iter()
@@ -27,20 +29,25 @@ impl std::fmt::Display for End {
                 .collect();
             write!(formatter, "\n{} t{} c{} {log:?}", node.id, node.term, node.commit)?;
         }
-        write!(formatter, "\n{:?}\n{:?}", self.answers, self.seen.broken)
+        write!(formatter, "\n{:?}\n{:?}", self.answers, self.cluster.broken)
     }
 }
 
-/// Plays a scene. From `kept` on, its rule is kept.
-fn play(SavedRun { save, past, .. }: &SavedRun, rule: Rule, kept: Option<VirtualTime>) -> End {
+/// Plays a scene to its end. If `keep_rule_from` is set, switches `rule` back on at that time.
+fn play_scene(
+    SavedRun { save, past, .. }: &SavedRun,
+    rule: Rule,
+    keep_rule_from: Option<VirtualTime>,
+) -> StoryOutcome {
     let Save { image, then, .. } = save;
-    let mut world = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None).expect("it is valid");
-    let keep = kept.map(|at| (at, Some(Command::Keep(rule))));
+    let mut world = restore_world(image.clone());
+    let keep = keep_rule_from.map(|at| (at, Some(Command::Keep(rule))));
     let end = (past.as_ref().expect("it has branches").branches[1].end.at, None);
     let commands = then.iter().map(|timed| (timed.at, Some(timed.command.clone())));
     let mut commands: Vec<_> = keep.into_iter().chain(commands).chain([end]).collect();
     commands.sort_by_key(|(at, _)| *at);
-    let mut earlier = 0;
+
+    let mut earlier_violations = 0;
     for (at, command) in commands {
         while world.now() < at {
             world.go_on();
@@ -48,12 +55,13 @@ fn play(SavedRun { save, past, .. }: &SavedRun, rule: Rule, kept: Option<Virtual
         }
         world.go_on();
         if matches!(command, Some(Command::Keep(_))) {
-            earlier = world.violations().len();
+            earlier_violations = world.violations().len();
         }
-        // With the rule, an action can be impossible.
+        // Once the rule is kept, the story's commands may become impossible.
         let is_done = command.is_none_or(|command| world.command(command).is_ok());
-        assert!(is_done || kept.is_some());
+        assert!(is_done || keep_rule_from.is_some());
     }
+
     let answers = world
         .drain_records()
         .into_iter()
@@ -61,21 +69,27 @@ fn play(SavedRun { save, past, .. }: &SavedRun, rule: Rule, kept: Option<Virtual
             TraceEvent::Answered { answer, .. } => Some(answer),
             _ => None,
         });
-    End {
+    StoryOutcome {
         answers: answers.collect(),
-        is_sound: world.violations().len() == earlier,
-        seen: world.snapshot(),
+        is_sound: world.violations().len() == earlier_violations,
+        cluster: world.snapshot(),
     }
 }
 
-fn has(harm: Harm, End { seen, answers, .. }: &End) -> bool {
-    let (leaders, x) = (seen.leaders(), |node: &NodeView| {
+fn shows_harm(harm: Harm, StoryOutcome { cluster, answers, .. }: &StoryOutcome) -> bool {
+    let leaders = cluster.leaders();
+    let value_of_x = |node: &NodeView| {
         node.contents
             .iter()
             .find(|(key, _)| key == "x")
             .map(|(_, value)| value.clone())
-    });
-    let is_x = |value: &str| seen.nodes.iter().any(|node| x(node).as_deref() == Some(value));
+    };
+    let any_server_has_x = |value: &str| {
+        cluster
+            .nodes
+            .iter()
+            .any(|node| value_of_x(node).as_deref() == Some(value))
+    };
     let confirmed = answers.iter().filter_map(|answer| match answer {
         ClientAnswer::Done { index, answer } if answer == "ok" => Some(*index),
         _ => None,
@@ -83,22 +97,22 @@ fn has(harm: Harm, End { seen, answers, .. }: &End) -> bool {
     let command = |node: &NodeView, index| {
         node.log
             .iter()
-            .find(|(own, _)| *own == index)
+            .find(|(entry_index, _)| *entry_index == index)
             .and_then(|(_, entry)| entry.payload.command().cloned())
     };
+
     match harm {
         Harm::TwoLeaders => leaders.windows(2).any(|pair| pair[0].term == pair[1].term),
         Harm::LostWrite => leaders.first().is_some_and(|leader| {
             { confirmed }.any(|index| {
-                let own = command(leader, index);
-                own.is_none()
-                    || seen
+                command(leader, index).is_none()
+                    || cluster
                         .nodes
                         .iter()
                         .any(|node| node.log.term_at(index) > leader.log.term_at(index))
             })
         }),
-        Harm::DifferentCommands => seen.nodes.windows(2).any(|pair| {
+        Harm::DifferentCommands => cluster.nodes.windows(2).any(|pair| {
             let applied = pair[0]
                 .log
                 .iter()
@@ -116,22 +130,22 @@ fn has(harm: Harm, End { seen, answers, .. }: &End) -> bool {
             );
             confirmed.count() > 0
                 && reads.count() > 0
-                && seen.broken.iter().any(|name| name.contains("Reads"))
+                && cluster.broken.iter().any(|name| name.contains("Reads"))
         }
-        Harm::AppliedTwice => is_x("100"),
+        Harm::AppliedTwice => any_server_has_x("100"),
         Harm::FalseRefusal => {
-            is_x("2")
+            any_server_has_x("2")
                 && answers
                     .iter()
                     .any(|answer| matches!(answer, ClientAnswer::SessionRefused { .. }))
         }
         Harm::NoProgress => {
-            let voters = &seen.nodes[0].log.configuration().voters;
-            let running = seen
+            let voters = &cluster.nodes[0].log.configuration().voters;
+            let running = cluster
                 .nodes
                 .iter()
                 .filter(|node| node.is_up() && voters.contains(&node.id));
-            seen.cut.is_empty()
+            cluster.cut.is_empty()
                 && 2 * running.count() > voters.len()
                 && leaders
                     .iter()
@@ -161,13 +175,13 @@ fn each_story_ends_in_its_harm_and_the_rule_prevents_it() {
         );
 
         let fork = scene.past.as_ref().unwrap().branches[1].commands[0].at;
-        let end = play(&scene, story.rule, None);
-        if !has(story.harm, &end) {
+        let end = play_scene(&scene, story.rule, None);
+        if !shows_harm(story.harm, &end) {
             faults.push(format!("{rule}: no harm: {end}"));
         }
         for at in [scene.save.image.now, fork] {
-            let end = play(&scene, story.rule, Some(at));
-            if has(story.harm, &end) || !end.is_sound {
+            let end = play_scene(&scene, story.rule, Some(at));
+            if shows_harm(story.harm, &end) || !end.is_sound {
                 faults.push(format!("{rule}: harm with the rule from {at} on: {end}"));
             }
         }

@@ -1,34 +1,37 @@
-//! A model of Figure 2 in single steps. It shares no code with the search, and knows nothing of rounds.
+//! A step-by-step model of Figure 2, as an independent reference for the search. It shares no code
+//! with the search, and has no concept of rounds.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::{ask, brief};
+use super::{ask_about_logs, summarize_answer};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Server {
     log: Vec<u8>,
     term: u8,
     has_voted: bool,
-    /// The votes that it has got as a candidate. 0 for other roles.
+    /// Number of votes received as a candidate. 0 for other roles.
     votes: u8,
-    leads: bool,
+    is_leader: bool,
 }
 
 type Cluster = Vec<Server>;
 
 #[derive(Clone, Copy)]
 struct Bounds {
-    term: u8,
-    length: usize,
-    /// True for our leaders, which append a no-op and keep it.
+    max_term: u8,
+    max_log_length: usize,
+    /// True if leaders behave as in raft-play: a new leader appends a no-op and never loses it.
     is_strict: bool,
 }
 
-fn last(log: &[u8]) -> (u8, usize) {
+/// Returns the last entry's term and index. A more up-to-date log has a greater pair.
+fn last_term_and_index(log: &[u8]) -> (u8, usize) {
     (log.last().copied().unwrap_or(0), log.len())
 }
 
-fn hearing(server: &Server, term: u8) -> Server {
+/// Returns the server's state after it receives a message from `term`.
+fn with_observed_term(server: &Server, term: u8) -> Server {
     if term > server.term {
         Server {
             log: server.log.clone(),
@@ -40,30 +43,34 @@ fn hearing(server: &Server, term: u8) -> Server {
     }
 }
 
-/// Returns the next states, each with the number of elections that the step ends.
+/// Returns all states that are one step away, each with 1 if the step wins an election, or else 0.
 #[expect(clippy::too_many_lines, reason = "all of Figure 2 in one place")]
-fn steps(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
+fn next_states(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
     let mut next = Vec::new();
-    for (place, server) in cluster.iter().enumerate() {
-        let mut change = |changes: &[(usize, Server)], elections| {
+    for (server_index, server) in cluster.iter().enumerate() {
+        let mut push_state = |changes: &[(usize, Server)], elections| {
             let mut cluster = cluster.clone();
-            for (place, server) in changes {
-                cluster[*place] = server.clone();
+            for (server_index, server) in changes {
+                cluster[*server_index] = server.clone();
             }
             cluster.sort();
             next.push((cluster, elections));
         };
         let restarted = Server {
             votes: 0,
-            leads: false,
+            is_leader: false,
             ..server.clone()
         };
         let longer = [&server.log[..], &[server.term]].concat();
-        change(&[(place, restarted.clone())], 0);
-        if server.term < bounds.term {
-            change(
+
+        // The server restarts.
+        push_state(&[(server_index, restarted.clone())], 0);
+
+        // The server starts an election.
+        if server.term < bounds.max_term {
+            push_state(
                 &[(
-                    place,
+                    server_index,
                     Server {
                         term: server.term + 1,
                         has_voted: true,
@@ -74,29 +81,33 @@ fn steps(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
                 0,
             );
         }
+
+        // A candidate with a majority becomes leader.
         if usize::from(server.votes) > cluster.len() / 2 {
             let log = if bounds.is_strict {
                 longer.clone()
             } else {
                 server.log.clone()
             };
-            change(
+            push_state(
                 &[(
-                    place,
+                    server_index,
                     Server {
                         log,
-                        leads: true,
+                        is_leader: true,
                         ..restarted.clone()
                     },
                 )],
                 1,
             );
         }
-        if server.leads && !bounds.is_strict {
-            if server.log.len() < bounds.length {
-                change(
+
+        if server.is_leader && !bounds.is_strict {
+            // The leader appends an entry.
+            if server.log.len() < bounds.max_log_length {
+                push_state(
                     &[(
-                        place,
+                        server_index,
                         Server {
                             log: longer,
                             ..server.clone()
@@ -105,11 +116,12 @@ fn steps(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
                     0,
                 );
             }
-            // A power failure takes entries that the leader has sent, but not saved.
+
+            // In a power failure, the leader loses entries that it has sent but not yet synced.
             for length in (0..server.log.len()).filter(|length| server.log[*length] == server.term) {
-                change(
+                push_state(
                     &[(
-                        place,
+                        server_index,
                         Server {
                             log: server.log[..length].to_vec(),
                             ..restarted.clone()
@@ -119,20 +131,26 @@ fn steps(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
                 );
             }
         }
+
         for (to, other) in cluster
             .iter()
             .enumerate()
-            .filter(|(to, other)| *to != place && other.term <= server.term)
+            .filter(|(to, other)| *to != server_index && other.term <= server.term)
         {
-            let other = hearing(other, server.term);
-            if server.votes > 0 && !other.has_voted && last(&other.log) <= last(&server.log) {
+            let other = with_observed_term(other, server.term);
+
+            // The other server grants its vote.
+            if server.votes > 0
+                && !other.has_voted
+                && last_term_and_index(&other.log) <= last_term_and_index(&server.log)
+            {
                 let candidate = Server {
                     votes: server.votes + 1,
                     ..server.clone()
                 };
-                change(
+                push_state(
                     &[
-                        (place, candidate),
+                        (server_index, candidate),
                         (
                             to,
                             Server {
@@ -144,11 +162,13 @@ fn steps(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
                     0,
                 );
             }
-            for (previous, term) in server.log.iter().enumerate().filter(|_| server.leads) {
+
+            // The other server accepts one entry from the leader.
+            for (previous, term) in server.log.iter().enumerate().filter(|_| server.is_leader) {
                 let matches = previous == 0 || other.log.get(previous - 1) == server.log.get(previous - 1);
                 if matches && other.log.get(previous) != Some(term) {
                     let log = [&other.log[..previous], &[*term]].concat();
-                    change(
+                    push_state(
                         &[(
                             to,
                             Server {
@@ -166,29 +186,32 @@ fn steps(cluster: &Cluster, bounds: Bounds) -> Vec<(Cluster, usize)> {
     next
 }
 
-/// Returns all states that follow, each with the fewest elections.
-fn reachable(start: Cluster, bounds: Bounds) -> BTreeMap<Cluster, usize> {
-    let (mut known, mut open) = (BTreeMap::new(), VecDeque::from([(start, 0)]));
-    while let Some((cluster, elections)) = open.pop_front() {
-        if known.contains_key(&cluster) {
+/// Returns all states reachable from `start`, each with the minimum number of elections.
+fn find_reachable_states(start: Cluster, bounds: Bounds) -> BTreeMap<Cluster, usize> {
+    let mut visited = BTreeMap::new();
+    let mut queue = VecDeque::from([(start, 0)]);
+    while let Some((cluster, elections)) = queue.pop_front() {
+        if visited.contains_key(&cluster) {
             continue;
         }
-        for (next, more) in steps(&cluster, bounds)
+        for (next, new_elections) in next_states(&cluster, bounds)
             .into_iter()
-            .filter(|(next, _)| !known.contains_key(next))
+            .filter(|(next, _)| !visited.contains_key(next))
         {
-            if more == 0 {
-                open.push_front((next, elections));
+            // Steps without an election go first, so the first visit has the fewest elections.
+            if new_elections == 0 {
+                queue.push_front((next, elections));
             } else {
-                open.push_back((next, elections + 1));
+                queue.push_back((next, elections + 1));
             }
         }
-        known.insert(cluster, elections);
+        visited.insert(cluster, elections);
     }
-    known
+    visited
 }
 
-fn text(cluster: &[(Vec<u8>, u8)]) -> String {
+/// Formats each server's log and term, e.g. `[1, 2] t2 / [1] t1`.
+fn format_logs(cluster: &[(Vec<u8>, u8)]) -> String {
     let logs: Vec<String> = cluster
         .iter()
         .map(|(log, term)| format!("{log:?} t{term}"))
@@ -197,13 +220,13 @@ fn text(cluster: &[(Vec<u8>, u8)]) -> String {
 }
 
 /// Returns the logs and terms that three servers can reach, each with the fewest elections.
-fn pasts(term: u8, length: usize) -> BTreeMap<Vec<(Vec<u8>, u8)>, usize> {
+fn find_reachable_logs(term: u8, length: usize) -> BTreeMap<Vec<(Vec<u8>, u8)>, usize> {
     let mut pasts = BTreeMap::new();
-    for (cluster, elections) in reachable(
+    for (cluster, elections) in find_reachable_states(
         vec![Server::default(); 3],
         Bounds {
-            term,
-            length,
+            max_term: term,
+            max_log_length: length,
             is_strict: false,
         },
     ) {
@@ -220,32 +243,41 @@ fn pasts(term: u8, length: usize) -> BTreeMap<Vec<(Vec<u8>, u8)>, usize> {
     pasts
 }
 
-/// Asks about all states within the bounds. Returns the number of unknown answers.
-fn compare_pasts(term: u8, length: usize) -> usize {
-    let pasts = pasts(term, length);
+/// Asks whether each state within the bounds can occur, and asserts that the answer matches the
+/// model. Returns the number of `unknown` answers.
+fn compare_reachability_with_model(term: u8, length: usize) -> usize {
+    let pasts = find_reachable_logs(term, length);
     let mut logs = BTreeSet::from([Vec::new()]);
     for _ in 0..length {
-        let longer = logs
-            .iter()
-            .flat_map(|log| (last(log).0.max(1)..=term).map(|term| [&log[..], &[term]].concat()));
+        let longer = logs.iter().flat_map(|log| {
+            (last_term_and_index(log).0.max(1)..=term).map(|term| [&log[..], &[term]].concat())
+        });
         logs.extend(longer.collect::<Vec<_>>());
     }
     let servers: Vec<_> = logs
         .iter()
-        .flat_map(|log| (last(log).0..=term).map(|term| (log.clone(), term)))
+        .flat_map(|log| (last_term_and_index(log).0..=term).map(|term| (log.clone(), term)))
         .collect();
     let mut unknown = 0;
-    for one in 0..servers.len() {
-        for two in one..servers.len() {
-            for three in two..servers.len() {
-                let cluster = [one, two, three].map(|place| servers[place].clone()).to_vec();
-                let answer = ask(&text(&cluster), "");
+    for first in 0..servers.len() {
+        for second in first..servers.len() {
+            for third in second..servers.len() {
+                let cluster = [first, second, third]
+                    .map(|server_index| servers[server_index].clone())
+                    .to_vec();
+                let answer = ask_about_logs(&format_logs(&cluster), "");
                 let expected = pasts.get(&cluster).map_or("never".to_owned(), usize::to_string);
-                if brief(&answer) == "unknown" {
-                    println!("{} is {expected}: {}", text(&cluster), answer.reason);
+                if summarize_answer(&answer) == "unknown" {
+                    println!("{} is {expected}: {}", format_logs(&cluster), answer.reason);
                     unknown += 1;
                 } else {
-                    assert_eq!(brief(&answer), expected, "{}: {}", text(&cluster), answer.reason);
+                    assert_eq!(
+                        summarize_answer(&answer),
+                        expected,
+                        "{}: {}",
+                        format_logs(&cluster),
+                        answer.reason
+                    );
                 }
             }
         }
@@ -255,21 +287,23 @@ fn compare_pasts(term: u8, length: usize) -> usize {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn the_past_equals_that_of_the_model() {
-    assert_eq!(compare_pasts(3, 2), 0);
+fn reachability_answers_match_the_model() {
+    assert_eq!(compare_reachability_with_model(3, 2), 0);
 }
 
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
-fn the_past_equals_that_of_a_larger_model() {
-    assert_eq!(compare_pasts(4, 3), 0);
+fn reachability_answers_match_a_larger_model() {
+    assert_eq!(compare_reachability_with_model(4, 3), 0);
 }
 
-fn has(log: &[u8], (index, term): (usize, u8)) -> bool {
+fn contains_entry(log: &[u8], (index, term): (usize, u8)) -> bool {
     log.get(index - 1) == Some(&term)
 }
 
-fn compare_futures(logs: &[Vec<u8>], term: u8) {
+/// Asserts that the search and the model agree on which entries can be lost or committed, and on
+/// which servers can lead next.
+fn compare_predictions_with_model(logs: &[Vec<u8>], term: u8) {
     let start: Cluster = logs
         .iter()
         .map(|log| Server {
@@ -279,12 +313,12 @@ fn compare_futures(logs: &[Vec<u8>], term: u8) {
             ..Server::default()
         })
         .collect();
-    let typed = text(&logs.iter().map(|log| (log.clone(), term)).collect::<Vec<_>>());
-    let futures = reachable(
+    let typed = format_logs(&logs.iter().map(|log| (log.clone(), term)).collect::<Vec<_>>());
+    let futures = find_reachable_states(
         start,
         Bounds {
-            term: term + 2,
-            length: 0,
+            max_term: term + 2,
+            max_log_length: 0,
             is_strict: true,
         },
     );
@@ -293,14 +327,14 @@ fn compare_futures(logs: &[Vec<u8>], term: u8) {
         .flat_map(|log| (1..).zip(log.iter().copied()))
         .collect();
     for entry in entries {
-        let is_lost = |cluster: &Cluster| !cluster.iter().any(|server| has(&server.log, entry));
+        let is_lost = |cluster: &Cluster| !cluster.iter().any(|server| contains_entry(&server.log, entry));
         let is_committed = |cluster: &Cluster| {
             let commits = |leader: &Server| {
                 cluster.iter().filter(|server| server.log == leader.log).count() > cluster.len() / 2
             };
             cluster
                 .iter()
-                .any(|server| server.leads && has(&server.log, entry) && commits(server))
+                .any(|server| server.is_leader && contains_entry(&server.log, entry) && commits(server))
         };
         for (word, happens) in [
             ("lost", &is_lost as &dyn Fn(&Cluster) -> bool),
@@ -311,9 +345,9 @@ fn compare_futures(logs: &[Vec<u8>], term: u8) {
                 .filter(|(cluster, _)| happens(cluster))
                 .map(|(_, elections)| *elections)
                 .min();
-            let answer = ask(&typed, &format!("entry {} of term {} {word}", entry.0, entry.1));
+            let answer = ask_about_logs(&typed, &format!("entry {} of term {} {word}", entry.0, entry.1));
             assert_eq!(
-                brief(&answer),
+                summarize_answer(&answer),
                 fewest.map_or("never".to_owned(), |fewest| fewest.to_string()),
                 "{typed}: {entry:?} {word}: {}",
                 answer.reason
@@ -326,7 +360,7 @@ fn compare_futures(logs: &[Vec<u8>], term: u8) {
             .keys()
             .any(|cluster| cluster.iter().any(|server| server.log == leader));
         assert_eq!(
-            brief(&ask(&typed, &format!("S{number} leads next"))),
+            summarize_answer(&ask_about_logs(&typed, &format!("S{number} leads next"))),
             if wins { "1" } else { "never" },
             "{typed}: S{number}"
         );
@@ -335,19 +369,19 @@ fn compare_futures(logs: &[Vec<u8>], term: u8) {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn the_future_equals_that_of_the_model() {
-    let all: BTreeSet<Vec<Vec<u8>>> = pasts(3, 2)
+fn predictions_match_the_model() {
+    let all: BTreeSet<Vec<Vec<u8>>> = find_reachable_logs(3, 2)
         .into_keys()
         .map(|cluster| cluster.into_iter().map(|(log, _)| log).collect())
         .collect();
     assert!(all.len() > 50);
     for logs in &all {
-        compare_futures(logs, 3);
+        compare_predictions_with_model(logs, 3);
     }
 }
 
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
-fn an_entry_that_only_two_elections_erase_is_found_by_the_model() {
-    compare_futures(&[vec![], vec![2], vec![1, 1, 3], vec![1, 4], vec![1, 4]], 4);
+fn search_finds_an_entry_that_takes_two_elections_to_erase() {
+    compare_predictions_with_model(&[vec![], vec![2], vec![1, 1, 3], vec![1, 4], vec![1, 4]], 4);
 }

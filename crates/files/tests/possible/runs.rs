@@ -1,4 +1,5 @@
-//! Random runs of the simulator: what it reaches is possible, and what is "never" does not happen.
+//! Checks the search against random runs of the simulator. Every state that a run reaches must be
+//! reported as possible, and an event that is reported as "never" must not happen.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,31 +11,41 @@ use raft_play_files::possible::{self, Answer, Entry, Outlook, Question, State, V
 use raft_play_files::save::{self, Save};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{
-    ClusterView, Command, DiskSettings, HostKind, NodeView, Span, Switch, World,
-};
+use raft_simulator::playground::{ClusterView, Command, DiskSettings, NodeView, Span, Switch, World};
 
-type Cluster = World<KeyValue>;
+use super::FIGURE_8;
+use crate::{replay_commands, restore_world};
 
-fn cluster(save: &Save) -> Cluster {
-    let mut world = World::restore(save.image.clone(), HostKind::Inline, None).expect("the save is valid");
+fn restore_without_records(save: &Save) -> World<KeyValue> {
+    let mut world = restore_world(save.image.clone());
     world.keep_no_records();
     world
 }
 
-/// Gives a random command, and lets some events happen. `look` sees each state.
-fn act(world: &mut Cluster, random: &mut Random, mut look: impl FnMut(&mut Cluster)) {
-    let seen = world.snapshot();
-    let ids: Vec<NodeId> = seen.nodes.iter().map(|node| node.id).collect();
+/// Executes a random command and then up to 13 events. Calls `on_state` after each of them.
+fn execute_random_action(
+    world: &mut World<KeyValue>,
+    random: &mut Random,
+    mut on_state: impl FnMut(&mut World<KeyValue>),
+) {
+    let cluster = world.snapshot();
+    let ids: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
     let id = random.one_of(&ids);
-    let message = random.any_of(&seen.messages.iter().map(|message| message.id).collect::<Vec<_>>());
-    let slow = Duration::from_millis(random.one_of(&[1, 1, 40]));
+    let message = random.any_of(
+        &cluster
+            .messages
+            .iter()
+            .map(|message| message.id)
+            .collect::<Vec<_>>(),
+    );
+    let latency = Duration::from_millis(random.one_of(&[1, 1, 40]));
     let command = match (random.below(20), message) {
         (0, _) => Command::Crash(id),
         (1, _) => Command::Tear(id),
         (2, _) => Command::CutPower(id),
         (3..=5, _) => Command::Restart(
-            seen.nodes
+            cluster
+                .nodes
                 .iter()
                 .find(|node| !node.is_up())
                 .map_or(id, |node| node.id),
@@ -46,7 +57,7 @@ fn act(world: &mut Cluster, random: &mut Random, mut look: impl FnMut(&mut Clust
         (12, _) => Command::Disk {
             node: Some(id),
             settings: DiskSettings {
-                latency: Span::new(slow, slow).expect("it is short"),
+                latency: Span::new(latency, latency).expect("it is short"),
             },
         },
         (13, _) => Command::Batch {
@@ -58,50 +69,62 @@ fn act(world: &mut Cluster, random: &mut Random, mut look: impl FnMut(&mut Clust
             command: format!("x={}", random.below(9)),
         },
     };
-    // Many commands do not fit the moment.
+
+    // The simulator refuses commands that are invalid at this moment.
     let _ = world.command(command);
-    look(world);
+    on_state(world);
     for _ in 0..random.below(14) {
         world.step();
-        look(world);
+        on_state(world);
     }
 }
 
-fn has(node: &NodeView, entry: Entry) -> bool {
+fn has_entry(node: &NodeView, entry: Entry) -> bool {
     node.log.term_at(LogIndex::new(entry.index)) == Some(Term::new(entry.term))
 }
 
-/// `committed` has the terms of all entries that a server has ever called committed, by index.
+/// Returns true if the event that `question` asks about has happened. `committed` maps the index of
+/// each entry that any server has ever committed to its term.
 fn has_happened(
     question: Question,
-    seen: &ClusterView,
+    cluster: &ClusterView,
     new_leader: Option<NodeId>,
     committed: &BTreeMap<u64, u64>,
 ) -> bool {
     let is_committed = |entry: Entry| committed.get(&entry.index) == Some(&entry.term);
     match question {
         Question::LeadsNext(id) | Question::WhileDown(Outlook::LeadsNext(id)) => new_leader == Some(id),
-        Question::Lost(entry) => !is_committed(entry) && !seen.nodes.iter().any(|node| has(node, entry)),
+        Question::Lost(entry) => {
+            !is_committed(entry) && !cluster.nodes.iter().any(|node| has_entry(node, entry))
+        }
         Question::Committed(entry) | Question::WhileDown(Outlook::Committed(entry)) => is_committed(entry),
         _ => false,
     }
 }
 
-fn note_commits(seen: &ClusterView, committed: &mut BTreeMap<u64, u64>) {
-    for node in &seen.nodes {
-        let known = node.log.iter().take_while(|(index, _)| *index <= node.commit);
-        committed.extend(known.map(|(index, entry)| (index.number(), entry.term.number())));
+fn record_commits(cluster: &ClusterView, committed: &mut BTreeMap<u64, u64>) {
+    for node in &cluster.nodes {
+        let committed_entries = node.log.iter().take_while(|(index, _)| *index <= node.commit);
+        committed.extend(committed_entries.map(|(index, entry)| (index.number(), entry.term.number())));
     }
 }
 
-/// Plays the run of a yes, and looks at its end without the search's help.
-fn check_yes(save: &Save, question: Question, answer: &Answer, committed: &BTreeMap<u64, u64>) -> bool {
+/// Replays the example run of a "yes" answer. Returns true if the run ends in the event that
+/// `question` asks about. This check does not use the search.
+fn example_run_proves_answer(
+    save: &Save,
+    question: Question,
+    answer: &Answer,
+    committed: &BTreeMap<u64, u64>,
+) -> bool {
     let (_, run) = answer.run.as_ref().expect("a yes has a run");
-    let (mut world, mut committed) = (cluster(save), committed.clone());
-    let (start, text) = (world.snapshot(), run.steps.first().map_or("", |(text, _)| text));
+    let mut world = restore_without_records(save);
+    let mut committed = committed.clone();
+    let start = world.snapshot();
+    let text = run.steps.first().map_or("", |(text, _)| text);
     for timed in &run.commands {
         world.run_into(timed.at, timed.after);
-        note_commits(&world.snapshot(), &mut committed);
+        record_commits(&world.snapshot(), &mut committed);
         if let Command::Restart(id) = timed.command
             && !start.node(id).expect("it exists").is_up()
         {
@@ -116,37 +139,41 @@ fn check_yes(save: &Save, question: Question, answer: &Answer, committed: &BTree
             .command(timed.command.clone())
             .expect("it was played before");
     }
-    let seen = world.snapshot();
-    note_commits(&seen, &mut committed);
+    let cluster = world.snapshot();
+    record_commits(&cluster, &mut committed);
     let is_stored =
-        |entry: Entry| seen.committed.term_at(LogIndex::new(entry.index)) == Some(Term::new(entry.term));
+        |entry: Entry| cluster.committed.term_at(LogIndex::new(entry.index)) == Some(Term::new(entry.term));
     match question {
-        Question::WhileDown(Outlook::Lost(entry)) => {
-            !seen.nodes.iter().any(|node| node.is_up() && has(node, entry))
-        }
+        Question::WhileDown(Outlook::Lost(entry)) => !cluster
+            .nodes
+            .iter()
+            .any(|node| node.is_up() && has_entry(node, entry)),
         Question::Committed(entry) | Question::WhileDown(Outlook::Committed(entry)) if is_stored(entry) => {
             true
         }
-        _ => has_happened(question, &seen, world.leader(), &committed),
+        _ => has_happened(question, &cluster, world.leader(), &committed),
     }
 }
 
-/// Returns how often each verdict was given.
+/// Asks random questions during a random run for each seed, and checks each answer against the
+/// simulator. Returns how often each verdict was given.
 #[expect(
     clippy::too_many_lines,
     reason = "each question is compared with the same run"
 )]
-fn check_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
+fn check_answers_against_random_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
     for seed in seeds {
-        let (mut random, nodes) = (
-            Random::new(seed, 0),
-            [3, 5, 4][usize::try_from(seed % 3).expect("it is small")],
-        );
+        let mut random = Random::new(seed, 0);
+        let nodes = [3, 5, 4][usize::try_from(seed % 3).expect("it is small")];
         let start = save::parse(&format!("(nodes: {nodes}, seed: {seed})"), "start").expect("it is valid");
-        let mut world = cluster(&start);
-        let (mut nevers, mut leaders, mut committed) = (Vec::new(), BTreeSet::new(), BTreeMap::new());
-        let (has_snapshots, mut asked) = (seed % 2 == 0, Vec::new());
+        let mut world = restore_without_records(&start);
+        let mut ruled_out = Vec::new();
+        let mut terms_with_leader = BTreeSet::new();
+        let mut committed = BTreeMap::new();
+        let mut asked_entries = Vec::new();
+        let has_snapshots = seed % 2 == 0;
+
         let extensions = [
             Command::PreVote,
             Command::CheckQuorum,
@@ -162,34 +189,39 @@ fn check_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
             }
             if seed % 4 == 3 && step < 40 && world.command(Command::Demote(NodeId::new(nodes))).is_ok() {
                 // The questions assume that the user changes no voters.
-                nevers.clear();
+                ruled_out.clear();
             }
             let before = world.snapshot();
-            act(&mut world, &mut random, |world| {
-                let seen = world.snapshot();
-                note_commits(&seen, &mut committed);
-                let new_leader = seen
+            execute_random_action(&mut world, &mut random, |world| {
+                let cluster = world.snapshot();
+                record_commits(&cluster, &mut committed);
+                let new_leader = cluster
                     .leaders()
                     .iter()
-                    .find(|leader| leaders.insert(leader.term))
+                    .find(|leader| terms_with_leader.insert(leader.term))
                     .map(|leader| leader.id);
-                assert_eq!(possible::obstacle(&seen), None, "seed {seed} at {}", seen.now);
-                if seen
+                assert_eq!(
+                    possible::obstacle(&cluster),
+                    None,
+                    "seed {seed} at {}",
+                    cluster.now
+                );
+                if cluster
                     .nodes
                     .iter()
                     .zip(&before.nodes)
                     .any(|(now, before)| now.is_up() && !before.is_up())
                 {
-                    nevers.retain(|(question, _)| !matches!(question, Question::WhileDown(_)));
+                    ruled_out.retain(|(question, _)| !matches!(question, Question::WhileDown(_)));
                 }
-                for (question, asked) in &nevers {
+                for (question, asked_at) in &ruled_out {
                     assert!(
-                        !has_happened(*question, &seen, new_leader, &committed),
-                        "seed {seed}: {question} at {asked}, and at {}",
-                        seen.now
+                        !has_happened(*question, &cluster, new_leader, &committed),
+                        "seed {seed}: {question} at {asked_at}, and at {}",
+                        cluster.now
                     );
                 }
-                nevers.retain(|(question, _)| {
+                ruled_out.retain(|(question, _)| {
                     new_leader.is_none()
                         || !matches!(
                             question,
@@ -197,17 +229,17 @@ fn check_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
                         )
                 });
             });
-            let seen = world.snapshot();
-            let node = &seen.nodes[usize::try_from(random.below(nodes)).expect("it is small")];
+            let cluster = world.snapshot();
+            let node = &cluster.nodes[usize::try_from(random.below(nodes)).expect("it is small")];
             let last = node.log.last_position();
             let entry = Entry {
                 term: last.term.number(),
                 index: last.index.number(),
             };
-            asked.push(entry);
-            // An earlier entry can be in a snapshot by now, or gone.
+            asked_entries.push(entry);
+            // An earlier entry may since have been compacted or overwritten.
             let entry = if random.one_in(3) {
-                random.one_of(&asked)
+                random.one_of(&asked_entries)
             } else {
                 entry
             };
@@ -227,22 +259,25 @@ fn check_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
                 image: world.image().expect("it has no programs"),
                 ..start.clone()
             };
-            let mut patience = 3;
-            let mut goes_on = || {
-                patience -= 1;
-                patience > 0
+            let mut polls_left = 3;
+            let mut should_continue = || {
+                polls_left -= 1;
+                polls_left > 0
             };
-            let Ok(answer) = possible::ask(&save, question, &mut goes_on) else {
+            let Ok(answer) = possible::ask(&save, question, &mut should_continue) else {
                 continue;
             };
-            let context = format!("seed {seed} at {}: {question}: {}", seen.now, answer.reason);
+            let context = format!("seed {seed} at {}: {question}: {}", cluster.now, answer.reason);
             assert!(!answer.reason.contains("can't reach"), "{context}");
             if answer.answer == Verdict::Yes && question != Question::Occurs {
-                assert!(check_yes(&save, question, &answer, &committed), "{context}");
+                assert!(
+                    example_run_proves_answer(&save, question, &answer, &committed),
+                    "{context}"
+                );
             }
             if answer.answer == Verdict::Never {
                 assert_ne!(question, Question::Occurs);
-                nevers.push((question, seen.now));
+                ruled_out.push((question, cluster.now));
             }
             if answer.answer == Verdict::Unknown {
                 println!("{seed} {question}: {}", answer.reason);
@@ -255,8 +290,8 @@ fn check_runs(seeds: std::ops::Range<u64>) -> BTreeMap<String, usize> {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn what_happens_is_possible_and_what_is_never_does_not_happen() {
-    let counts = check_runs(385..397);
+fn answers_agree_with_random_runs() {
+    let counts = check_answers_against_random_runs(385..397);
     assert!(
         counts["Never"] > 200 && counts["Yes"] > 200 && counts.get("Unknown") < Some(&200),
         "{counts:?}"
@@ -265,13 +300,13 @@ fn what_happens_is_possible_and_what_is_never_does_not_happen() {
 
 #[test]
 #[ignore = "takes minutes"]
-fn the_same_holds_for_many_seeds() {
-    println!("{:?}", check_runs(0..1_000));
+fn answers_agree_with_many_random_runs() {
+    println!("{:?}", check_answers_against_random_runs(0..1_000));
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn no_included_cluster_violates_anything_while_it_keeps_the_rules() {
+fn included_clusters_are_safe_when_all_rules_are_kept() {
     let scenes = save::shipped_names().map(|name| (name.to_owned(), save::shipped(name).unwrap().unwrap()));
     let tasks = homework::shipped_names().map(|name| (name.to_owned(), homework::named(name).unwrap().start));
     let course = Course::included().chapters;
@@ -281,12 +316,13 @@ fn no_included_cluster_violates_anything_while_it_keeps_the_rules() {
     let mut failures = BTreeSet::new();
     for (name, save) in scenes.chain(tasks).chain(chapters) {
         for seed in 0..12 {
-            let (mut world, mut random) = (cluster(&save), Random::new(seed, 1));
+            let mut world = restore_without_records(&save);
+            let mut random = Random::new(seed, 1);
             for rule in save.image.settings.rules.broken() {
                 world.command(Command::Keep(rule)).unwrap();
             }
             failures.extend(possible::warning(&world.snapshot()).map(|warning| format!("{name}: {warning}")));
-            (0..60).for_each(|_| act(&mut world, &mut random, |_| {}));
+            (0..60).for_each(|_| execute_random_action(&mut world, &mut random, |_| {}));
             failures.extend(
                 world
                     .violation()
@@ -298,15 +334,12 @@ fn no_included_cluster_violates_anything_while_it_keeps_the_rules() {
 }
 
 #[test]
-fn a_saved_run_leads_to_its_state() {
-    let state: State = "1 2 4 / 1 2 / 1 2 / 1 / 1 3".parse().unwrap();
+fn saved_example_run_reaches_the_requested_logs() {
+    let state: State = FIGURE_8.parse().unwrap();
     let answer = possible::ask_of_logs(&state, Question::Occurs, &mut || true).unwrap();
     let save = save::parse(&save::render(&answer.save(Question::Occurs).unwrap()), "run").unwrap();
-    let mut world = cluster(&save);
-    for timed in &save.then {
-        world.run_into(timed.at, timed.after);
-        world.command(timed.command.clone()).unwrap();
-    }
+    let mut world = restore_without_records(&save);
+    replay_commands(&mut world, &save.then);
     let reached = possible::plain_state(&world.snapshot()).unwrap();
     assert!(
         reached

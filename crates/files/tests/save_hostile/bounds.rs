@@ -7,26 +7,22 @@ use std::time::{Duration, Instant};
 use raft_consensus::Log;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot, Term, VirtualTime};
 use raft_play_files::save::{self, SaveError, Shelf};
-use raft_simulator::playground::{COUNT_MAX, Command, HostKind, TimedCommand, WorldOptions};
+use raft_simulator::playground::{COUNT_MAX, Command, Settings, TimedCommand};
 
-use super::*;
+use crate::{
+    assert_saves_refused, capture_save, expect_save_error, new_world, restore_world, run_for_millis,
+};
 
-/// Requires that each text is refused with this error.
-fn assert_refused<const COUNT: usize>(cases: [(&str, &str); COUNT]) {
-    for (text, expected) in cases {
-        let error = save::parse(text, "x.ron").expect_err(text).to_string();
-        assert!(
-            error.contains(expected),
-            "{text}\n  says {error}\n  not  {expected}"
-        );
-        assert!(
-            error.starts_with("x.ron: line ") && !error.contains('\n'),
-            "{error}"
-        );
+/// Like [`assert_saves_refused`], but each error must also name a line.
+fn assert_refused_with_line<const COUNT: usize>(cases: [(&str, &str); COUNT]) {
+    assert_saves_refused(cases);
+    for (text, _) in cases {
+        let error = expect_save_error(text);
+        assert!(error.starts_with("x.ron: line "), "{error}");
     }
 }
 
-/// In quadratic time, this takes minutes.
+/// A parser with quadratic running time would take minutes for this save.
 #[test]
 fn reads_a_save_with_many_escapes_quickly() {
     let text = format!("(nodes: 3, title: \"{}\", unknown: 1)", "1,2\\n".repeat(700_000));
@@ -37,8 +33,8 @@ fn reads_a_save_with_many_escapes_quickly() {
 }
 
 #[test]
-fn what_stands_twice_is_refused() {
-    assert_refused([
+fn rejects_duplicate_keys_fields_and_members() {
+    assert_refused_with_line([
         (
             "(nodes: [(log: [1],\n snapshot: (last: (index: 1, term: 1), state: {\"x\": \"1\", \"y\": \"2\", \"x\": \"3\"}))])",
             "line 2, column 76: the key `x` appears twice. Delete one of them",
@@ -65,8 +61,8 @@ fn what_stands_twice_is_refused() {
 
 /// Errors that are only found after reading the whole save also have a position.
 #[test]
-fn a_part_that_can_not_be_is_told_with_its_line_and_column() {
-    assert_refused([
+fn validation_errors_name_their_line_and_column() {
+    assert_refused_with_line([
         (
             "(nodes: [(counters: (starts: 4611686018427387904))])",
             "S1: it has started more often than any node can",
@@ -103,7 +99,7 @@ fn a_part_that_can_not_be_is_told_with_its_line_and_column() {
 }
 
 #[test]
-fn a_snapshot_carries_the_configuration_that_its_log_has_in_force_there() {
+fn snapshot_configuration_must_match_the_log() {
     let save = |members: &str| {
         format!(
             "(nodes: [(), (), (log: [1, (term: 1, members: (voters: [1, 2])), 1], commit: 3, base: (index: 0, term: 0), \
@@ -112,7 +108,7 @@ fn a_snapshot_carries_the_configuration_that_its_log_has_in_force_there() {
     };
     save::parse(&save("[1, 2], last_id: 2"), "x.ron").expect("they agree");
     for other in ["[1, 2, 3]", "[1], last_id: 2"] {
-        let error = save::parse(&save(other), "x.ron").expect_err(other).to_string();
+        let error = expect_save_error(&save(other));
         let expected = "its snapshot and its log have different configurations for the same entry";
         assert!(
             error.contains(expected) && error.contains("line 1, column 18: S3: "),
@@ -122,18 +118,11 @@ fn a_snapshot_carries_the_configuration_that_its_log_has_in_force_there() {
 }
 
 #[test]
-fn no_log_reaches_an_index_from_which_it_could_not_go_on() {
-    let options = WorldOptions {
-        nodes: 3,
-        seed: 1,
-        settings: Settings::default(),
-        host: HostKind::Inline,
-        data_dir: None,
-    };
-    let mut world: World<KeyValue> = World::new(options).expect("three nodes");
+fn rejects_a_log_whose_last_index_is_too_large() {
+    let mut world = new_world(3, 1, Settings::default());
     let image = world.image().expect("no disk has failed");
     let process = image.nodes[0].process.as_ref().expect("it runs");
-    let at = |index: u64| {
+    let validate_with_last_index = |index: u64| {
         let mut state = process.memory.state.clone();
         let last = LogPosition::new(LogIndex::new(index), Term::new(1));
         let configuration = Arc::new(Configuration::of_voters([1, 2, 3].map(NodeId::new)));
@@ -145,46 +134,35 @@ fn no_log_reaches_an_index_from_which_it_could_not_go_on() {
             data: Vec::new().into(),
         });
         let volatile = &mut state.volatile;
-        (volatile.commit, volatile.applied, volatile.durability.through) =
-            (last.index, last.index, last.index);
+        volatile.commit = last.index;
+        volatile.applied = last.index;
+        volatile.durability.through = last.index;
         state.validate(NodeId::new(1)).map_err(|error| error.to_string())
     };
-    assert_eq!(at(u64::MAX / 2), Ok(()));
+    assert_eq!(validate_with_last_index(u64::MAX / 2), Ok(()));
     // A log can extend beyond the last snapshot that a leader can send.
-    assert_eq!(at(u64::MAX / 4 * 3), Ok(()));
+    assert_eq!(validate_with_last_index(u64::MAX / 4 * 3), Ok(()));
     let expected = Err("the last index of its log is too large".to_owned());
-    assert_eq!(at(u64::MAX / 4 * 3 + 1), expected);
-    assert_eq!(at(u64::MAX), expected);
+    assert_eq!(validate_with_last_index(u64::MAX / 4 * 3 + 1), expected);
+    assert_eq!(validate_with_last_index(u64::MAX), expected);
 }
 
 /// The writer checks the same limits for numbers and lists as the reader.
 #[test]
-fn only_what_can_be_read_again_is_written() {
-    let options = WorldOptions {
-        nodes: 3,
-        seed: 1,
-        settings: Settings::default(),
-        host: HostKind::Inline,
-        data_dir: None,
-    };
-    let mut world: World<KeyValue> = World::new(options).expect("three nodes");
+fn writer_refuses_saves_that_the_parser_would_reject() {
+    let mut world = new_world(3, 1, Settings::default());
     world.run_until(VirtualTime::from_nanos(1_000_000_000));
-    let image = world.image().expect("no disk has failed");
-    let save = |delivered, changes: usize| {
-        let mut image = image.clone();
-        image.delivered = delivered;
+    let base = capture_save(&mut world);
+    let save = |delivered, command_count: usize| {
+        let mut save = base.clone();
+        save.image.delivered = delivered;
         let heal = TimedCommand {
-            at: image.now,
+            at: save.image.now,
             after: 0,
             command: Command::Heal,
         };
-        Save {
-            title: None,
-            notes: Vec::new(),
-            image,
-            then: vec![heal; changes],
-            solution: None,
-        }
+        save.then = vec![heal; command_count];
+        save
     };
     for (save, is_allowed) in [
         (save(COUNT_MAX - 1, 0), true),
@@ -209,26 +187,19 @@ fn only_what_can_be_read_again_is_written() {
 
 /// A cluster that starts in the highest valid term can still be run and saved several times.
 #[test]
-fn the_highest_term_to_begin_with_is_not_the_last_that_can_be_saved() {
-    let begin = |term: u64| format!("(nodes: [(term: {term}), (term: {term}), (term: {term})])");
-    assert!(save::parse(&begin((1 << 62) + 1), "x.ron").is_err());
-    let mut save = save::parse(&begin(1 << 62), "x.ron").expect("the highest term");
+fn cluster_that_starts_in_the_highest_term_can_be_saved_after_elections() {
+    let save_text_with_term =
+        |term: u64| format!("(nodes: [(term: {term}), (term: {term}), (term: {term})])");
+    assert!(save::parse(&save_text_with_term((1 << 62) + 1), "x.ron").is_err());
+    let mut save = save::parse(&save_text_with_term(1 << 62), "x.ron").expect("the highest term");
     for _ in 0..3 {
-        let mut world: World<KeyValue> =
-            World::restore(save.image, HostKind::Inline, None).expect("it was read");
-        world.run_until(world.now().after(std::time::Duration::from_secs(2)));
+        let mut world = restore_world(save.image);
+        run_for_millis(&mut world, 2_000);
         let leader = world.leader().expect("a leader is elected");
         world.command(Command::Crash(leader)).expect("it is up");
-        world.run_until(world.now().after(std::time::Duration::from_secs(2)));
+        run_for_millis(&mut world, 2_000);
         world.command(Command::Restart(leader)).expect("it is down");
-        let image = world.image().expect("no disk has failed");
-        save = Save {
-            title: None,
-            notes: Vec::new(),
-            image,
-            then: Vec::new(),
-            solution: None,
-        };
+        save = capture_save(&mut world);
         let text = save::text_of(&save, save::BYTES_MAX).expect("there is room");
         save = save::parse(&text, "x.ron").expect("it was written");
     }
@@ -267,7 +238,7 @@ fn a_save_larger_than_the_limit_is_read_when_the_limit_is_raised() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_script_has_an_end_and_its_text_is_one_for_people() {
+fn rejects_endless_scripts_and_control_characters_in_answers() {
     let error = raft_play_files::save::script::Script::read(std::path::Path::new("/dev/zero")).unwrap_err();
     assert!(error.to_string().contains("larger than 16 MiB"), "{error}");
     for answer in ["\\u{1b}[2J", "\\u{202e}abc", "a\\u{200b}b", "\\u{7}"] {
