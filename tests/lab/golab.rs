@@ -11,8 +11,10 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::process::Command;
 
+use serde_json::Value;
 use tempfile::TempDir;
 
+use super::starters::files_in;
 use crate::common::program::{ROOT, folder_with, program, run};
 use crate::common::tools::skip;
 
@@ -38,16 +40,10 @@ pub fn lacks_go() -> bool {
 }
 
 fn files(root: &Path) -> BTreeMap<String, String> {
-    let (mut files, mut folders) = (BTreeMap::new(), vec![root.to_owned()]);
-    while let Some(folder) = folders.pop() {
-        for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
-            if path.is_dir() {
-                folders.push(path);
-            } else {
-                let name = path.strip_prefix(root).unwrap().display().to_string();
-                files.insert(name, fs::read_to_string(path).unwrap());
-            }
-        }
+    let mut files = BTreeMap::new();
+    for path in files_in(root) {
+        let name = path.strip_prefix(root).unwrap().display().to_string();
+        files.insert(name, fs::read_to_string(path).unwrap());
     }
     files
 }
@@ -72,6 +68,11 @@ fn changed(mut files: BTreeMap<String, String>, changes: &[(&str, &str)]) -> Tem
         *raft = raft.replace(old, new);
     }
     folder_of(files)
+}
+
+/// Returns the `golab show …` command that a JSON report offers for a failure or a warning.
+fn extract_show_command(finding: &Value) -> &str {
+    finding["show"].as_str().unwrap().trim_start_matches("raft-play ")
 }
 
 #[test]
@@ -109,8 +110,9 @@ fn golab_finds_a_rare_fault_and_shows_the_same_run_with_a_new_print() {
         (0, &serde_json::json!([]))
     );
     let wrong = lab(&[OLD_TERM]);
-    let (before, found) = (files(wrong.path()), run(&wrong, search));
-    assert_eq!((found.code, files(wrong.path())), (1, before));
+    let files_before = files(wrong.path());
+    let found = run(&wrong, search);
+    assert_eq!((found.code, files(wrong.path())), (1, files_before));
     let print = (
         "\tr.save()\n\tr.postpone()\n\targs",
         "\tlog.Println(\"standing\", map[int]int{1: r.me}, time.Now().IsZero())\n\tr.save()\n\tr.postpone()\n\targs",
@@ -119,7 +121,7 @@ fn golab_finds_a_rare_fault_and_shows_the_same_run_with_a_new_print() {
     assert_eq!(run(&talking, search).out, found.out);
 
     let failure = &found.json()[0]["failures"][0];
-    let command = failure["show"].as_str().unwrap().trim_start_matches("raft-play ");
+    let command = extract_show_command(failure);
     let shown = run(&talking, &format!("{command} --format text"));
     assert_eq!(shown.code, 1);
     assert!(
@@ -248,7 +250,7 @@ fn golab_reports_a_panic_a_flood_and_a_hang_and_lets_busy_loops_pass() {
 
 #[test]
 #[ignore = "takes minutes"]
-fn golab_builds_a_program_that_raises_only_true_alarms() {
+fn golab_builds_a_server_that_fails_fuzzing_only_for_real_bugs() {
     if lacks_go() {
         return;
     }
@@ -352,7 +354,7 @@ fn golab_recognises_fields_by_their_values() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn golab_has_a_true_clock_and_runs_other_packages() {
+fn golab_simulates_a_realistic_clock_and_tests_other_packages() {
     if lacks_go() {
         return;
     }
@@ -364,11 +366,8 @@ fn golab_has_a_true_clock_and_runs_other_packages() {
     let passed: Vec<_> = ran.json().iter().map(|test| test["passed"] == true).collect();
     assert_eq!(passed, [true, false], "{}{}", ran.out, ran.error);
 
-    let command = &ran.json()[1]["failures"][0]["show"];
-    let shown = run(
-        &folder,
-        command.as_str().unwrap().trim_start_matches("raft-play "),
-    );
+    let failure = &ran.json()[1]["failures"][0];
+    let shown = run(&folder, extract_show_command(failure));
     assert!(
         shown.code == 1 && shown.out.contains("an addition is lost"),
         "{}",

@@ -97,7 +97,7 @@ fn the_lab_finds_each_mistake_with_ten_seeds() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn explanations_are_true() {
+fn the_lab_report_names_the_cause_of_a_failure() {
     if lacks_python() {
         return;
     }
@@ -129,7 +129,7 @@ fn explanations_are_true() {
 }
 
 #[test]
-fn all_stages_give_points_and_no_stage_is_an_error() {
+fn lab_requires_a_stage_and_lab_all_scores_each_stage() {
     if lacks_python() {
         return;
     }
@@ -147,7 +147,7 @@ fn all_stages_give_points_and_no_stage_is_an_error() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_crash_is_told_once() {
+fn lab_all_explains_a_crash_once() {
     if lacks_python() {
         return;
     }
@@ -160,7 +160,7 @@ fn a_crash_is_told_once() {
 
 #[test]
 #[ignore = "minutes; tools/long-tests lab::"]
-fn all_stages_tell_each_of_two_mistakes_once() {
+fn lab_all_explains_each_of_two_mistakes_once() {
     if lacks_python() {
         return;
     }

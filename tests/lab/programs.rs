@@ -15,10 +15,17 @@ use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_simulator::check::Property;
 use random::Random;
 
+use super::wrong_programs;
 use crate::common::tools::{lacks_python, python};
 use crate::common::{lab, random};
 
-const NODES: u64 = 3;
+pub(super) const NODES: u64 = 3;
+
+/// Returns the source code of a program in `tests/lab`, e.g. `raft.py`.
+pub(super) fn read_program(name: &str) -> String {
+    let path = format!("{}/tests/lab/{name}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).expect("the program")
+}
 
 fn solution() -> String {
     format!("{} '{}/tests/lab/raft.py'", python(), env!("CARGO_MANIFEST_DIR"))
@@ -29,7 +36,12 @@ fn cluster(seed: u64, named: &[String]) -> Lab {
     let named = named
         .iter()
         .map(|text| NamedProgram::parse(text).expect("a program"));
-    let programs = Programs::new(named.collect(), TimeTravel::Possible, Arc::default());
+    start_cluster(seed, named.collect(), TimeTravel::Possible)
+}
+
+/// Starts three servers. Those without a program run the built-in Raft.
+pub(super) fn start_cluster(seed: u64, programs: Vec<NamedProgram>, time_travel: TimeTravel) -> Lab {
+    let programs = Programs::new(programs, time_travel, Arc::default());
     let programs = programs.start(NODES).expect("Python 3 is installed");
     let options = WorldOptions {
         nodes: NODES,
@@ -39,6 +51,15 @@ fn cluster(seed: u64, named: &[String]) -> Lab {
         data_dir: None,
     };
     World::with_programs(options, programs).expect("three servers")
+}
+
+/// Returns the command that applies `settings` to every link.
+pub(super) fn configure_all_links(settings: LinkSettings) -> Command {
+    Command::Link {
+        from: None,
+        to: None,
+        settings,
+    }
 }
 
 fn written(folder: &Path, text: &str) -> String {
@@ -52,11 +73,6 @@ fn survive(seed: u64, named: &[String]) -> BTreeSet<NodeId> {
     let mut world = cluster(seed, named);
     let mut random = Random(seed);
     let mut leaders = BTreeSet::new();
-    let link = |settings| Command::Link {
-        from: None,
-        to: None,
-        settings,
-    };
     let faulty = LinkSettings {
         latency: Span::of_millis(1, random.one_of(&[5, 30])),
         loss_ppm: random.one_of(&[0, 100_000]),
@@ -64,7 +80,7 @@ fn survive(seed: u64, named: &[String]) -> BTreeSet<NodeId> {
         reordering_ppm: random.one_of(&[0, 200_000]),
         straggling_ppm: random.one_of(&[0, 20_000]),
     };
-    act(&mut world, link(faulty));
+    act(&mut world, configure_all_links(faulty));
     for round in 0..40 {
         let server = id(1 + random.next() % NODES);
         let fault = match random.below(8) {
@@ -83,7 +99,7 @@ fn survive(seed: u64, named: &[String]) -> BTreeSet<NodeId> {
         leaders.extend(world.leaders());
     }
     act(&mut world, Command::Heal);
-    act(&mut world, link(LinkSettings::default()));
+    act(&mut world, configure_all_links(LinkSettings::default()));
     for server in 1..=NODES {
         let _ = world.command(Command::Restart(id(server)));
     }
@@ -135,8 +151,8 @@ fn pre_votes_wait_for_the_disk_of_a_program() {
     for seed in 1..=6 {
         let mut world = cluster(seed, &[format!("2={}", solution())]);
         let latency = Span::of_millis(5, 150);
-        let (node, settings) = (None, DiskSettings { latency });
-        act(&mut world, Command::Disk { node, settings });
+        let settings = DiskSettings { latency };
+        act(&mut world, Command::Disk { node: None, settings });
         act(&mut world, Command::PreVote(Switch::On));
         run(&mut world, 2_000);
         assert_eq!(world.violations(), [], "seed {seed}");
@@ -144,7 +160,7 @@ fn pre_votes_wait_for_the_disk_of_a_program() {
 }
 
 #[test]
-fn time_travel_repeats_the_run_and_allows_another_one() {
+fn a_checkpoint_with_programs_can_be_replayed_and_branched() {
     if lacks_python() {
         return;
     }
@@ -179,18 +195,16 @@ const RESTORE: &str = "server = pickle.loads(base64.b64decode(event[\"dump\"]))"
 
 /// Writes a changed solution. Returns the value of `--program`.
 fn changed(folder: &Path, name: &str, right: &str, other: &str) -> String {
-    let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
-    let text = text.expect("the solution");
-    assert_eq!(text.matches(right).count(), 1, "{right}");
+    let text = wrong_programs::changed(&[(right, other)]);
     let path = folder.join(name);
-    std::fs::write(&path, text.replace(right, other)).expect("a file in a temporary folder");
+    std::fs::write(&path, text).expect("a file in a temporary folder");
     format!("{} '{}'", python(), path.display())
 }
 
 /// If a leader answers each response with a request, duplicates multiply. That must not go on for ever.
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn messages_that_multiply_stop_time() {
+fn a_message_storm_is_reported_as_a_violation() {
     if lacks_python() {
         return;
     }
@@ -203,8 +217,7 @@ fn messages_that_multiply_stop_time() {
         duplication_ppm: 1_000_000,
         ..LinkSettings::default()
     };
-    let (from, to) = (None, None);
-    act(&mut world, Command::Link { from, to, settings });
+    act(&mut world, configure_all_links(settings));
     run(&mut world, 2_000);
     let violation = world.violation().expect("time stops");
     assert_eq!(violation.property, Property::ProgramAnswers);
@@ -228,7 +241,7 @@ fn long_run(program: &str) -> Lab {
 /// A program that can dump its variables, one that can't, and one that never goes back in time.
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn dumps_change_nothing_but_the_speed() {
+fn time_travel_gives_the_same_runs_with_and_without_dumps() {
     if lacks_python() {
         return;
     }
@@ -278,7 +291,7 @@ fn dumps_change_nothing_but_the_speed() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_wrong_restore_is_named() {
+fn a_faulty_dump_or_restore_is_reported_as_a_violation() {
     if lacks_python() {
         return;
     }
@@ -349,7 +362,7 @@ for line in sys.stdin:
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_mistake_stops_time_with_one_sentence() {
+fn a_protocol_error_stops_the_run_with_an_explanation() {
     if lacks_python() {
         return;
     }
@@ -389,8 +402,7 @@ fn the_checks_find_mistakes_in_the_algorithm() {
     if lacks_python() {
         return;
     }
-    let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
-    let text = text.expect("the solution");
+    let text = read_program("raft.py");
     let table = [
         (
             "is_free = self.votedFor in (None, candidate)",
@@ -543,8 +555,6 @@ fn each_stage_of_the_lab_finds_its_mistakes() {
     if lacks_python() {
         return;
     }
-    let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
-    let text = text.expect("the solution");
     let folder = tempfile::tempdir().expect("a temporary folder");
     for (stage, right, failed) in [
         ("1", "self.votedFor = None", "S3 votes again in a later term"),
@@ -554,8 +564,7 @@ fn each_stage_of_the_lab_finds_its_mistakes() {
             "A new leader finds out where another log ends, and sends the rest",
         ),
     ] {
-        assert_eq!(text.matches(right).count(), 1, "{right}");
-        let wrong = text.replace(right, "pass");
+        let wrong = wrong_programs::changed(&[(right, "pass")]);
         std::fs::write(folder.path().join("wrong.py"), wrong).expect("the folder can be written");
         let graded = [
             "lab",
@@ -610,7 +619,7 @@ fn the_lab_shows_what_the_starter_lacks() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn the_fuzzer_tests_programs() {
+fn the_fuzzer_passes_the_solution_and_catches_a_double_vote() {
     if lacks_python() {
         return;
     }
@@ -621,8 +630,7 @@ fn the_fuzzer_tests_programs() {
     let (code, out, error) = raft_play(folder.path(), &right);
     assert_eq!((code, &*error), (Some(0), ""), "{out}");
 
-    let text = std::fs::read_to_string(format!("{}/tests/lab/raft.py", env!("CARGO_MANIFEST_DIR")));
-    let text = text.expect("the solution").replace(
+    let text = read_program("raft.py").replace(
         "granted = request[\"term\"] == self.currentTerm and is_free and is_up_to_date",
         "granted = request[\"term\"] == self.currentTerm",
     );

@@ -60,7 +60,8 @@ const STARTERS: &[Starter] = &[
     },
 ];
 
-fn files_in(path: &Path) -> Vec<PathBuf> {
+/// Returns all files in a folder and its subfolders.
+pub(super) fn files_in(path: &Path) -> Vec<PathBuf> {
     if path.is_file() {
         return vec![path.to_owned()];
     }

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::common::program::program;
+use crate::common::program::{folder_with, program};
 use crate::common::tools::{lacks_python, python};
 
 const SOLUTION: &str = include_str!("raft.py");
@@ -15,12 +15,6 @@ fn ended(command: &mut Command, folder: &Path) -> (Option<i32>, String) {
         output.status.code(),
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
     )
-}
-
-fn folder_with(program: &str) -> tempfile::TempDir {
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("raft.py"), program).unwrap();
-    folder
 }
 
 fn run_program() -> Command {
@@ -35,9 +29,8 @@ fn program_that_reads_cp1252_gets_the_right_text() {
     if lacks_python() {
         return;
     }
-    let folder = folder_with(&format!(
-        "import sys\nsys.stdin.reconfigure(encoding='cp1252')\n{SOLUTION}"
-    ));
+    let source = format!("import sys\nsys.stdin.reconfigure(encoding='cp1252')\n{SOLUTION}");
+    let folder = folder_with(&[("raft.py", source)]);
     let script = "(commands: [(at: 1, do: Propose(command: \"x=grün🌳\"))])";
     std::fs::write(folder.path().join("script.ron"), script).unwrap();
     let (code, text) = ended(
@@ -53,7 +46,7 @@ fn programs_run_without_a_temporary_folder() {
     if lacks_python() {
         return;
     }
-    let folder = folder_with(SOLUTION);
+    let folder = folder_with(&[("raft.py", SOLUTION)]);
     let missing = ["TMPDIR", "TMP"].map(|name| (name, folder.path().join("missing")));
     let (code, text) = ended(run_program().envs(missing), folder.path());
     assert_eq!(code, Some(0), "{text}");
@@ -66,7 +59,7 @@ fn limit_of_open_files_is_not_blamed_on_the_program() {
     if lacks_python() {
         return;
     }
-    let folder = folder_with(SOLUTION);
+    let folder = folder_with(&[("raft.py", SOLUTION)]);
     for (limit, expected, words) in [
         (64, 0, "allows only 1 of 12 threads"),
         (16, 2, "the system refuses"),
@@ -80,11 +73,12 @@ fn limit_of_open_files_is_not_blamed_on_the_program() {
 
 #[cfg(unix)]
 #[test]
-fn failed_restart_of_a_program_is_no_verdict() {
+fn failed_restart_of_a_program_is_an_error_and_not_a_violation() {
     if lacks_python() {
         return;
     }
-    let folder = folder_with(&format!("import os\nos.remove('once')\n{SOLUTION}"));
+    let source = format!("import os\nos.remove('once')\n{SOLUTION}");
+    let folder = folder_with(&[("raft.py", source)]);
     std::os::unix::fs::symlink("/bin/sh", folder.path().join("once")).unwrap();
     let script = "(commands: [(at: 1, do: Crash(1)), (at: 2, do: Restart(1))])";
     std::fs::write(folder.path().join("script.ron"), script).unwrap();

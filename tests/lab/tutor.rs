@@ -2,25 +2,16 @@
 
 use std::ops::RangeInclusive;
 use std::path::Path;
-use std::sync::Arc;
 
 use lab::{Lab, act, id, isolate, propose, run};
-use raft_play::playground::{
-    Command, HostKind, LinkSettings, ProgramSource, Settings, Span, StepRule, World, WorldOptions,
-};
+use raft_play::playground::{Command, LinkSettings, Span, StepRule};
 use raft_play::types::NodeId;
-use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
+use raft_play_labs::programs::{NamedProgram, TimeTravel};
 use random::Random;
 
+use super::programs::{NODES, configure_all_links, read_program, start_cluster};
 use crate::common::tools::{lacks_python, python};
 use crate::common::{lab, random};
-
-const NODES: u64 = 3;
-
-fn text_of(program: &str) -> String {
-    let path = format!("{}/tests/lab/{program}", env!("CARGO_MANIFEST_DIR"));
-    std::fs::read_to_string(path).expect("the program")
-}
 
 /// Starts three servers. All of them run the program, or only one among servers of ours.
 fn cluster(seed: u64, program: &Path, server: Option<NodeId>) -> Lab {
@@ -31,16 +22,7 @@ fn cluster(seed: u64, program: &Path, server: Option<NodeId>) -> Lab {
             .map(str::to_owned)
             .to_vec(),
     };
-    let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
-    let options = WorldOptions {
-        nodes: NODES,
-        seed,
-        settings: Settings::default(),
-        host: HostKind::Inline,
-        data_dir: None,
-    };
-    let programs = programs.start(NODES).expect("Python 3 is installed");
-    World::with_programs(options, programs).expect("three servers")
+    start_cluster(seed, vec![named], TimeTravel::Impossible)
 }
 
 /// Runs three copies of a program with random faults, until a guarantee is violated.
@@ -54,8 +36,7 @@ fn faulty_run(seed: u64, program: &Path) -> Lab {
         reordering_ppm: random.one_of(&[0, 200_000]),
         straggling_ppm: random.one_of(&[0, 20_000]),
     };
-    let (from, to) = (None, None);
-    act(&mut world, Command::Link { from, to, settings });
+    act(&mut world, configure_all_links(settings));
     for round in 0..30 {
         let server = id(1 + random.next() % NODES);
         let fault = match random.below(10) {
@@ -217,7 +198,7 @@ const MISTAKES: &[Mistake] = &[
 /// Each mistake gets its own sentence, and it is the first one.
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn each_mistake_has_its_own_sentence() {
+fn the_tutor_names_the_broken_rule_of_each_mistake() {
     const SEEDS: u64 = 60;
     if lacks_python() {
         return;
@@ -226,7 +207,7 @@ fn each_mistake_has_its_own_sentence() {
     let path = folder.path().join("wrong.py");
     let mut missed = Vec::new();
     for &(program, right, wrong, rule, sentence, first) in MISTAKES {
-        let text = text_of(program);
+        let text = read_program(program);
         assert!(text.contains(right), "{program}: {right}");
         std::fs::write(&path, text.replace(right, wrong)).expect("the folder can be written");
         let found = (first..=SEEDS).find_map(|seed| {
@@ -245,14 +226,14 @@ fn each_mistake_has_its_own_sentence() {
 }
 
 #[test]
-fn freedom_is_never_called_wrong() {
+fn the_tutor_accepts_correct_programs() {
     assert_never_wrong(1..=1);
 }
 
 /// `raft-play fuzz --program` runs even more.
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
-fn freedom_is_never_called_wrong_with_more_seeds() {
+fn the_tutor_accepts_correct_programs_with_more_seeds() {
     assert_never_wrong(2..=12);
 }
 
@@ -274,14 +255,14 @@ fn assert_never_wrong(seeds: RangeInclusive<u64>) {
 /// A leader may send new entries right after a snapshot, without waiting for the response (§7). And a
 /// follower may learn of a new term from a snapshot, in chunks from a server of ours.
 #[test]
-fn snapshots_are_never_called_wrong() {
+fn the_tutor_accepts_entries_sent_right_after_a_snapshot() {
     if lacks_python() {
         return;
     }
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("eager.py");
     let sent = "**self.snapshot}\n";
-    let text = text_of("raft.py");
+    let text = read_program("raft.py");
     assert_eq!(text.matches(sent).count(), 1);
     let next = "        self.nextIndex[server] = self.snapshot[\"lastIncludedIndex\"] + 1\n";
     std::fs::write(&path, text.replace(sent, &format!("{sent}{next}"))).expect("the folder can be written");

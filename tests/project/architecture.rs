@@ -578,7 +578,7 @@ fn assert_none(findings: &[String]) {
 
 /// A crate without a row would not be checked.
 #[test]
-fn every_crate_has_its_row() {
+fn every_crate_has_architecture_rules() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("crates");
     let crates = std::fs::read_dir(folder).expect("the folder can be read");
     let folders = crates.map(|item| item.expect("the folder can be read").file_name());
@@ -613,7 +613,7 @@ fn side_products_depend_neither_on_the_screen_nor_on_the_program() {
 }
 
 #[test]
-fn modules_use_only_what_stands_below_them() {
+fn modules_import_only_what_their_layer_allows() {
     let mut findings = Vec::new();
     for row in CRATES {
         for source in row.sources() {
@@ -626,8 +626,8 @@ fn modules_use_only_what_stands_below_them() {
                 .into_iter()
                 .filter(|used| !RELEASED.contains(&used[0].as_str()))
             {
-                let is_own = is_within(&used, layer.module);
-                if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
+                let is_same_layer = is_within(&used, layer.module);
+                if !is_same_layer && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
                     findings.push(format!("{} uses {}", row.name(source), used.join("::")));
                 }
             }
@@ -671,7 +671,7 @@ fn the_scanner_sees_names_from_other_crates() {
 }
 
 #[test]
-fn modules_touch_nothing_that_makes_them_differ_from_run_to_run() {
+fn modules_use_no_forbidden_names() {
     let mut findings = Vec::new();
     for row in CRATES {
         for source in row.sources() {
@@ -685,14 +685,14 @@ fn modules_touch_nothing_that_makes_them_differ_from_run_to_run() {
 }
 
 #[test]
-fn no_import_of_the_screen_points_upwards() {
+fn screen_modules_import_only_lower_layers() {
     let place = |module: &str| SCREEN.iter().position(|folder| *folder == module);
     let screen = CRATES.iter().find(|row| row.folder == "crates/screen");
     let screen = screen.expect("the screen has its row");
     let mut findings = Vec::new();
     for source in screen.sources() {
         let name = screen.name(source);
-        let Some(own) = place(&source.module()) else {
+        let Some(source_position) = place(&source.module()) else {
             assert!(
                 ["__private", "lib", "released", "testing"].contains(&&*source.module()),
                 "{name} is in no folder"
@@ -702,11 +702,11 @@ fn no_import_of_the_screen_points_upwards() {
         let used = source.used_modules();
         let upwards = used
             .iter()
-            .filter(|used| place(&used[0]).is_some_and(|other| other < own));
+            .filter(|used| place(&used[0]).is_some_and(|used_position| used_position < source_position));
         findings.extend(upwards.map(|used| format!("{name} uses crate::{}", used.join("::"))));
-        let forbidden = match own {
+        let forbidden = match source_position {
             0 => &[],
-            _ if Some(own) > place("draw") => SCREENS,
+            _ if Some(source_position) > place("draw") => SCREENS,
             _ => &["crossterm"][..],
         };
         findings.extend(
@@ -736,7 +736,7 @@ fn panes_and_levels_read_no_trace_events() {
 }
 
 #[test]
-fn threads_of_the_playground_live_in_its_host() {
+fn the_playground_uses_threads_only_in_its_host_module() {
     let mut findings = Vec::new();
     let simulator = CRATES.iter().find(|row| row.folder == "crates/simulator");
     let simulator = simulator.expect("the simulator has its row");
@@ -751,7 +751,7 @@ fn threads_of_the_playground_live_in_its_host() {
 }
 
 #[test]
-fn every_module_has_its_row() {
+fn every_module_is_assigned_to_a_layer() {
     let mut unknown = Vec::new();
     for row in CRATES {
         let Some(top) = row.top else {
@@ -767,7 +767,7 @@ fn every_module_has_its_row() {
 }
 
 #[test]
-fn a_module_stands_beside_its_folder() {
+fn no_source_file_is_named_mod_rs() {
     let mut findings = Vec::new();
     for row in CRATES {
         let sources = row.sources();
@@ -814,7 +814,7 @@ fn is_within(used: &[String], allowed: &str) -> bool {
 
 /// The scanner finds all forms of paths. It ignores comments, strings and tests.
 #[test]
-fn the_scanner_sees_paths() {
+fn the_scanner_finds_paths_outside_comments_strings_and_tests() {
     let text = r##"
         //! crate::comment
         use crate::types::{Term, disk};

@@ -14,7 +14,7 @@ mod kv_server;
 pub mod own_store;
 
 #[test]
-fn no_money_is_lost_with_a_leader() {
+fn the_bank_example_keeps_its_total_balance() {
     let story = bank::story().expect("three nodes can be started");
     assert_eq!(
         story,
@@ -36,7 +36,7 @@ fn no_money_is_lost_with_a_leader() {
 }
 
 #[test]
-fn nothing_is_lost_with_a_server_that_stops_and_starts() {
+fn the_kv_example_keeps_its_data_across_a_restart() {
     let story = kv_server::story().expect("three servers can be started");
     assert_eq!(
         story,
@@ -50,7 +50,7 @@ fn nothing_is_lost_with_a_server_that_stops_and_starts() {
 }
 
 #[test]
-fn no_name_damages_the_snapshot_of_the_bank() {
+fn the_bank_snapshot_survives_odd_names_and_large_balances() {
     let mut bank = bank::Bank::default();
     for command in ["open a\nb 1", "open x 18446744073709551615", "open y 1"] {
         bank.apply(command.as_bytes());
@@ -63,7 +63,7 @@ fn no_name_damages_the_snapshot_of_the_bank() {
 }
 
 #[test]
-fn the_store_of_lines_cuts_off_a_torn_write() {
+fn the_example_store_truncates_a_torn_write() {
     let folder = crate::common::program::folder_with(&[("log", b"(None,No\xc3")]);
     let founders = Configuration::of_voters([NodeId::new(1)]);
     own_store::open(folder.path(), &founders).unwrap();
@@ -71,7 +71,7 @@ fn the_store_of_lines_cuts_off_a_torn_write() {
 }
 
 #[test]
-fn the_manual_shows_the_short_example_as_it_is() {
+fn the_manual_quotes_the_seats_example_verbatim() {
     let example = include_str!("../../examples/seats.rs");
     let (_, code) = example.split_once("\n\n").expect("a comment comes first");
     assert!(include_str!("../../docs/LIBRARY.md").contains(code));

@@ -144,40 +144,40 @@ fn bytes_of(texts: &[&str]) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn saves_of_any_bytes_are_refused_or_run() {
+fn mutated_saves_are_rejected_or_run() {
     drive(bodies::save_bytes, &bytes_of(SAVES), 1_500);
 }
 
 #[test]
-fn saves_that_read_are_written_as_they_are() {
+fn mutated_saves_that_parse_survive_a_round_trip() {
     drive(bodies::save_round_trip, &bytes_of(SAVES), 400);
 }
 
 #[test]
-fn logs_of_any_bytes_are_refused_or_go_on() {
+fn mutated_logs_are_rejected_or_recovered() {
     drive(bodies::wal_recover, &logs(), 6_000);
 }
 
 #[test]
-fn snapshots_of_any_bytes_are_refused_or_start_a_node() {
+fn mutated_snapshots_are_rejected_or_start_a_node() {
     let data: [&[u8]; 2] = [b"machine 4\nx 1\n", b"configuration 3\nabc"];
     let seeds = data.map(<[u8]>::to_vec);
     drive(bodies::snapshot_install, &seeds, 1_000);
 }
 
 #[test]
-fn journals_of_any_bytes_are_refused_or_carried_out() {
+fn mutated_journals_are_rejected_or_replayed() {
     drive(bodies::replay_journal, &bytes_of(&[SCRIPT]), 600);
 }
 
 #[test]
-fn messages_of_any_bytes_are_refused_or_read() {
+fn mutated_messages_are_rejected_or_decoded() {
     drive(bodies::message_decode, &links(), 20_000);
 }
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn texts_of_any_kind_leave_the_screen_as_it_should_be() {
+fn mutated_texts_do_not_corrupt_the_screen() {
     drive(bodies::text_on_screen, &bytes_of(TEXTS), 200);
 }
 

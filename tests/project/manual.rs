@@ -206,7 +206,7 @@ fn commands(text: &str) -> Vec<Vec<String>> {
 /// This includes the commands that no test can run.
 #[cfg(all(feature = "serve", feature = "web"))]
 #[test]
-fn command_lines_are_accepted() {
+fn command_lines_in_the_manual_parse() {
     use clap::Parser as _;
     assert_none(|_, text| {
         let parsed = |words| {

@@ -16,7 +16,7 @@ const TEACHING: &str = concat!(
 );
 
 #[test]
-fn the_keys_are_those_of_the_program() {
+fn the_key_table_in_the_guide_matches_the_keymap() {
     let help = keymap::help();
     let table = GUIDE.split_once("\n| key |").expect("a table").1.lines();
     let rows = table
@@ -46,7 +46,7 @@ fn the_settings_shown_are_the_defaults() {
 }
 
 #[test]
-fn every_task_and_experiment_is_in_the_table() {
+fn the_manual_lists_every_task_and_experiment() {
     let root = env!("CARGO_MANIFEST_DIR");
     for folder in ["assets/tasks", "assets/experiments"] {
         for file in std::fs::read_dir(format!("{root}/{folder}")).expect("the folder exists") {

@@ -88,7 +88,7 @@ const WINDOWS: [(Mode, &str); 10] = [
 ];
 
 #[test]
-fn keys() {
+fn keys_page_is_current() {
     let introduction = "A digit selects a server, and a letter acts on it. Type both digits for S10 and above. You can\n\
         change the keys in the [configuration](configuration.md).\n";
     let body = [
@@ -121,7 +121,7 @@ fn main_keys() -> String {
 }
 
 fn window_keys() -> String {
-    let own_rows = |mode| {
+    let window_rows = |mode| {
         let rows = keymap::reference().iter().filter(move |row| row.mode == mode);
         rows.filter(|row| !["", "Esc", ": ?"].contains(&row.keys))
     };
@@ -136,7 +136,7 @@ fn window_keys() -> String {
         input, and `Tab` completes a command. In the help, `↑` and `↓` turn the page.\n"
         .to_owned();
     for (mode, title) in WINDOWS {
-        let rows = own_rows(mode).map(|row| [code(row.keys), row.what.to_owned()]);
+        let rows = window_rows(mode).map(|row| [code(row.keys), row.what.to_owned()]);
         body += &subsection(title, &table(["keys", "effect"], rows));
     }
     body
@@ -174,7 +174,7 @@ fn commands() -> String {
 }
 
 #[test]
-fn rules() {
+fn rules_page_is_current() {
     let rows = AnyRule::all().map(|rule| {
         [
             code(rule.word()),
@@ -211,7 +211,7 @@ fn rules() {
 }
 
 #[test]
-fn glossary() {
+fn glossary_page_is_current() {
     let introduction = "The program and this manual use these words. § refers to a section of the [Raft\n\
         paper](https://raft.github.io/raft.pdf), and \"thesis\" means [Ongaro's\n\
         dissertation](https://github.com/ongardie/dissertation).\n\n";
@@ -226,7 +226,7 @@ fn glossary() {
 }
 
 #[test]
-fn conditions() {
+fn conditions_page_is_current() {
     let rows = |rows: &[(&str, &str)]| {
         table(
             ["condition", "is met if"],
@@ -264,7 +264,7 @@ fn script_commands() -> String {
 }
 
 #[test]
-fn commands_in_ron() {
+fn written_commands_page_is_current() {
     let rows = COMMANDS.iter().map(|(example, what)| {
         let script = Script::parse(&format!("(commands: [(at: 0, do: {example})])")).unwrap();
         [
@@ -310,7 +310,7 @@ An entry with a command is its term and its text: `(2, \"x=1\")`. A term
 alone is a no-op. So a log can be `[1, (2, \"x=1\")]`. An entry that changes the members has these fields:";
 
 #[test]
-fn fields_of_a_scene() {
+fn scene_fields_page_is_current() {
     let files = "save/format save/format/settings save/format/node lesson/step lesson/lecture_note save/format/entry \
         save/format/snapshot";
     let files = files.split(' ');
@@ -352,7 +352,7 @@ fn fields_of_a_scene() {
 }
 
 #[test]
-fn configuration() {
+fn configuration_page_is_current() {
     let folder = tempfile::tempdir().unwrap();
     let empty = folder.path().join("config.ron");
     std::fs::write(&empty, "()").unwrap();
@@ -388,7 +388,7 @@ lab's folders. The copy is limited to 5,000 files and 64 MiB.
 ";
 
 #[test]
-fn limits() {
+fn limits_page_is_current() {
     let topics = [
         (
             "Saves",
@@ -441,7 +441,7 @@ fn limits() {
 
 /// That table also says what happens beyond each limit, so it is not generated.
 #[test]
-fn limits_of_the_service_are_those_of_its_page() {
+fn http_page_lists_the_limits_of_the_service() {
     let page = source("docs/reference/http.md")
         .replace(',', "")
         .replace("4 KiB", "4096");
@@ -458,7 +458,7 @@ fn limits_of_the_service_are_those_of_its_page() {
 }
 
 #[test]
-fn routes_are_those_of_the_page() {
+fn http_page_lists_the_routes_of_the_service() {
     let source = source("crates/service/src/service/http.rs");
     let help = source
         .split("const HELP: &str = \"\\\n")
@@ -475,7 +475,7 @@ fn routes_are_those_of_the_page() {
 }
 
 #[test]
-fn cargo_features() {
+fn cargo_features_page_is_current() {
     let mut body = String::new();
     for (name, folder) in [
         ("raft-play", "."),
@@ -486,7 +486,8 @@ fn cargo_features() {
     ] {
         let manifest = source(&format!("{folder}/Cargo.toml"));
         let lines = manifest.lines().skip_while(|line| *line != "[features]").skip(1);
-        let (mut rows, mut comment) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut comment = Vec::new();
         for line in lines.take_while(|line| !line.starts_with('[')) {
             if let Some(text) = line.strip_prefix("# ") {
                 comment.push(text);
@@ -508,7 +509,7 @@ fn cargo_features() {
 
 #[cfg(all(unix, feature = "serve", feature = "web"))]
 #[test]
-fn options() {
+fn options_page_is_current() {
     let mut options = "`raft-play --help` lists the commands and options, and `raft-play COMMAND --help` explains one, with\n\
         examples. This page has the commands for real servers, which a build without the feature `serve` lacks.\n\n\
         Unless a command lists its exit codes, it ends with 0 after success, with 2 for a wrong command line\n\

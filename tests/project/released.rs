@@ -162,7 +162,12 @@ fn saves_and_scenes_open_with_their_messages() {
 
 #[test]
 fn scripts_lead_to_the_same_violations() {
-    for (file, expected) in stored("scripts", "ron").chain(stored("lab", "ron").filter(|_| !lacks_python())) {
+    for (file, expected) in stored("scripts", "ron").chain(stored("lab", "ron")) {
+        let needs_python = folder_of(&file).ends_with("lab");
+        if needs_python && lacks_python() {
+            continue;
+        }
+
         let plain = Path::new(&file).with_extension("txt");
         let file = if plain.exists() {
             plain.display().to_string()
@@ -170,13 +175,13 @@ fn scripts_lead_to_the_same_violations() {
             file
         };
 
-        let own: Vec<String> = texts(&expected["arguments"])
+        let stored_arguments: Vec<String> = texts(&expected["arguments"])
             .iter()
             .map(|word| word.replace("python3", python()))
             .collect();
         let arguments: Vec<&str> = ["run", "--commands", &file]
             .into_iter()
-            .chain(own.iter().map(String::as_str))
+            .chain(stored_arguments.iter().map(String::as_str))
             .collect();
         let found = report(folder_of(&file), &arguments);
         assert_shows(&found["violations"], &expected["shows"]["violations"], "");
@@ -201,7 +206,7 @@ fn scripts_lead_to_the_same_violations() {
 }
 
 #[test]
-fn codes_show_the_same_or_say_so() {
+fn share_codes_open_the_same_run_or_warn() {
     for (file, mut expected) in stored("share-codes", "txt").chain(stored("page-links", "txt")) {
         let folder = tempfile::tempdir().unwrap();
         let mut screen = Screen::shared(
@@ -338,10 +343,10 @@ fn configurations_keep_their_settings_and_keys() {
     ];
     for (file, expected) in stored("config", "ron") {
         let (_, printed) = raft_play(".", &["config", "--print", "--config", &file]);
-        let own = fs::read_to_string(&file).unwrap();
+        let config_text = fs::read_to_string(&file).unwrap();
         let is_set = |line: &&str| {
             line.split_once(':')
-                .is_some_and(|(name, _)| own.contains(name.trim()))
+                .is_some_and(|(name, _)| config_text.contains(name.trim()))
         };
         for line in expected["printed"].as_str().unwrap().lines().filter(is_set) {
             let line = renamed.iter().fold(line.to_owned(), |line, (old, new)| {
@@ -411,7 +416,7 @@ fn experiments_keep_their_fields_and_columns() {
 }
 
 #[test]
-fn data_folders_continue() {
+fn runs_resume_from_released_data_folders() {
     for (file, expected) in stored("data-dirs", "tar.gz") {
         let folder = unpacked(file);
         let arguments = ["run", "--data-dir", "cluster", "--for", "0s", "--save", "end.ron"];
@@ -455,7 +460,7 @@ fn saves_open_by_composed_and_decomposed_names() {
 }
 
 #[test]
-fn folders_of_the_library_continue_twice() {
+fn clusters_restart_twice_from_released_library_folders() {
     for (file, expected) in stored("library-dirs", "tar.gz") {
         // These have state machines of their own, in the modules of the same names.
         if file.ends_with("answers.tar.gz") || file.ends_with("handle.tar.gz") {

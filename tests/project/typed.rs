@@ -101,7 +101,7 @@ fn state(screen: &Screen, folder: &Path) -> String {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn each_name_and_alias_has_its_effect() {
+fn each_palette_command_and_alias_works_when_typed() {
     let folder = tempfile::tempdir().unwrap();
     let message = started(folder.path(), "").0.scene().snapshot.messages[0].id.0;
 

@@ -1,6 +1,6 @@
 //! Common mistakes in this lab. Each is planted in our Raft, and the output must name it.
 
-use super::{OLD_TERM, lab, lacks_go};
+use super::{OLD_TERM, extract_show_command, lab, lacks_go};
 use crate::common::program::run;
 
 type Changes = &'static [(&'static str, &'static str)];
@@ -72,8 +72,11 @@ const MISTAKES: [(Changes, &str); 10] = [
 #[test]
 #[ignore = "a wider search; tools/long-tests runs it"]
 fn golab_names_ten_mistakes_within_200_seeds() {
+    if lacks_go() {
+        return;
+    }
     let mut missed = Vec::new();
-    for (changes, expected) in MISTAKES.into_iter().filter(|_| !lacks_go()) {
+    for (changes, expected) in MISTAKES {
         let ran = run(lab(changes).path(), "golab test . --seeds 1..201");
         println!("{}", ran.out);
         if !ran.out.contains(expected) {
@@ -93,8 +96,8 @@ fn golab_warns_of_a_race_and_names_the_lines_of_a_deadlock() {
     let found = run(&racing, "golab test . --seeds 1..201 --format json");
     assert_eq!(found.code, 0, "{}{}", found.out, found.error);
 
-    let command = &found.json()[0]["warnings"][0]["show"];
-    let command = command.as_str().unwrap().trim_start_matches("raft-play ");
+    let warning = &found.json()[0]["warnings"][0];
+    let command = extract_show_command(warning);
     let shown = run(&racing, &format!("{command} --format text")).out;
     for expected in ["Violated: Indices in order", "applyCh: S", " Success:false}"] {
         assert!(shown.contains(expected), "{expected}: {shown}");

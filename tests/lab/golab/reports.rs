@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::mistakes::{CLEARS_VOTE, DEADLOCK};
 use super::styles::SNAPSHOTS;
-use super::{OLD_TERM, folder_of, lab, lacks_go, source};
+use super::{OLD_TERM, extract_show_command, folder_of, lab, lacks_go, source};
 use crate::common::program::{Ran, run};
 
 /// A follower's commitIndex can decrease. That does no harm, because it applies no entry again.
@@ -24,7 +24,7 @@ const MOST: (&str, &str) = (
 );
 
 fn shown(folder: &tempfile::TempDir, finding: &Value) -> Ran {
-    let command = finding["show"].as_str().unwrap().trim_start_matches("raft-play ");
+    let command = extract_show_command(finding);
     run(folder, &format!("{command} --format text"))
 }
 
@@ -53,7 +53,7 @@ fn golab_says_what_a_pass_has_not_checked() {
         json!([])
     );
 
-    // Our own delays are no reason.
+    // Delays that raft-play injects must not cause a "Not checked" remark.
     assert!(
         !run(&clean, "golab test . --seeds 1..201")
             .out
@@ -200,7 +200,7 @@ fn golab_explains_a_commit_without_a_majority_or_says_why_it_can_not() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn golab_gives_the_facts_of_a_stall() {
+fn golab_explains_why_a_cluster_stalls() {
     if lacks_go() {
         return;
     }
@@ -230,7 +230,7 @@ fn golab_gives_the_facts_of_a_stall() {
         assert_has(&shown(&folder, failure).out, facts);
 
         // Only `applyCh` shows what a solution has applied.
-        let show = failure["show"].as_str().unwrap().trim_start_matches("raft-play ");
+        let show = extract_show_command(failure);
         let everything = run(&folder, &format!("{show} --all --format text")).out;
         assert_has(&everything, facts);
         assert!(!everything.contains("applies entry"), "{everything}");

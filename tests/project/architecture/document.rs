@@ -22,7 +22,8 @@ fn mentions_in(text: &str) -> Vec<Mention<'_>> {
     for prose in text.split("```").step_by(2) {
         let pieces: Vec<&str> = prose.split('`').skip(1).collect();
         for pair in pieces.chunks_exact(2) {
-            let (code, following_text) = (pair[0], pair[1]);
+            let code = pair[0];
+            let following_text = pair[1];
             let link = following_text
                 .strip_prefix("](")
                 .and_then(|rest| rest.split(')').next());

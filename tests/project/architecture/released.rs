@@ -71,7 +71,7 @@ fn undeprecated(source: &Source) -> Vec<&str> {
 }
 
 #[test]
-fn our_own_code_stays_out_of_released_modules() {
+fn current_code_does_not_use_released_modules() {
     let mut findings = Vec::new();
     for row in CRATES.iter().chain([&WEB]) {
         for source in row.sources() {
@@ -114,7 +114,7 @@ fn only_an_export_may_name_a_released_module() {
 }
 
 #[test]
-fn each_item_needs_its_own_deprecation() {
+fn the_scanner_finds_public_items_that_are_not_deprecated() {
     let text = r#"
         #[deprecated = "use `New`"]
         #[derive(Clone)]

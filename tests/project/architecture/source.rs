@@ -227,18 +227,21 @@ fn words(text: &str) -> Vec<String> {
 }
 
 fn block_comment(text: &str) -> usize {
-    let (mut depth, mut at) = (0, 0);
+    let mut depth = 0;
+    let mut offset = 0;
     loop {
-        let rest = &text[at..];
+        let rest = &text[offset..];
         if rest.starts_with("/*") {
-            (depth, at) = (depth + 1, at + 2);
+            depth += 1;
+            offset += 2;
         } else if rest.starts_with("*/") {
-            (depth, at) = (depth - 1, at + 2);
+            depth -= 1;
+            offset += 2;
         } else {
-            at += rest.chars().next().map_or(0, char::len_utf8);
+            offset += rest.chars().next().map_or(0, char::len_utf8);
         }
-        if depth == 0 || at >= text.len() {
-            return at;
+        if depth == 0 || offset >= text.len() {
+            return offset;
         }
     }
 }
@@ -272,7 +275,8 @@ fn raw_string(text: &str) -> usize {
 /// Returns the length of a character literal or a lifetime.
 fn character(text: &str) -> usize {
     let mut inner = text[1..].chars();
-    let (first, second) = (inner.next(), inner.next());
+    let first = inner.next();
+    let second = inner.next();
     match (first, second) {
         (Some('\\'), Some(escaped)) => {
             let from = 2 + escaped.len_utf8();

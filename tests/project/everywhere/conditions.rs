@@ -234,7 +234,7 @@ fn each_condition_is_met_at_the_same_time_everywhere() {
 }
 
 #[test]
-fn a_note_can_wait_for_a_server_by_its_own_name() {
+fn a_note_can_wait_for_a_server_by_its_custom_name() {
     let folder = tempfile::tempdir().unwrap();
     let scene = |name: &str| {
         format!(

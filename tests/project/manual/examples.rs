@@ -30,29 +30,29 @@ macro_rules! pages {
 }
 
 pages! {
-    fn readme() reads "README.md";
-    fn contributing() reads "CONTRIBUTING.md";
-    fn course() reads "docs/COURSE.md";
-    fn files() reads "docs/reference/files.md";
-    fn guide() reads "docs/GUIDE.md";
-    fn install() reads "docs/INSTALL.md";
-    fn operations() reads "docs/OPERATIONS.md";
-    fn possible() reads "docs/POSSIBLE.md";
-    fn prompt() reads "docs/reference/prompt.md";
-    fn replay() reads "docs/REPLAY.md";
-    fn teaching() reads "docs/TEACHING.md";
+    fn examples_in_readme_are_current() reads "README.md";
+    fn examples_in_contributing_are_current() reads "CONTRIBUTING.md";
+    fn examples_in_course_are_current() reads "docs/COURSE.md";
+    fn examples_in_files_are_current() reads "docs/reference/files.md";
+    fn examples_in_guide_are_current() reads "docs/GUIDE.md";
+    fn examples_in_install_are_current() reads "docs/INSTALL.md";
+    fn examples_in_operations_are_current() reads "docs/OPERATIONS.md";
+    fn examples_in_possible_are_current() reads "docs/POSSIBLE.md";
+    fn examples_in_prompt_are_current() reads "docs/reference/prompt.md";
+    fn examples_in_replay_are_current() reads "docs/REPLAY.md";
+    fn examples_in_teaching_are_current() reads "docs/TEACHING.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_experiments() reads "docs/EXPERIMENTS.md";
+    fn examples_in_experiments_are_current() reads "docs/EXPERIMENTS.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_golab() reads "docs/GOLAB.md";
+    fn examples_in_go_lab_are_current() reads "docs/GOLAB.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_homework() reads "docs/HOMEWORK.md";
+    fn examples_in_homework_are_current() reads "docs/HOMEWORK.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_performance() reads "docs/PERFORMANCE.md";
+    fn examples_in_performance_are_current() reads "docs/PERFORMANCE.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_protocol() reads "docs/PROTOCOL.md";
+    fn examples_in_protocol_are_current() reads "docs/PROTOCOL.md";
     #[ignore = "slow; ./check runs it"]
-    fn manual_of_scenes() reads "docs/SCENES.md";
+    fn examples_in_scenes_are_current() reads "docs/SCENES.md";
 }
 
 /// Does what a page says, from top to bottom. Returns the page with the real output.

@@ -27,22 +27,22 @@ pub struct Reader {
     servers: Vec<Process>,
     folder: Rc<TempDir>,
     /// Has the commands `raft-play` and `python3`, and the output of each process.
-    own: TempDir,
+    support_folder: TempDir,
     /// The source code that belongs to the page.
     source: PathBuf,
 }
 
 impl Reader {
     pub fn new(source: &Path) -> Self {
-        let own = tempfile::tempdir().unwrap();
-        symlink(program(), own.path().join("raft-play")).unwrap();
+        let support_folder = tempfile::tempdir().unwrap();
+        symlink(program(), support_folder.path().join("raft-play")).unwrap();
         if Path::new(python()).is_absolute() {
-            symlink(python(), own.path().join("python3")).unwrap();
+            symlink(python(), support_folder.path().join("python3")).unwrap();
         }
         Self {
             servers: Vec::new(),
             folder: Rc::new(tempfile::tempdir().unwrap()),
-            own,
+            support_folder,
             source: source.to_owned(),
         }
     }
@@ -120,11 +120,15 @@ impl Reader {
     }
 
     fn path(&self) -> String {
-        format!("{}:{}", self.own.path().display(), std::env::var("PATH").unwrap())
+        format!(
+            "{}:{}",
+            self.support_folder.path().display(),
+            std::env::var("PATH").unwrap()
+        )
     }
 
     fn start(&self, line: &str) -> Process {
-        let (file, output) = tempfile::NamedTempFile::new_in(&self.own)
+        let (file, output) = tempfile::NamedTempFile::new_in(&self.support_folder)
             .unwrap()
             .keep()
             .unwrap();

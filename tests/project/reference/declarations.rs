@@ -8,7 +8,9 @@ pub fn source(file: &str) -> String {
 
 /// Returns each declaration with its documentation and attributes, without its visibility.
 fn declarations(file: &str) -> Vec<(String, String, String)> {
-    let (mut found, mut comment, mut attributes) = (Vec::new(), Vec::new(), String::new());
+    let mut declarations = Vec::new();
+    let mut comment = Vec::new();
+    let mut attributes = String::new();
     for line in source(file).lines().map(str::trim) {
         if let Some(text) = line.strip_prefix("///") {
             comment.push(text.trim().replace("[`", "`").replace("`]", "`"));
@@ -19,14 +21,14 @@ fn declarations(file: &str) -> Vec<(String, String, String)> {
                 .strip_prefix("pub(")
                 .and_then(|rest| Some(rest.split_once(") ")?.1));
             let line = private.or(line.strip_prefix("pub ")).unwrap_or(line);
-            found.push((
+            declarations.push((
                 line.to_owned(),
                 std::mem::take(&mut comment).join(" "),
                 std::mem::take(&mut attributes),
             ));
         }
     }
-    found
+    declarations
 }
 
 fn renamed(attributes: &str) -> Option<&str> {
@@ -35,14 +37,16 @@ fn renamed(attributes: &str) -> Option<&str> {
 
 /// Returns the structs of a file format, each with the name, type and meaning of its fields.
 pub fn fields_in(file: &str) -> Vec<(String, Vec<[String; 3]>)> {
-    let (mut structs, mut lines) = (Vec::new(), declarations(file).into_iter());
+    let mut structs = Vec::new();
+    let mut lines = declarations(file).into_iter();
     while let Some((line, _, attributes)) = lines.next() {
-        let Some(name) = line
-            .strip_prefix("struct ")
-            .filter(|_| attributes.contains("deny_unknown_fields"))
-        else {
+        let Some(name) = line.strip_prefix("struct ") else {
             continue;
         };
+        if !attributes.contains("deny_unknown_fields") {
+            continue;
+        }
+
         let fields =
             lines
                 .by_ref()

@@ -45,7 +45,7 @@ fn a_longer_option_or_an_example_does_not_hide_a_lost_one() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn options_words_and_fields_stay() {
+fn released_options_commands_and_fields_still_exist() {
     for file in files("help") {
         let text = fs::read_to_string(&file).unwrap();
         let help = match file.file_stem().unwrap().to_str().unwrap() {
@@ -161,12 +161,12 @@ fn rows(table: &str) -> Value {
             "Feedback comments" => "reason",
             _ => name,
         };
-        (
-            name.to_owned(),
-            Some(text)
-                .filter(|text| !text.is_empty())
-                .map_or(Value::Null, Value::from),
-        )
+        let value = if text.is_empty() {
+            Value::Null
+        } else {
+            Value::from(text)
+        };
+        (name.to_owned(), value)
     };
     let mut reader = csv::Reader::from_reader(table.as_bytes());
     let names = reader.headers().unwrap().clone();
@@ -186,9 +186,13 @@ fn grades_of_a_class_keep_each_format() {
             text
         };
         for format in ["csv", "excel"] {
-            let (found, expected) = (grade(format), expected[format].as_str().unwrap());
-            assert!(found.starts_with(expected.lines().next().unwrap()), "{found}");
-            assert_shows(&rows(&found), &rows(expected), "");
+            let table = grade(format);
+            let released_table = expected[format].as_str().unwrap();
+            assert!(
+                table.starts_with(released_table.lines().next().unwrap()),
+                "{table}"
+            );
+            assert_shows(&rows(&table), &rows(released_table), "");
         }
         let lines = grade("json");
         let objects = lines
@@ -266,7 +270,10 @@ fn stories_keep_their_rules_and_fields() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn golab_keeps_its_options_and_fields() {
-    for (file, expected) in stored("golab", "tar.gz").filter(|_| !crate::lab::golab::lacks_go()) {
+    if crate::lab::golab::lacks_go() {
+        return;
+    }
+    for (file, expected) in stored("golab", "tar.gz") {
         let folder = crate::common::stored::unpacked(file);
         for command in each(&expected["commands"]) {
             let arguments = texts(&command["arguments"]);
@@ -307,10 +314,8 @@ fn questions_keep_their_answers() {
             .concat();
             let (code, text) = raft_play(folder_of(&file), &arguments);
             assert_eq!(code, question["exit_code"]);
-            let (found, mut shows) = (
-                serde_json::from_str::<Value>(&text).unwrap(),
-                question["shows"].clone(),
-            );
+            let found: Value = serde_json::from_str(&text).unwrap();
+            let mut shows = question["shows"].clone();
             assert!(
                 found["elections"].as_u64() <= shows["elections"].as_u64(),
                 "{found}"
@@ -343,9 +348,13 @@ fn drills_keep_their_answers() {
 
 #[test]
 fn revisions_of_the_lab_keep_their_scales() {
+    if lacks_python() {
+        return;
+    }
+
     // A server that fails at once has the same scale.
     let server = "while True: input(); print(1, flush=True)";
-    for (_, expected) in stored("scales", "json").filter(|_| !lacks_python()) {
+    for (_, expected) in stored("scales", "json") {
         for case in each(&expected["cases"]) {
             let folder = tempfile::tempdir().unwrap();
             let rest = vec!["--format", "csv", "--", python(), "-c", server];

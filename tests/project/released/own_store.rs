@@ -8,7 +8,7 @@ use crate::common::stored::{stored, unpacked};
 use crate::project::examples::own_store as example;
 
 #[test]
-fn only_the_owner_continues_from_its_folder() {
+fn only_the_owning_server_starts_from_a_custom_store_folder() {
     for (file, expected) in stored("store-dirs", "tar.gz") {
         let folder = unpacked(file);
         let start = |id| {
