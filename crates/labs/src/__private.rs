@@ -1,4 +1,4 @@
-//! Items for the command line of raft-play. This module is no API: it can change in any release.
+//! Items for the command line of raft-play. This is not public API: it can change in any release.
 
 /// The Go lab of MIT 6.5840, on virtual time.
 pub mod golab {
@@ -21,7 +21,7 @@ pub mod programs {
     pub use crate::programs::open_files::*;
 }
 
-/// Logs with several runs, and the lines that a violation rests on.
+/// Logs with several runs, and the log lines that are evidence of a violation.
 pub mod replay {
     pub use crate::replay::logs::*;
     pub use crate::replay::suspicion::*;

@@ -1,13 +1,14 @@
 //! The Go lab of MIT 6.5840, unchanged, on virtual time. `docs/GOLAB.md` describes it.
 //!
-//! A copy of the student's packages gets a few hooks ([`solution`]), and is built with the student's own
-//! Go and a patched runtime ([`toolchain`]). The Go files are in `assets/golab`.
+//! A copy of the student's packages gets a few hooks ([`solution`]), and is built with the
+//! student's Go installation and a patched runtime ([`toolchain`]). The Go files are in
+//! `assets/golab`.
 //!
-//! `assets/golab/patches.ron` has each patch with its reason. `testing/synctest` would not do: its time
-//! stands still while a goroutine waits for a mutex whose holder sleeps.
+//! `assets/golab/patches.ron` lists each patch with its reason. `testing/synctest` is not enough:
+//! its clock stands still while a goroutine waits for a mutex whose holder sleeps.
 //!
-//! Most solutions encode their whole log at each change. So the overlay gives `encoding/gob` a shortcut for
-//! entries, which writes the same bytes.
+//! Most solutions encode their whole log at each change. So the overlay gives `encoding/gob` a fast
+//! path for entries, which writes the same bytes.
 
 mod error;
 pub mod failure;
@@ -24,6 +25,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use regex::Regex;
 use serde::Deserialize;
 use tempfile::TempDir;
 
@@ -33,16 +35,19 @@ use self::run::{GoTestOutcome, TestRun};
 use self::solution::{GoSolution, InstrumentedSolution};
 use self::toolchain::GoToolchain;
 
-/// A solution that is built.
+/// The `go test` option for modes that run none of the course's tests.
+const RUN_NO_TESTS: &str = "-test.run=^$";
+
+/// A student's solution whose test binary has been compiled.
 pub struct CompiledGoLab<'a> {
-    folder: TempDir,
+    build_folder: TempDir,
     toolchain: GoToolchain,
-    copy: InstrumentedSolution,
-    folders: GoLabFolderPool,
+    solution: InstrumentedSolution,
+    folder_pool: GoLabFolderPool,
     interrupted: &'a AtomicBool,
 }
 
-/// The fields of a solution, as three servers have used them.
+/// The meaning of a solution's struct fields, inferred from a trial run with three servers.
 #[derive(Debug, Deserialize)]
 #[serde(rename = "Probe")]
 pub struct GoFieldProbeReport {
@@ -57,7 +62,7 @@ pub struct GoFieldProbeReport {
     pub warnings: Vec<String>,
     /// The checks that are off in all runs, each with the reason.
     pub unchecked: Vec<String>,
-    /// The same for the Go side.
+    /// The result of the probe, encoded for the Go hooks. Later runs pass it back to them.
     known: String,
 }
 
@@ -67,161 +72,190 @@ impl<'a> CompiledGoLab<'a> {
         if cfg!(windows) {
             return Err(GoLabError::Windows);
         }
-        let solution = GoSolution::find(folder)?;
-        let folder = tempfile::tempdir().map_err(GoLabError::Temporary)?;
-        let toolchain = GoToolchain::patched(folder.path(), &solution.folder())?;
-        let folders = GoLabFolderPool::of(solution.home(), &solution.folder());
-        let copy = solution.copy_to(&folder.path().join("src"))?;
+
+        let solution = GoSolution::find_and_read(folder)?;
+        let build_folder = tempfile::tempdir().map_err(GoLabError::Temporary)?;
+        let toolchain = GoToolchain::with_patched_library(build_folder.path(), &solution.tested_folder())?;
+        let folder_pool = GoLabFolderPool::new(solution.lab_folder(), &solution.tested_folder());
+        let solution = solution.write_instrumented_copy(&build_folder.path().join("src"))?;
         let lab = Self {
-            folder,
+            build_folder,
             toolchain,
-            copy,
-            folders,
+            solution,
+            folder_pool,
             interrupted,
         };
 
-        if let Some(unsupported) = &lab.toolchain.unsupported {
+        // A Go version that is newer than our patches must prove that it works: the patched library
+        // must compile, and runs must be deterministic.
+        if let Some(version) = &lab.toolchain.unsupported_version {
             lab.toolchain
-                .compile_library(&lab.copy.package)
-                .map_err(|_| unsupported.error())?;
+                .compile_library(&lab.solution.tested_folder)
+                .map_err(|_| version.to_error())?;
         }
-        lab.toolchain.compile(&lab.copy.package, &lab.tests(), "")?;
-        match &lab.toolchain.unsupported {
-            Some(unsupported) if !lab.follows_seed()? => Err(unsupported.error()),
-            Some(_) | None => Ok(lab),
+        lab.toolchain
+            .compile_tests(&lab.solution.tested_folder, &lab.test_binary_path(), "")?;
+        if let Some(version) = &lab.toolchain.unsupported_version {
+            let is_deterministic = lab.run_determinism_check()?;
+            if !is_deterministic {
+                return Err(version.to_error());
+            }
         }
+        Ok(lab)
     }
 
-    /// True if a short run repeats with the same seed, and differs with another.
-    fn follows_seed(&self) -> Result<bool, GoLabError> {
-        let mut runs = Vec::new();
+    /// Runs a short self-test four times. Returns true if the same seed always gives the same
+    /// output, and another seed gives different output.
+    fn run_determinism_check(&self) -> Result<bool, GoLabError> {
+        let mut outputs = Vec::new();
         for seed in [1, 2, 2, 2] {
-            let test_run = self.execute("-test.run=^$", seed, &[("RAFT_PLAY_MODE", "self-test")])?;
-            if test_run.end != GoTestOutcome::Passed {
+            let run = self.run_test_binary(RUN_NO_TESTS, seed, &[("RAFT_PLAY_MODE", "self-test")])?;
+            if run.end != GoTestOutcome::Passed {
                 return Ok(false);
             }
-            runs.push(
-                test_run
-                    .output
-                    .lines()
-                    .into_iter()
-                    .map(|line| (line.at, line.text))
-                    .collect::<Vec<_>>(),
-            );
+            let timed_lines: Vec<_> = run
+                .output
+                .lines()
+                .into_iter()
+                .map(|line| (line.at, line.text))
+                .collect();
+            outputs.push(timed_lines);
         }
-        Ok(runs[0] != runs[1] && runs[2..].iter().all(|run| *run == runs[1]))
+
+        let seeds_differ = outputs[0] != outputs[1];
+        let same_seed_repeats = outputs[2..].iter().all(|output| *output == outputs[1]);
+        Ok(seeds_differ && same_seed_repeats)
     }
 
-    /// False for a later lab. It can have several groups of Raft servers, or none.
+    /// True if the tested package is Raft itself. The later labs can have several groups of Raft
+    /// servers, or none.
     pub fn is_raft(&self) -> bool {
-        self.copy.is_raft
+        self.solution.is_raft
     }
 
-    fn tests(&self) -> PathBuf {
-        self.folder.path().join("tests")
+    fn test_binary_path(&self) -> PathBuf {
+        self.build_folder.path().join("tests")
     }
 
     /// Returns the names of the tests that match a pattern of `go test -run`.
     pub fn list(&self, pattern: &str) -> Result<Vec<String>, GoLabError> {
-        let run = self.execute(&format!("-test.list={pattern}"), 0, &[])?;
+        let run = self.run_test_binary(&format!("-test.list={pattern}"), 0, &[])?;
         if run.end != GoTestOutcome::Passed {
             return Err(GoLabError::List(failure::sentence(&run)));
         }
+
         let lines = run.output.lines().into_iter().map(|print| print.text);
-        let is_test = |line: &String| line.starts_with("Test") && !line.contains(' ');
-        Ok(lines.filter(is_test).collect())
+        let is_test_name = |line: &String| line.starts_with("Test") && !line.contains(' ');
+        Ok(lines.filter(is_test_name).collect())
     }
 
-    /// Runs a test with a seed. With a probe, it checks Figure 2.
+    /// Runs a test with a seed. If `probe` is given, also checks each step against Figure 2.
     pub fn test(
         &self,
         test: &str,
         seed: u64,
         probe: Option<&GoFieldProbeReport>,
     ) -> Result<TestRun, GoLabError> {
-        self.run_as(if self.is_raft() { "test" } else { "service" }, test, seed, probe)
+        let mode = if self.is_raft() { "test" } else { "service" };
+        self.run_test_in_mode(mode, test, seed, probe)
     }
 
-    /// Repeats the run of [`test`](Self::test), with a log. Without a probe, it has no states.
+    /// Repeats the run of [`test`](Self::test), and records a log for the replay. The log contains
+    /// server states only if `probe` is given.
     pub fn log(
         &self,
         test: &str,
         seed: u64,
         probe: Option<&GoFieldProbeReport>,
     ) -> Result<TestRun, GoLabError> {
-        let run = self.run_as("log", test, seed, probe)?;
+        let run = self.run_test_in_mode("log", test, seed, probe)?;
+
+        // The logged entries would be wrong after a snapshot that the hooks don't understand.
         if run.output.has_unknown_snapshot() {
-            return self.run_as("log without entries", test, seed, probe);
+            return self.run_test_in_mode("log without entries", test, seed, probe);
         }
         Ok(run)
     }
 
-    fn run_as(
+    /// Runs one test. `mode` tells the Go hooks what to check and record.
+    fn run_test_in_mode(
         &self,
         mode: &str,
         test: &str,
         seed: u64,
         probe: Option<&GoFieldProbeReport>,
     ) -> Result<TestRun, GoLabError> {
-        let known = probe.map_or("", |probe| &probe.known);
-        let variables = [("RAFT_PLAY_MODE", mode), ("RAFT_PLAY_KNOWN", known)];
-        self.execute(&format!("-test.run=^{test}$"), seed, &variables)
+        let known_fields = probe.map_or("", |probe| &probe.known);
+        let environment = [("RAFT_PLAY_MODE", mode), ("RAFT_PLAY_KNOWN", known_fields)];
+        self.run_test_binary(&format!("-test.run=^{test}$"), seed, &environment)
     }
 
-    /// Learns the names of the fields. `hints` are the values of `--map`.
-    /// If `is_unsaved`, the Persister is ignored.
-    pub fn probe(&self, hints: &[String], is_unsaved: bool) -> Result<GoFieldProbeReport, GoLabError> {
+    /// Runs three servers to infer what the solution's struct fields mean. `hints` are the values
+    /// of `--map`.
+    pub fn probe(&self, hints: &[String], ignore_persister: bool) -> Result<GoFieldProbeReport, GoLabError> {
         if !self.is_raft() {
             return Err(GoLabError::NoRaft);
         }
 
-        let variables = [
+        let environment = [
             ("RAFT_PLAY_MODE", "probe"),
             ("RAFT_PLAY_MAP", &hints.join(" ")),
-            ("RAFT_PLAY_UNSAVED", if is_unsaved { "yes" } else { "" }),
+            ("RAFT_PLAY_UNSAVED", if ignore_persister { "yes" } else { "" }),
         ];
-        let run = self.execute("-test.run=^$", 0, &variables)?;
-        let probe = serde_json::from_str::<GoFieldProbeReport>(&run.output.json());
-        let probe = probe.map_err(|_| GoLabError::Probe(failure::sentence(&run)))?;
-        if probe.question.is_empty() {
-            Ok(probe)
+        let run = self.run_test_binary(RUN_NO_TESTS, 0, &environment)?;
+
+        let report: GoFieldProbeReport = serde_json::from_str(&run.output.json())
+            .map_err(|_| GoLabError::Probe(failure::sentence(&run)))?;
+        if report.question.is_empty() {
+            Ok(report)
         } else {
-            Err(GoLabError::Question(probe.question))
+            Err(GoLabError::Question(report.question))
         }
     }
 
-    /// Writes the program for one server.
+    /// Compiles a standalone program that runs one server of the solution, and writes it to `path`.
     pub fn write_program(&self, probe: &GoFieldProbeReport, path: &Path) -> Result<(), GoLabError> {
         if !probe.unfit.is_empty() {
             return Err(GoLabError::Unfit(probe.unfit.clone()));
         }
+
+        // Go runs in the package's folder, so a relative path would point to the wrong place.
         let path = std::path::absolute(path).map_err(|source| GoLabError::Path {
             path: path.to_owned(),
             source,
         })?;
-        let flags = format!("-X {}.built={}", self.copy.hooks, probe.known);
-        self.toolchain.compile(&self.copy.package, &path, &flags)
+
+        // The linker embeds the probe's result in the variable `built` of the hooks package.
+        let linker_flags = format!("-X {}.built={}", self.solution.hooks_import_path, probe.known);
+        self.toolchain
+            .compile_tests(&self.solution.tested_folder, &path, &linker_flags)
     }
 
-    /// Runs `go vet` on the copy, with the patched runtime.
+    /// Runs `go vet` on the instrumented copy, with the patched runtime.
     pub fn vet(&self) -> Result<(), GoLabError> {
-        self.toolchain.vet(&self.folder.path().join("src"))
+        self.toolchain.run_vet(&self.build_folder.path().join("src"))
     }
 }
 
-/// Writes a file, and creates its folder.
-fn write(path: &Path, text: &str) -> Result<(), GoLabError> {
-    let written = path
-        .parent()
-        .map_or(Ok(()), fs::create_dir_all)
-        .and_then(|()| fs::write(path, text));
-    written.map_err(|source| GoLabError::Write {
+fn compile_regex(pattern: &str) -> Regex {
+    Regex::new(pattern).expect("the patterns are constants")
+}
+
+/// Writes a file, and creates its parent folders if necessary.
+fn write_file(path: &Path, text: &str) -> Result<(), GoLabError> {
+    let to_error = |source| GoLabError::Write {
         path: path.to_owned(),
         source,
-    })
+    };
+
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder).map_err(to_error)?;
+    }
+    fs::write(path, text).map_err(to_error)
 }
 
-fn read(path: &Path) -> Result<String, GoLabError> {
+/// Reads a text file, and replaces invalid UTF-8.
+fn read_file(path: &Path) -> Result<String, GoLabError> {
     let bytes = fs::read(path).map_err(|source| GoLabError::Read {
         path: path.to_owned(),
         source,

@@ -5,34 +5,42 @@ use std::path::Path;
 use raft_play_files::save::TextError;
 use raft_play_files::save::text::{read_output, tidy};
 
-/// Number of lines that are named as examples.
-const EXAMPLES: usize = 10;
+/// Maximum number of line numbers that a message lists.
+const LISTED_LINES_MAX: usize = 10;
 
-/// Reads a log of up to `most` bytes, without colours and stray bytes. All lines keep their numbers.
-pub fn read(path: &Path, most: u64) -> Result<String, TextError> {
-    let text = read_output(path, most)?;
-    let is_plain = |text: &str| {
-        text.bytes()
-            .all(|byte| matches!(byte, b' '..=b'~' | b'\n' | b'\t'))
-    };
-    if is_plain(&text) {
+/// Reads a log of up to `max_bytes`, and strips colour codes and stray bytes from it. Line numbers
+/// don't change.
+pub fn read(path: &Path, max_bytes: u64) -> Result<String, TextError> {
+    let text = read_output(path, max_bytes)?;
+    let is_plain_ascii = text
+        .bytes()
+        .all(|byte| matches!(byte, b' '..=b'~' | b'\n' | b'\t'));
+    if is_plain_ascii {
         return Ok(text);
     }
-    let mut clean = String::with_capacity(text.len());
+
+    let mut clean_text = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
-        let visible = anstream::adapter::strip_str(line.trim_end_matches('\n')).to_string();
-        clean += &tidy(visible.trim_matches('\u{fffd}').to_owned());
-        clean.extend(line.ends_with('\n').then_some('\n'));
+        let visible_text = anstream::adapter::strip_str(line.trim_end_matches('\n')).to_string();
+        clean_text += &tidy(visible_text.trim_matches(char::REPLACEMENT_CHARACTER).to_owned());
+        if line.ends_with('\n') {
+            clean_text.push('\n');
+        }
     }
-    Ok(clean)
+    Ok(clean_text)
 }
 
-/// Names lines by their numbers: `12 lines (1, 2, …)`.
-pub fn lines(numbers: &[usize]) -> String {
-    let named: Vec<String> = numbers.iter().take(EXAMPLES).map(ToString::to_string).collect();
-    match numbers.len() {
-        1 => format!("line {}", named[0]),
-        ..=EXAMPLES => format!("lines {}", named.join(", ")),
-        count => format!("{count} lines: {}, …", named.join(", ")),
+/// Formats line numbers, e.g. `line 4` or `lines 4, 7`. A long list is cut off, and starts with its
+/// length, e.g. `78 lines: `.
+pub fn lines(line_numbers: &[usize]) -> String {
+    let listed: Vec<String> = line_numbers
+        .iter()
+        .take(LISTED_LINES_MAX)
+        .map(ToString::to_string)
+        .collect();
+    match line_numbers.len() {
+        1 => format!("line {}", listed[0]),
+        ..=LISTED_LINES_MAX => format!("lines {}", listed.join(", ")),
+        count => format!("{count} lines: {}, …", listed.join(", ")),
     }
 }

@@ -1,7 +1,7 @@
 //! Logs of other implementations of Raft, for `raft-play replay`. `docs/REPLAY.md` describes them.
 //!
-//! A log has one line per event, in the words of the protocol for programs, or in those of a known
-//! library. With a [`Mapping`], regular expressions translate the lines of any other log.
+//! A log has one line per event, either in the JSON protocol for programs or in the format of a
+//! known library. With a [`Mapping`], regular expressions translate the lines of any other log.
 
 mod builder;
 mod etcd;
@@ -54,26 +54,26 @@ pub enum ReplayError {
     },
 }
 
-/// Reads a log with one run. `-` means standard input.
+/// Reads a log file that contains exactly one run. The path `-` means standard input.
 ///
 /// # Errors
 ///
 /// Says which line is wrong, and why.
 pub fn read(path: &Path, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    read_all(&[path.to_owned()], mapping)?.only_run()
+    read_all(&[path.to_owned()], mapping)?.into_single_recording()
 }
 
-/// Reads a log with one run from its text. `name` is used in error messages.
+/// Parses the text of a log that contains exactly one run. `name` is used in error messages.
 ///
 /// # Errors
 ///
 /// Says which line is wrong, and why.
 pub fn parse(name: &str, text: &str, mapping: Option<&Mapping>) -> Result<Recording, ReplayError> {
-    parse_all(&[(name, text)], mapping)?.only_run()
+    parse_all(&[(name, text)], mapping)?.into_single_recording()
 }
 
-/// Returns the beginning of a line, to quote it.
-fn beginning(line: &str) -> String {
+/// Cuts a line off with `…` after `QUOTED_LENGTH` characters, and removes control characters.
+fn shorten_for_quoting(line: &str) -> String {
     let mut text: String = line
         .chars()
         .take(QUOTED_LENGTH)

@@ -67,7 +67,7 @@ pub enum GoLabError {
     /// Go has failed, and has printed this.
     #[error("Go says:\n{0}")]
     Go(String),
-    /// The same, if Go would have to download a module.
+    /// Go has failed because it would have to download a module, and has printed this.
     #[error("Go says:\n{0}\nraft-play downloads nothing. Run `go mod download` in your folder")]
     MissingModule(String),
 

@@ -1,31 +1,30 @@
-//! Says why a run failed, from the forms in which Go and the course's testers print that.
+//! Extracts the reason for a failure from the output of Go and of the course's testers.
 
 use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::compile_regex;
 use super::run::{GoTestOutcome, LENGTH_MAX, LOGGED_MAX, MEMORY_MAX, PRINTED_MAX, STANDSTILL_MAX, TestRun};
 
-/// A line of `t.Fatalf`, a line of a stack, and a number.
-static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
-    [
-        r"^\w+\.go:\d+: ",
-        r"^(\S*/)(\w+\.go:\d+)( \+0x\w+)?$",
-        r"-?\b\d+\b",
-    ]
-    .map(|pattern| Regex::new(pattern).expect("the patterns are constants"))
-});
-/// Folders of Go's own files in a stack. The student's place comes after them.
-const LIBRARY: [&str; 5] = ["runtime/", "internal/", "sync/", "reflect/", "testing/"];
+/// Matches the start of a line from `t.Fatalf`, e.g. `config.go:7: `.
+static FATALF_PREFIX: LazyLock<Regex> = LazyLock::new(|| compile_regex(r"^\w+\.go:\d+: "));
+/// Matches e.g. `lab/raft/raft.go:42 +0x2f`. Group 1 is the folder, and group 2 the file and line.
+static STACK_FRAME: LazyLock<Regex> = LazyLock::new(|| compile_regex(r"^(\S*/)(\w+\.go:\d+)( \+0x\w+)?$"));
+static NUMBER: LazyLock<Regex> = LazyLock::new(|| compile_regex(r"-?\b\d+\b"));
+
+/// Folders of Go's standard library in a stack trace. The student's frames come after them.
+const GO_LIBRARY_FOLDERS: [&str; 5] = ["runtime/", "internal/", "sync/", "reflect/", "testing/"];
 /// Maximum length of a sentence, in characters.
 const SENTENCE_MAX: usize = 300;
 
+/// Describes how a run ended, e.g. `passed` or `config.go:7: no leader`.
 pub fn sentence(run: &TestRun) -> String {
     match run.end {
         GoTestOutcome::Passed => "passed".to_owned(),
         GoTestOutcome::Failed => {
             let lines: Vec<String> = run.output.lines().into_iter().map(|line| line.text).collect();
-            cause(&lines)
+            find_failure_cause(&lines)
                 .chars()
                 .filter(|c| !c.is_control())
                 .take(SENTENCE_MAX)
@@ -46,40 +45,85 @@ pub fn sentence(run: &TestRun) -> String {
     }
 }
 
-fn cause(lines: &[String]) -> String {
-    let [fatal, stack, _] = &*PATTERNS;
-    let first = |start: &str| lines.iter().position(|line| line.starts_with(start));
-    if let Some(at) = first("Fatal: ") {
-        return lines[at].clone();
+/// Returns the message that explains a failure, given all lines that the test has printed.
+fn find_failure_cause(lines: &[String]) -> String {
+    if let Some(fatal_index) = find_line_with_prefix(lines, "Fatal: ") {
+        return lines[fatal_index].clone();
     }
-    let failed = first("--- FAIL").unwrap_or(lines.len());
-    let mut rest = lines[failed..].iter();
-    if let Some(line) = rest.find(|line| fatal.is_match(line)) {
-        // The key-value tests print the values on further lines.
-        let values = rest.take_while(|next| line.ends_with(':') && !fatal.is_match(next) && *next != "FAIL");
-        return values.fold(line.clone(), |text, next| format!("{text} {next}"));
+
+    let fail_index = find_line_with_prefix(lines, "--- FAIL").unwrap_or(lines.len());
+    if let Some(message) = find_fatalf_message(&lines[fail_index..]) {
+        return message;
     }
-    if let Some(at) = first("panic: ").or_else(|| first("fatal error: ")) {
-        let text = lines[at].split(" [recovered").next().unwrap_or_default();
-        let mut places = lines[at..].iter().filter_map(|line| stack.captures(line));
-        let own = places.find(|place| !LIBRARY.iter().any(|folder| place[1].starts_with(folder)));
-        let own = own.filter(|_| first("running tests:").is_none());
-        return own.map_or_else(|| text.to_owned(), |own| format!("{}: {text}", &own[2]));
+    if let Some(message) = describe_panic(lines) {
+        return message;
     }
-    // This is what `log.Fatalf` leaves.
-    let last = lines[..failed]
-        .last()
-        .map_or("it ended without a word", String::as_str);
-    last.to_owned()
+
+    // `log.Fatalf` exits at once, so its message is the last line.
+    match lines[..fail_index].last() {
+        Some(last_line) => last_line.clone(),
+        None => "it ended without a word".to_owned(),
+    }
 }
 
-/// Returns what failures of one kind have in common: their place, and their words without numbers.
+fn find_line_with_prefix(lines: &[String], prefix: &str) -> Option<usize> {
+    lines.iter().position(|line| line.starts_with(prefix))
+}
+
+/// Returns the first message from `t.Fatalf`, e.g. `config.go:7: no leader`.
+fn find_fatalf_message(lines: &[String]) -> Option<String> {
+    let index = lines.iter().position(|line| FATALF_PREFIX.is_match(line))?;
+    let mut message = lines[index].clone();
+
+    // The key-value tests end the line with a colon, and print the values on the following lines.
+    if message.ends_with(':') {
+        for line in &lines[index + 1..] {
+            if FATALF_PREFIX.is_match(line) || line == "FAIL" {
+                break;
+            }
+            message.push(' ');
+            message.push_str(line);
+        }
+    }
+    Some(message)
+}
+
+/// Describes a panic or a fatal runtime error, e.g. `raft.go:42: panic: index -1`.
+fn describe_panic(lines: &[String]) -> Option<String> {
+    let panic_index =
+        find_line_with_prefix(lines, "panic: ").or_else(|| find_line_with_prefix(lines, "fatal error: "))?;
+    let message = lines[panic_index].split(" [recovered").next().unwrap_or_default();
+
+    // Go also panics when a test times out. Then no line of the student's code is to blame.
+    let is_timeout = find_line_with_prefix(lines, "running tests:").is_some();
+    if is_timeout {
+        return Some(message.to_owned());
+    }
+
+    for frame in lines[panic_index..]
+        .iter()
+        .filter_map(|line| STACK_FRAME.captures(line))
+    {
+        let is_in_go_library = GO_LIBRARY_FOLDERS
+            .iter()
+            .any(|folder| frame[1].starts_with(folder));
+        if !is_in_go_library {
+            let location = &frame[2];
+            return Some(format!("{location}: {message}"));
+        }
+    }
+    Some(message.to_owned())
+}
+
+/// Returns a key that is equal for similar failures: the location, and the message without its
+/// numbers. For example, `a.go:7: one(31) failed` becomes `a.go:7: one(N) failed`.
 pub fn kind(sentence: &str) -> String {
-    let [fatal, _, number] = &*PATTERNS;
-    let (place, rest) = sentence.split_at(fatal.find(sentence).map_or(0, |found| found.end()));
-    // Lists of entries differ in their length, too.
-    let rest = rest.split_once("map[").map_or(rest, |(before, _)| before);
-    format!("{place}{}", number.replace_all(rest, "N"))
+    let location_length = FATALF_PREFIX.find(sentence).map_or(0, |prefix| prefix.end());
+    let (location, message) = sentence.split_at(location_length);
+
+    // Drop lists of entries, because they also differ in length.
+    let message = message.split_once("map[").map_or(message, |(before, _)| before);
+    format!("{location}{}", NUMBER.replace_all(message, "N"))
 }
 
 #[cfg(test)]
@@ -87,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_form_of_failure_gives_its_cause() {
+    fn finds_cause_in_each_failure_format() {
         for (printed, expected) in [
             (
                 "a.go:1: noise|--- FAIL: TestX (1s)|config.go:7: no leader|FAIL",
@@ -111,10 +155,8 @@ mod tests {
             ),
             ("noise|apply error: 3 != 4", "apply error: 3 != 4"),
         ] {
-            assert_eq!(
-                cause(&printed.split('|').map(str::to_owned).collect::<Vec<_>>()),
-                expected
-            );
+            let lines: Vec<String> = printed.split('|').map(str::to_owned).collect();
+            assert_eq!(find_failure_cause(&lines), expected);
         }
         assert_eq!(kind("a.go:7: one(31) failed"), kind("a.go:7: one(-4) failed"));
         assert_ne!(kind("a.go:7: one(31) failed"), kind("a.go:8: one(31) failed"));

@@ -1,4 +1,7 @@
-//! The wrong steps and the harms that our hooks find, and which of them explain a failure.
+//! The violations that our hooks detect, and which of them explain a failed test.
+//!
+//! A *wrong step* breaks a rule of Figure 2. A *harm* is a result of wrong steps: a violated
+//! guarantee, or a wrong message on `applyCh`.
 
 use std::time::Duration;
 
@@ -11,16 +14,16 @@ use super::output::TestOutput;
 use super::run::{GoTestOutcome, TestRun};
 
 /// A tester that notices a harm fails within this time.
-const RECENT: Duration = Duration::from_secs(2);
-/// A tester that expects no commit waits for two seconds, and then looks.
-const AWAITED: Duration = Duration::from_secs(3);
+const HARM_NOTICE_TIME: Duration = Duration::from_secs(2);
+/// A tester that expects no commit notices one within this time. It checks after two seconds.
+const COMMIT_NOTICE_TIME: Duration = Duration::from_secs(3);
 /// Maximum number of steps that explain a harm. Later ones often follow from the first.
 const CAUSES_MAX: usize = 2;
-/// The harms on `applyCh`, which each tester notices.
-const ORDER: &str = "ApplyInOrder";
-const COMMANDS: &str = "SameCommands";
+/// Rule names of the harms on `applyCh`, which every tester notices.
+const APPLY_IN_ORDER_RULE: &str = "ApplyInOrder";
+const SAME_COMMANDS_RULE: &str = "SameCommands";
 
-/// A step against Figure 2, or a harm.
+/// A wrong step or a harm.
 #[derive(Clone, Deserialize)]
 #[serde(rename = "Broken")]
 pub struct GoLabViolation {
@@ -45,22 +48,33 @@ pub struct FailureExplanation {
 }
 
 impl FailureExplanation {
-    /// Returns what the explanations of one mistake have in common. It is empty if the cause is unknown.
+    fn from_hang(lines: Vec<String>) -> Self {
+        Self {
+            harm: None,
+            lines,
+            has_hang: true,
+        }
+    }
+
+    /// Returns `Hang` or the rule of the first wrong step, so that failures can be grouped by their
+    /// root cause. Returns an empty string if the cause is unknown.
     pub fn root(&self) -> &str {
         if self.has_hang {
             return "Hang";
         }
-        let cause = self.harm.as_ref().and_then(|harm| harm.causes.first());
-        cause.map_or("", |cause| &cause.rule)
+
+        let first_cause = self.harm.as_ref().and_then(|harm| harm.causes.first());
+        first_cause.map_or("", |cause| &cause.rule)
     }
 }
 
 impl GoLabViolation {
+    /// Returns the virtual time at which the violation occurred.
     pub fn at(&self) -> VirtualTime {
         VirtualTime::from_nanos(self.nanos)
     }
 
-    /// `None` for a harm.
+    /// Returns the rule of Figure 2 that a wrong step breaks, or `None` for a harm.
     pub fn step_rule(&self) -> Option<StepRule> {
         StepRule::ALL
             .iter()
@@ -68,96 +82,111 @@ impl GoLabViolation {
             .find(|rule| rule.name() == self.rule)
     }
 
-    /// Returns the guarantee that a harm on `applyCh` violates. A log of the run does not show those.
+    /// Returns the guarantee that a harm on `applyCh` violates, or `None` for any other violation.
+    /// The log of a run does not show these harms.
     pub fn on_channel(&self) -> Option<Property> {
         match self.rule.as_str() {
-            ORDER => Some(Property::IndexOrder),
-            COMMANDS => Some(Property::StateMachineSafety),
+            APPLY_IN_ORDER_RULE => Some(Property::IndexOrder),
+            SAME_COMMANDS_RULE => Some(Property::StateMachineSafety),
             _ => None,
         }
     }
 
-    /// Returns its rule, and those of its causes.
+    /// Returns the name of the broken rule, followed by the rule names of the first causes.
     pub fn rules(&self) -> impl Iterator<Item = String> {
         let causes = self.causes.iter().take(CAUSES_MAX);
-        [self].into_iter().chain(causes).map(|own| own.rule.clone())
+        std::iter::once(self)
+            .chain(causes)
+            .map(|violation| violation.rule.clone())
     }
 
-    /// Tells what has happened, how it came about, and what the paper demands.
+    /// Describes what happened, what caused it, and what the paper requires. The lines have the
+    /// form `At 1.500 s, ….` and `The cause, at 1.200 s: ….`
     pub fn lines(&self) -> Vec<String> {
         let mut lines = vec![format!("At {} s, {}.", self.at(), self.sentence)];
-        for (cause, lead) in self.causes.iter().zip(["The cause", "And then"]) {
-            lines.push(format!("{lead}, at {} s: {}.", cause.at(), cause.sentence));
-            lines.extend(cause.demand().filter(|_| lines.len() == 2));
+
+        // Only the earliest mistake is followed by the rule that it breaks.
+        let Some(first_cause) = self.causes.first() else {
+            if let Some(requirement) = self.format_requirement() {
+                lines.push(requirement);
+            }
+            return lines;
+        };
+
+        lines.push(first_cause.format_as_cause("The cause"));
+        if let Some(requirement) = first_cause.format_requirement() {
+            lines.push(requirement);
         }
-        lines.extend(self.demand().filter(|_| self.causes.is_empty()));
+        if let Some(second_cause) = self.causes.get(1) {
+            lines.push(second_cause.format_as_cause("And then"));
+        }
         lines
     }
 
-    fn demand(&self) -> Option<String> {
-        if self.rule == ORDER {
+    /// Returns a line of the form `And then, at 1.200 s: ….`, if `lead_in` is `And then`.
+    fn format_as_cause(&self, lead_in: &str) -> String {
+        format!("{lead_in}, at {} s: {}.", self.at(), self.sentence)
+    }
+
+    /// Returns an indented line that states the broken rule, e.g. `Entries and snapshots must
+    /// arrive once and in order.` Returns `None` if the rule is unknown.
+    fn format_requirement(&self) -> Option<String> {
+        if self.rule == APPLY_IN_ORDER_RULE {
             return Some("  Entries and snapshots must arrive once and in order.".to_owned());
         }
-        let mut properties = Property::ALL.iter().copied();
-        let property = properties
-            .find(|own| own.name() == self.rule)
-            .or(self.on_channel());
-        let (sentence, section) = match self.step_rule() {
-            Some(rule) => (rule.sentence(), rule.section()),
-            None => property.map(|own| (own.sentence(), own.section()))?,
-        };
-        Some(format!("  {sentence} ({section})."))
+        if let Some(rule) = self.step_rule() {
+            return Some(format!("  {} ({}).", rule.sentence(), rule.section()));
+        }
+
+        let named_property = Property::ALL
+            .iter()
+            .copied()
+            .find(|property| property.name() == self.rule);
+        let property = named_property.or(self.on_channel())?;
+        Some(format!("  {} ({}).", property.sentence(), property.section()))
     }
 }
 
-/// Returns only what has to do with the failure. Other broken rules may be unrelated.
+/// Explains why a run failed. Leaves out broken rules that may be unrelated to the failure.
 pub fn explain(run: &TestRun) -> FailureExplanation {
     let output = &run.output;
     if run.end == GoTestOutcome::Passed {
         return FailureExplanation::default();
     }
 
-    let loops = output.loops();
-    if run.end.is_stopped() && !loops.is_empty() {
+    let loop_locations = output.busy_loop_locations();
+    if run.end.is_stopped() && !loop_locations.is_empty() {
         let line = format!(
             "A goroutine runs a loop at {}, and never waits.",
-            loops.join(" and at ")
+            loop_locations.join(" and at ")
         );
-        return FailureExplanation {
-            harm: None,
-            lines: vec![line],
-            has_hang: true,
-        };
+        return FailureExplanation::from_hang(vec![line]);
     }
 
     let mut harms = output.broken();
-    harms.retain(|broken| broken.step_rule().is_none());
-    let is_recent = |harm: &&GoLabViolation| output.now.since(harm.at()) <= RECENT;
-    let noticed = harms
+    harms.retain(|violation| violation.step_rule().is_none());
+    let is_recent = |harm: &GoLabViolation| output.now.since(harm.at()) <= HARM_NOTICE_TIME;
+    let channel_harm = harms
         .iter()
         .find(|harm| harm.on_channel().is_some() && !harm.is_doubtful);
 
-    // A server that hangs fails any test. An old harm has not ended this one.
-    let hang = output.hang();
-    if !hang.is_empty() && !noticed.as_ref().is_some_and(is_recent) {
-        return FailureExplanation {
-            harm: None,
-            lines: hang,
-            has_hang: true,
-        };
+    // A server that hangs fails any test. Only a recent harm on `applyCh` is a better explanation.
+    let hang_lines = output.last_hang_report();
+    if !hang_lines.is_empty() && !channel_harm.is_some_and(is_recent) {
+        return FailureExplanation::from_hang(hang_lines);
     }
 
-    let recent = || {
-        harms
-            .iter()
-            .filter(is_recent)
-            .rev()
-            .min_by_key(|harm| (harm.is_doubtful, harm.causes.is_empty()))
-    };
-    let stall = output.stall();
-    let harm = noticed.or_else(recent).cloned();
-    let harm = harm.or_else(|| commit_without_majority(output).filter(|_| stall.is_empty()));
-    let lines = harm.as_ref().map_or(stall, GoLabViolation::lines);
+    // Among recent harms, prefer a certain one, then one with known causes, then the latest.
+    let recent_harms = harms.iter().rev().filter(|harm| is_recent(harm));
+    let best_recent_harm = recent_harms.min_by_key(|harm| (harm.is_doubtful, harm.causes.is_empty()));
+    let mut harm = channel_harm.or(best_recent_harm).cloned();
+
+    let stall_lines = output.last_stall_report();
+    if harm.is_none() && stall_lines.is_empty() {
+        harm = find_recent_commit_without_majority(output);
+    }
+
+    let lines = harm.as_ref().map_or(stall_lines, GoLabViolation::lines);
     FailureExplanation {
         harm,
         lines,
@@ -165,10 +194,10 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
     }
 }
 
-/// Testers notice this wrong step by itself, before it has done any harm.
-fn commit_without_majority(output: &TestOutput) -> Option<GoLabViolation> {
-    let mut steps = output.broken().into_iter();
-    steps.find(|step| {
-        step.step_rule() == Some(StepRule::CommitMajority) && output.now.since(step.at()) <= AWAITED
+/// Testers notice this wrong step directly, before it has done any harm.
+fn find_recent_commit_without_majority(output: &TestOutput) -> Option<GoLabViolation> {
+    output.broken().into_iter().find(|violation| {
+        violation.step_rule() == Some(StepRule::CommitMajority)
+            && output.now.since(violation.at()) <= COMMIT_NOTICE_TIME
     })
 }

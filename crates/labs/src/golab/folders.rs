@@ -1,5 +1,5 @@
-//! Copies of the student's folders, in which the tests run. So a test finds the files that it finds under
-//! `go test`, and changes none of them.
+//! Temporary copies of the student's folders, in which the tests run. A test finds the same files
+//! as under `go test`, but can't change the originals.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
@@ -14,166 +14,225 @@ use tempfile::TempDir;
 const ENTRIES_MAX: usize = 5_000;
 const BYTES_MAX: u64 = 64 << 20;
 
-/// The size and the time of each file. A folder has `None`.
-type FileListing = BTreeMap<PathBuf, Option<(u64, Option<SystemTime>)>>;
+/// All paths below a folder. Only regular files have a stamp.
+type FileListing = BTreeMap<PathBuf, Option<FileStamp>>;
+
+/// The metadata that shows whether a file has changed.
+#[derive(PartialEq, Eq)]
+struct FileStamp {
+    size: u64,
+    modified: Option<SystemTime>,
+}
 
 pub(super) struct GoLabFolderPool {
-    home: PathBuf,
-    /// The tested package, and the entries to copy, from `home`. A folder comes before its entries.
-    package: PathBuf,
-    entries: Vec<PathBuf>,
-    /// The copies that no run has changed.
-    unused: (Sender<TestRunFolders>, Receiver<TestRunFolders>),
+    lab_folder: PathBuf,
+    /// The folder of the tested package, relative to `lab_folder`.
+    tested_folder: PathBuf,
+    /// Relative to `lab_folder`. A folder comes before its contents.
+    paths_to_copy: Vec<PathBuf>,
+    /// The two ends of a queue of copies that no run has changed.
+    reusable_sender: Sender<TestRunFolders>,
+    reusable_receiver: Receiver<TestRunFolders>,
 }
 
 /// The folders of one run.
 pub struct TestRunFolders {
     root: TempDir,
-    before: FileListing,
+    listing_before_run: FileListing,
 }
 
 impl GoLabFolderPool {
-    /// `package` must be `home`, or below it.
-    pub(super) fn of(home: &Path, package: &Path) -> Self {
-        let relative = |path: &Path| path.strip_prefix(home).unwrap_or(path).to_owned();
-        let mut entries = Vec::new();
-        let mut bytes = 0;
-        let mut seen = BTreeSet::new();
-        for top in package.ancestors().take_while(|top| top.starts_with(home)) {
-            let mut folders = VecDeque::from([top.to_owned()]);
-            while let Some(folder) = folders.pop_front().filter(|_| entries.len() < ENTRIES_MAX) {
-                if !seen.insert(folder.clone()) {
-                    continue;
-                }
-                for path in children(&folder).into_iter().take(ENTRIES_MAX - entries.len()) {
-                    let size = path.metadata().map_or(u64::MAX, |metadata| metadata.len());
-                    if path.is_dir() {
-                        entries.push(relative(&path));
-                        folders.extend((!path.is_symlink()).then_some(path));
-                    } else if path.is_file() && size <= BYTES_MAX - bytes {
-                        bytes += size;
-                        entries.push(relative(&path));
-                    }
-                }
-            }
-        }
-
+    /// `tested_folder` must be `lab_folder`, or below it.
+    pub(super) fn new(lab_folder: &Path, tested_folder: &Path) -> Self {
+        let (reusable_sender, reusable_receiver) = unbounded();
         Self {
-            home: home.to_owned(),
-            package: relative(package),
-            entries,
-            unused: unbounded(),
+            lab_folder: lab_folder.to_owned(),
+            tested_folder: to_relative_path(tested_folder, lab_folder),
+            paths_to_copy: select_paths_to_copy(lab_folder, tested_folder),
+            reusable_sender,
+            reusable_receiver,
         }
     }
 
-    /// Returns a copy that is as the student's folders are. A new one is made in `parent`.
-    pub(super) fn take(&self, parent: &Path) -> io::Result<TestRunFolders> {
-        if let Ok(folders) = self.unused.1.try_recv() {
+    /// Returns an unchanged copy of the student's folders. Reuses one if possible, and otherwise
+    /// creates one in `parent`.
+    pub(super) fn acquire_copy(&self, parent: &Path) -> io::Result<TestRunFolders> {
+        if let Ok(folders) = self.reusable_receiver.try_recv() {
             return Ok(folders);
         }
 
         let mut folders = TestRunFolders {
             root: tempfile::tempdir_in(parent)?,
-            before: FileListing::new(),
+            listing_before_run: FileListing::new(),
         };
-        fs::create_dir_all(self.package_in(&folders))?;
-        fs::create_dir(folders.temporary())?;
-        for entry in &self.entries {
-            let (from, to) = (self.home.join(entry), folders.home().join(entry));
-            if from.is_dir() {
-                fs::create_dir_all(to)?;
+        fs::create_dir_all(self.tested_folder_in(&folders))?;
+        fs::create_dir(folders.temp_folder())?;
+
+        for path in &self.paths_to_copy {
+            let source = self.lab_folder.join(path);
+            let destination = folders.lab_folder().join(path);
+            if source.is_dir() {
+                fs::create_dir_all(destination)?;
             } else {
-                // A file that can't be read is missing, as it would be of no use under `go test`.
-                drop(fs::copy(from, to));
+                // Skip an unreadable file. A test could not use it under `go test` either.
+                drop(fs::copy(source, destination));
             }
         }
 
-        folders.before = listing(folders.root.path());
+        folders.listing_before_run = list_files_recursively(folders.root.path());
         Ok(folders)
     }
 
-    pub(super) fn package_in(&self, folders: &TestRunFolders) -> PathBuf {
-        folders.home().join(&self.package)
+    /// Returns the folder of the tested package within a copy.
+    pub(super) fn tested_folder_in(&self, folders: &TestRunFolders) -> PathBuf {
+        folders.lab_folder().join(&self.tested_folder)
     }
 
-    /// Takes a copy back for the next run. Returns it instead if the run has changed it.
-    pub(super) fn give_back(&self, folders: TestRunFolders) -> Option<TestRunFolders> {
-        if listing(folders.root.path()) != folders.before {
+    /// Puts a copy back into the pool. If the run has changed the copy, returns it instead.
+    pub(super) fn release_if_unchanged(&self, folders: TestRunFolders) -> Option<TestRunFolders> {
+        if list_files_recursively(folders.root.path()) != folders.listing_before_run {
             return Some(folders);
         }
-        self.unused
-            .0
-            .send(folders)
-            .err()
-            .map(crossbeam_channel::SendError::into_inner)
+
+        match self.reusable_sender.send(folders) {
+            Ok(()) => None,
+            Err(error) => Some(error.into_inner()),
+        }
     }
 }
 
 impl TestRunFolders {
-    /// The tester of 2026 looks for `src` in its folder's path.
-    fn home(&self) -> PathBuf {
+    /// Returns the copy of the lab folder. It is called `src`, because the tester of 2026 looks for
+    /// that name in its path.
+    fn lab_folder(&self) -> PathBuf {
         self.root.path().join("src")
     }
 
-    pub(super) fn temporary(&self) -> PathBuf {
+    /// Returns the folder that the run gets as `TMPDIR`.
+    pub(super) fn temp_folder(&self) -> PathBuf {
         self.root.path().join("tmp")
     }
 
-    /// Returns the files that the run has written, each with its name for the student.
+    /// Returns the files that the run has created or changed, each as a pair of the relative path
+    /// to show to the student and the full path.
     pub fn written(&self) -> Vec<(PathBuf, PathBuf)> {
-        let mut files = listing(self.root.path());
-        files.retain(|path, now| now.is_some() && self.before.get(path) != Some(now));
+        let mut written_files = Vec::new();
+        for (path, stamp) in list_files_recursively(self.root.path()) {
+            let is_file = stamp.is_some();
+            let is_unchanged = self.listing_before_run.get(&path) == Some(&stamp);
+            if !is_file || is_unchanged {
+                continue;
+            }
 
-        let name = |path: &PathBuf| {
-            let name = path
-                .strip_prefix(self.home())
-                .or_else(|_| path.strip_prefix(self.root.path()));
-            name.unwrap_or(path).to_owned()
-        };
-        files.into_keys().map(|path| (name(&path), path)).collect()
+            let relative_path = path
+                .strip_prefix(self.lab_folder())
+                .or_else(|_| path.strip_prefix(self.root.path()))
+                .unwrap_or(&path)
+                .to_owned();
+            written_files.push((relative_path, path));
+        }
+        written_files
     }
 
-    /// Copies the written files to a folder that stays, and returns it. `None` if there are none.
+    /// Copies the written files to a folder that outlives this process, and returns its path.
+    /// Returns `None` if the run has written no file.
     pub fn keep(&self) -> io::Result<Option<PathBuf>> {
         let files = self.written();
         if files.is_empty() {
             return Ok(None);
         }
 
-        let kept = tempfile::Builder::new().prefix("golab-files-").tempdir()?;
-        for (name, from) in files {
-            let to = kept.path().join(name);
-            to.parent().map_or(Ok(()), fs::create_dir_all)?;
-            fs::copy(from, to)?;
+        let output_folder = tempfile::Builder::new().prefix("golab-files-").tempdir()?;
+        for (relative_path, source) in files {
+            let destination = output_folder.path().join(relative_path);
+            if let Some(parent) = destination.parent() {
+                fs::create_dir_all(parent)?;
+            }
+            fs::copy(source, destination)?;
         }
-        Ok(Some(kept.keep()))
+        Ok(Some(output_folder.keep()))
     }
 }
 
-/// Returns the entries of a folder in order, without the history of Git.
-fn children(folder: &Path) -> BTreeSet<PathBuf> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+/// Returns `path` relative to `base`, or unchanged if it is not below `base`.
+fn to_relative_path(path: &Path, base: &Path) -> PathBuf {
+    path.strip_prefix(base).unwrap_or(path).to_owned()
+}
+
+/// Selects files and folders, up to `ENTRIES_MAX` and `BYTES_MAX`. The returned paths are relative
+/// to `lab_folder`.
+///
+/// Searches breadth-first below the tested package, then below its parent, and so on. So the limits
+/// cut off the files that are farthest from the tests.
+fn select_paths_to_copy(lab_folder: &Path, tested_folder: &Path) -> Vec<PathBuf> {
+    let mut paths = Vec::new();
+    let mut total_bytes = 0;
+    let mut visited_folders = BTreeSet::new();
+
+    for ancestor in tested_folder
+        .ancestors()
+        .take_while(|ancestor| ancestor.starts_with(lab_folder))
+    {
+        let mut queue = VecDeque::from([ancestor.to_owned()]);
+        while let Some(folder) = queue.pop_front() {
+            if paths.len() >= ENTRIES_MAX {
+                return paths;
+            }
+            let is_first_visit = visited_folders.insert(folder.clone());
+            if !is_first_visit {
+                continue;
+            }
+
+            for path in list_folder_without_git(&folder)
+                .into_iter()
+                .take(ENTRIES_MAX - paths.len())
+            {
+                let size = path.metadata().map_or(u64::MAX, |metadata| metadata.len());
+                if path.is_dir() {
+                    paths.push(to_relative_path(&path, lab_folder));
+                    if !path.is_symlink() {
+                        queue.push_back(path);
+                    }
+                } else if path.is_file() && size <= BYTES_MAX - total_bytes {
+                    total_bytes += size;
+                    paths.push(to_relative_path(&path, lab_folder));
+                }
+            }
+        }
+    }
+    paths
+}
+
+/// Returns the sorted entries of a folder, except `.git`. An unreadable folder counts as empty.
+fn list_folder_without_git(folder: &Path) -> BTreeSet<PathBuf> {
+    let Ok(entries) = fs::read_dir(folder) else {
+        return BTreeSet::new();
+    };
     entries
+        .flatten()
         .map(|entry| entry.path())
         .filter(|path| !path.ends_with(".git"))
         .collect()
 }
 
-fn listing(root: &Path) -> FileListing {
+/// Lists everything below `root`, without following symlinks.
+fn list_files_recursively(root: &Path) -> FileListing {
     let mut listing = FileListing::new();
-    let mut folders = vec![root.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for path in children(&folder) {
+    let mut pending_folders = vec![root.to_owned()];
+    while let Some(folder) = pending_folders.pop() {
+        for path in list_folder_without_git(&folder) {
             let Ok(metadata) = path.symlink_metadata() else {
                 continue;
             };
-            folders.extend(metadata.is_dir().then(|| path.clone()));
-            listing.insert(
-                path,
-                metadata
-                    .is_file()
-                    .then(|| (metadata.len(), metadata.modified().ok())),
-            );
+            if metadata.is_dir() {
+                pending_folders.push(path.clone());
+            }
+
+            let stamp = metadata.is_file().then(|| FileStamp {
+                size: metadata.len(),
+                modified: metadata.modified().ok(),
+            });
+            listing.insert(path, stamp);
         }
     }
     listing

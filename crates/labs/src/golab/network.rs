@@ -1,4 +1,4 @@
-//! Which of our faults the course's own network has, too.
+//! Decides which simulated faults can also occur in `labrpc`, the course's network.
 
 use std::time::Duration;
 
@@ -7,22 +7,23 @@ use raft_simulator::playground::{Command, TimedCommand};
 /// The longest delay of a request in `labrpc`. Responses can be much later.
 const DELAY_MAX: Duration = Duration::from_millis(27);
 
-/// Says so if the course's tests could cause the faults of a failed run. A run with other faults proves
-/// nothing, because the mistake may not need them.
+/// Returns a remark for the student if the course's tests could cause all faults of a failed run.
+///
+/// A run with other faults gets no remark, because the mistake may not depend on those faults.
 pub fn remark(commands: &[TimedCommand]) -> Option<&'static str> {
-    let is_possible = commands.iter().all(|timed| is_of_labrpc(&timed.command));
-    is_possible.then_some("The course's network can cause this.")
+    if commands.iter().all(|timed| is_possible_in_labrpc(&timed.command)) {
+        Some("The course's network can cause this.")
+    } else {
+        None
+    }
 }
 
-fn is_of_labrpc(command: &Command) -> bool {
+fn is_possible_in_labrpc(command: &Command) -> bool {
     match command {
         Command::Link { settings, .. } => {
-            let rates = [
-                settings.duplication_ppm,
-                settings.reordering_ppm,
-                settings.straggling_ppm,
-            ];
-            rates == [0; 3] && settings.latency.max() <= DELAY_MAX
+            let has_unsupported_fault =
+                settings.duplication_ppm != 0 || settings.reordering_ppm != 0 || settings.straggling_ppm != 0;
+            !has_unsupported_fault && settings.latency.max() <= DELAY_MAX
         }
         Command::Duplicate(_)
         | Command::Hold(_)
@@ -43,21 +44,18 @@ mod tests {
 
     #[test]
     fn only_faults_that_labrpc_has_get_the_remark() {
-        let of = |command: &str| {
-            remark(
-                &Script::parse(&format!("(commands: [(at: 0, do: {command})])"))
-                    .unwrap()
-                    .commands,
-            )
+        let remark_for = |command: &str| {
+            let script = Script::parse(&format!("(commands: [(at: 0, do: {command})])")).unwrap();
+            remark(&script.commands)
         };
-        for own in [
+        for command in [
             "Crash(1)",
             "Partition([[1], [2, 3]])",
             "Link(settings: (latency: (0, 27000), loss_ppm: 9))",
         ] {
-            assert_eq!(of(own), Some("The course's network can cause this."));
+            assert_eq!(remark_for(command), Some("The course's network can cause this."));
         }
-        assert!(of("Link(settings: (latency: (0, 27001)))").is_none());
-        assert!(of("Link(settings: (duplication_ppm: 1))").is_none());
+        assert!(remark_for("Link(settings: (latency: (0, 27001)))").is_none());
+        assert!(remark_for("Link(settings: (duplication_ppm: 1))").is_none());
     }
 }

@@ -1,4 +1,5 @@
-//! The output of a run: frames with a source, a time and a text. `SimFrame` in the runtime makes them.
+//! The output of a run: a sequence of frames, each with a source, a time and a text. `SimFrame` in
+//! the patched Go runtime writes them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
@@ -11,13 +12,14 @@ use serde::Deserialize;
 
 use super::finding::GoLabViolation;
 
-/// Sources of frames, as in `watch.go`. The others are servers, and 0 for the test.
-const NOTE: u8 = 252;
-const ALIVE: u8 = 254;
-const JSON: u8 = 255;
+// Sources of frames, as in `watch.go`. Any other value is the ID of a server.
+const TESTER_SOURCE: u8 = 0;
+const OBSERVATION_SOURCE: u8 = 252;
+const KEEPALIVE_SOURCE: u8 = 254;
+const JSON_SOURCE: u8 = 255;
 
-/// The date and time with which the package `log` begins a line. The Story has the time.
-static CLOCK: LazyLock<Regex> =
+/// Matches the timestamp that Go's `log` package puts before a line. The Story has the time.
+static LOG_TIMESTAMP: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^(2009/11/1\d )?\d\d:\d\d:\d\d(\.\d+)? +").expect("a valid pattern"));
 
 /// An observation of our hooks.
@@ -27,154 +29,199 @@ pub enum GoHookObservation {
     /// A line for the Story.
     Seen(String),
     Broken(GoLabViolation),
-    /// The goroutines that have waited for long at this moment.
+    /// The goroutines that have been blocked for a long time at this moment.
     Hang(Vec<String>),
     /// The facts of a stall in the seconds before this moment.
     Stall(Vec<String>),
-    /// The lines of the loops that a goroutine runs without a wait.
+    /// The source locations of loops that a goroutine runs without ever waiting.
     Loops(Vec<String>),
     /// A check that is off, with the reason.
     Unchecked(String),
-    /// For each running server, those that it reaches, with itself. A `NodeId` can't be a key in JSON.
+    /// The servers that each running server can reach, including itself. The key is a `u64`,
+    /// because a `NodeId` can't be a key in JSON.
     Network(BTreeMap<u64, BTreeSet<NodeId>>),
     /// The run has ended, because its log would be wrong after a snapshot.
     UnknownSnapshot,
 }
 
-struct OutputLine {
+struct OutputFrame {
     source: u8,
-    at: VirtualTime,
+    time: VirtualTime,
     text: Vec<u8>,
 }
 
+/// A frame that has been read from the pipe, but not yet added to a [`TestOutput`].
+pub(super) struct IncomingFrame {
+    frame: OutputFrame,
+    /// The length in the frame's header. The text is shorter if it was cut off.
+    declared_length: u64,
+}
+
+impl IncomingFrame {
+    /// Blocks until a frame has arrived. Reads up to `max_bytes` of its text.
+    pub(super) fn read_from(reader: &mut impl Read, max_bytes: u64) -> io::Result<Self> {
+        let mut source = [0];
+        let mut nanos = [0; 8];
+        let mut length = [0; 4];
+        reader.read_exact(&mut source)?;
+        reader.read_exact(&mut nanos)?;
+        reader.read_exact(&mut length)?;
+
+        let declared_length = u64::from(u32::from_le_bytes(length));
+        let mut text = Vec::new();
+        reader
+            .take(declared_length.min(max_bytes))
+            .read_to_end(&mut text)?;
+
+        let frame = OutputFrame {
+            source: source[0],
+            time: VirtualTime::from_nanos(u64::from_le_bytes(nanos)),
+            text,
+        };
+        Ok(Self {
+            frame,
+            declared_length,
+        })
+    }
+}
+
+/// Everything that a run has written: prints, its JSON log, and the observations of our hooks.
 #[derive(Default)]
 pub struct TestOutput {
-    lines: Vec<OutputLine>,
+    frames: Vec<OutputFrame>,
     /// Time of the last frame.
     pub now: VirtualTime,
     /// The time at which earlier prints were last dropped.
-    dropped: VirtualTime,
-    /// Size of the prints that are kept, and of the log, in bytes.
-    pub(super) printed: u64,
-    pub(super) logged: u64,
+    last_drop_time: VirtualTime,
+    /// Size of the prints that have not been dropped.
+    pub(super) printed_bytes: u64,
+    /// Size of the JSON log and the observations.
+    pub(super) logged_bytes: u64,
 }
 
 impl TestOutput {
-    /// Reads one frame, or `limit` bytes of it. It is added by the returned function, which never waits.
-    pub(super) fn read(from: &mut impl Read, limit: u64) -> io::Result<impl FnOnce(&mut Self) + 'static> {
-        let (mut source, mut at, mut length) = ([0], [0; 8], [0; 4]);
-        for part in [&mut source[..], &mut at, &mut length] {
-            from.read_exact(part)?;
+    /// Appends a frame. If the prints exceed `max_printed_bytes`, drops the earlier ones.
+    pub(super) fn add_frame(&mut self, incoming: IncomingFrame, max_printed_bytes: u64) {
+        let IncomingFrame {
+            frame,
+            declared_length,
+        } = incoming;
+        self.now = frame.time;
+        match frame.source {
+            KEEPALIVE_SOURCE => return,
+            JSON_SOURCE | OBSERVATION_SOURCE => self.logged_bytes += declared_length,
+            _ => self.printed_bytes += declared_length + size_of::<OutputFrame>() as u64,
         }
-        let (length, mut text) = (u64::from(u32::from_le_bytes(length)), Vec::new());
-        from.take(length.min(limit)).read_to_end(&mut text)?;
-        let ([source], at) = (source, VirtualTime::from_nanos(u64::from_le_bytes(at)));
-        Ok(move |output: &mut Self| {
-            output.now = at;
-            match source {
-                ALIVE => return,
-                JSON | NOTE => output.logged += length,
-                _ => output.printed += length + size_of::<OutputLine>() as u64,
-            }
-            output.lines.push(OutputLine { source, at, text });
+        self.frames.push(frame);
 
-            // A correct server can print much in a long test. Only a flood within a second is stopped.
-            if output.printed > limit && at.since(output.dropped).as_secs() >= 1 {
-                output.drop_earlier_prints();
-            }
-        })
+        // A correct server can print a lot in a long test, so that must not stop the run. Only a
+        // flood within one second stays above the limit.
+        if self.printed_bytes > max_printed_bytes && self.now.since(self.last_drop_time).as_secs() >= 1 {
+            self.drop_earlier_prints();
+        }
     }
 
-    /// Keeps the last frame, which can say why the test has failed.
+    /// Replaces the prints with a notice. Keeps the last frame, which can say why the test failed.
     fn drop_earlier_prints(&mut self) {
-        let last = self.lines.pop();
-        self.lines.retain(|line| matches!(line.source, JSON | NOTE));
-        let text = b"(The earlier prints are left out, because there were too many.)\n".to_vec();
-        self.lines.push(OutputLine {
-            source: 0,
-            at: self.now,
-            text,
+        let last_frame = self.frames.pop();
+        self.frames
+            .retain(|frame| matches!(frame.source, JSON_SOURCE | OBSERVATION_SOURCE));
+
+        let notice = b"(The earlier prints are left out, because there were too many.)\n";
+        self.frames.push(OutputFrame {
+            source: TESTER_SOURCE,
+            time: self.now,
+            text: notice.to_vec(),
         });
-        self.lines.extend(last);
-        self.printed = 0;
-        self.dropped = self.now;
+        if let Some(last_frame) = last_frame {
+            self.frames.push(last_frame);
+        }
+
+        self.printed_bytes = 0;
+        self.last_drop_time = self.now;
     }
 
-    /// Returns the lines of JSON.
+    /// Returns the text of all JSON frames, one per line.
     pub fn json(&self) -> String {
-        let lines = self.lines.iter().filter(|line| line.source == JSON);
-        lines
-            .map(|line| String::from_utf8_lossy(&line.text) + "\n")
+        self.frames
+            .iter()
+            .filter(|frame| frame.source == JSON_SOURCE)
+            .map(|frame| String::from_utf8_lossy(&frame.text) + "\n")
             .collect()
     }
 
-    /// Returns each note with its time, and the number of lines of JSON before it.
+    /// Returns each observation with its time and the number of JSON lines (steps) before it.
     pub fn go_hook_observations(&self) -> Vec<(VirtualTime, usize, GoHookObservation)> {
-        let mut steps = 0;
-        let mut go_hook_observations = Vec::new();
-        for line in &self.lines {
-            steps += usize::from(line.source == JSON);
-            if line.source == NOTE {
-                // The last frame of a killed process can be incomplete.
-                go_hook_observations.extend(
-                    serde_json::from_slice(&line.text)
-                        .map(|go_hook_observation| (line.at, steps, go_hook_observation)),
-                );
+        let mut steps_before = 0;
+        let mut observations = Vec::new();
+        for frame in &self.frames {
+            if frame.source == JSON_SOURCE {
+                steps_before += 1;
+            } else if frame.source == OBSERVATION_SOURCE {
+                // Ignore parse errors: the last frame of a killed process can be incomplete.
+                if let Ok(observation) = serde_json::from_slice(&frame.text) {
+                    observations.push((frame.time, steps_before, observation));
+                }
             }
         }
-        go_hook_observations
+        observations
     }
 
-    /// Returns what `pick` takes from the notes, in order.
-    fn picked<T>(&self, pick: impl Fn(VirtualTime, GoHookObservation) -> Option<T>) -> Vec<T> {
-        self.go_hook_observations()
-            .into_iter()
-            .filter_map(|(at, _, go_hook_observation)| pick(at, go_hook_observation))
-            .collect()
-    }
-
-    /// Returns the first step against each rule, and the first harm of each kind, in order.
+    /// Returns the first violation of each rule, in the order in which they occurred.
     pub fn broken(&self) -> Vec<GoLabViolation> {
-        self.picked(|_, go_hook_observation| match go_hook_observation {
-            GoHookObservation::Broken(broken) => Some(broken),
-            _ => None,
-        })
+        let mut violations = Vec::new();
+        for (_, _, observation) in self.go_hook_observations() {
+            if let GoHookObservation::Broken(violation) = observation {
+                violations.push(violation);
+            }
+        }
+        violations
     }
 
-    /// Describes the goroutines that had waited for long at the end.
-    pub(crate) fn hang(&self) -> Vec<String> {
-        let mut all = self.picked(|_, go_hook_observation| match go_hook_observation {
-            GoHookObservation::Hang(lines) => Some(lines),
-            _ => None,
-        });
-        all.pop().unwrap_or_default()
+    /// Returns lines that describe the goroutines that had been blocked for a long time at the end.
+    pub(crate) fn last_hang_report(&self) -> Vec<String> {
+        for (_, _, observation) in self.go_hook_observations().into_iter().rev() {
+            if let GoHookObservation::Hang(lines) = observation {
+                return lines;
+            }
+        }
+        Vec::new()
     }
 
-    /// Describes what had not moved at the end.
-    pub(crate) fn stall(&self) -> Vec<String> {
-        let mut all = self.picked(|_, go_hook_observation| match go_hook_observation {
-            GoHookObservation::Stall(lines) => Some(lines),
-            _ => None,
-        });
-        all.pop().unwrap_or_default()
+    /// Returns lines that describe what had made no progress at the end.
+    pub(crate) fn last_stall_report(&self) -> Vec<String> {
+        for (_, _, observation) in self.go_hook_observations().into_iter().rev() {
+            if let GoHookObservation::Stall(lines) = observation {
+                return lines;
+            }
+        }
+        Vec::new()
     }
 
-    /// Returns the lines of the loops that have run since the clock last moved.
-    pub(crate) fn loops(&self) -> Vec<String> {
-        let mut all = self.picked(|at, go_hook_observation| match go_hook_observation {
-            GoHookObservation::Loops(lines) if at == self.now => Some(lines),
-            _ => None,
-        });
-        all.pop().unwrap_or_default()
+    /// Returns the source locations of the loops that have run since the clock last advanced.
+    pub(crate) fn busy_loop_locations(&self) -> Vec<String> {
+        for (time, _, observation) in self.go_hook_observations().into_iter().rev() {
+            if time == self.now
+                && let GoHookObservation::Loops(locations) = observation
+            {
+                return locations;
+            }
+        }
+        Vec::new()
     }
 
+    /// Returns the checks that were disabled in this run, each with the reason.
     pub fn unchecked(&self) -> Vec<String> {
-        self.picked(|_, go_hook_observation| match go_hook_observation {
-            GoHookObservation::Unchecked(what) => Some(what),
-            _ => None,
-        })
+        let mut disabled_checks = Vec::new();
+        for (_, _, observation) in self.go_hook_observations() {
+            if let GoHookObservation::Unchecked(check) = observation {
+                disabled_checks.push(check);
+            }
+        }
+        disabled_checks
     }
 
+    /// True if the hooks ended the run at a snapshot that they don't understand.
     pub(super) fn has_unknown_snapshot(&self) -> bool {
         matches!(
             self.go_hook_observations().last(),
@@ -182,36 +229,49 @@ impl TestOutput {
         )
     }
 
-    /// Returns the printed lines. A line can be printed in pieces.
+    /// Returns the non-empty lines that the servers and the tester have printed.
     pub fn lines(&self) -> Vec<RecordedPrint> {
-        let (mut lines, mut steps, mut begun) = (Vec::new(), 0, BTreeMap::<u8, Vec<u8>>::new());
-        let mut add = |at, steps, source: u8, text: &[u8]| {
-            let node = (source != 0).then(|| NodeId::new(source.into()));
-            let text = String::from_utf8_lossy(text).replace('\t', " ");
-            let text = anstream::adapter::strip_str(&text).to_string();
-            let text = CLOCK.replace(text.trim(), "").into_owned();
-            lines.extend((!text.is_empty()).then(|| RecordedPrint::new(at, steps, node, text)));
+        let mut prints = Vec::new();
+        let mut add_print = |time, steps_before, source: u8, raw_line: &[u8]| {
+            let text = clean_printed_line(raw_line);
+            if !text.is_empty() {
+                let node = (source != TESTER_SOURCE).then(|| NodeId::new(source.into()));
+                prints.push(RecordedPrint::new(time, steps_before, node, text));
+            }
         };
-        for OutputLine { source, at, text } in &self.lines {
-            match *source {
-                JSON => steps += 1,
-                NOTE => {}
-                _ => {
-                    let line = begun.entry(*source).or_default();
-                    for piece in text.split_inclusive(|byte| *byte == b'\n') {
-                        line.extend(piece);
+
+        // A line can span several frames, so each source has a buffer for its unfinished line.
+        let mut line_buffers = BTreeMap::<u8, Vec<u8>>::new();
+        let mut steps_before = 0;
+        for frame in &self.frames {
+            match frame.source {
+                JSON_SOURCE => steps_before += 1,
+                OBSERVATION_SOURCE => {}
+                source => {
+                    let buffer = line_buffers.entry(source).or_default();
+                    for piece in frame.text.split_inclusive(|byte| *byte == b'\n') {
+                        buffer.extend(piece);
                         if piece.ends_with(b"\n") {
-                            add(*at, steps, *source, &std::mem::take(line));
+                            add_print(frame.time, steps_before, source, buffer);
+                            buffer.clear();
                         }
                     }
                 }
             }
         }
-        for (source, rest) in begun {
-            add(self.now, steps, source, &rest);
+
+        for (source, unfinished_line) in line_buffers {
+            add_print(self.now, steps_before, source, &unfinished_line);
         }
-        lines
+        prints
     }
+}
+
+/// Replaces tabs with spaces, and strips colour codes, surrounding whitespace and the timestamp.
+fn clean_printed_line(raw_line: &[u8]) -> String {
+    let text = String::from_utf8_lossy(raw_line).replace('\t', " ");
+    let text = anstream::adapter::strip_str(&text).to_string();
+    LOG_TIMESTAMP.replace(text.trim(), "").into_owned()
 }
 
 #[cfg(test)]
@@ -219,16 +279,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_quick_flood_passes_the_limit() {
+    fn only_a_quick_flood_exceeds_the_print_limit() {
         for (pause_ms, is_flood) in [(1, true), (300, false)] {
             let mut output = TestOutput::default();
             for number in 0..100_u64 {
-                let at = number * pause_ms * 1_000_000;
-                let frame = [&[1][..], &at.to_le_bytes(), &100_u32.to_le_bytes(), &[b'x'; 100]].concat();
-                TestOutput::read(&mut io::Cursor::new(frame), 1_000).unwrap()(&mut output);
+                let nanos = number * pause_ms * 1_000_000;
+                let bytes = [
+                    &[1][..],
+                    &nanos.to_le_bytes(),
+                    &100_u32.to_le_bytes(),
+                    &[b'x'; 100],
+                ]
+                .concat();
+                let frame = IncomingFrame::read_from(&mut io::Cursor::new(bytes), 1_000).unwrap();
+                output.add_frame(frame, 1_000);
             }
-            assert_eq!(output.printed > 1_000, is_flood);
-            assert_eq!(output.lines.len() > 10, is_flood);
+            assert_eq!(output.printed_bytes > 1_000, is_flood);
+            assert_eq!(output.frames.len() > 10, is_flood);
         }
     }
 }

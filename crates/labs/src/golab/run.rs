@@ -1,4 +1,4 @@
-//! One process of the tests, with limits.
+//! Runs the test binary in a child process, with limits on time, output and memory.
 
 #![expect(
     clippy::disallowed_types,
@@ -12,11 +12,11 @@ use std::sync::atomic::Ordering;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crossbeam_channel::{RecvTimeoutError, bounded};
+use crossbeam_channel::{Receiver, RecvTimeoutError, bounded};
 use raft_play_system::process::memory_of;
 
 use super::folders::TestRunFolders;
-use super::output::TestOutput;
+use super::output::{IncomingFrame, TestOutput};
 use super::{CompiledGoLab, GoLabError};
 
 /// Real time for which the virtual clock may stand still.
@@ -28,7 +28,10 @@ pub(super) const PRINTED_MAX: u64 = 128 << 20;
 pub(super) const LOGGED_MAX: u64 = 256 << 20;
 pub(super) const MEMORY_MAX: u64 = 2 << 30;
 /// Time between two checks of the limits.
-const CHECK: Duration = Duration::from_millis(100);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+const PIPE_BUFFER_BYTES: usize = 1 << 16;
+/// Why the lock on the output can't be poisoned.
+const NEVER_POISONED: &str = "neither thread panics with it";
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,88 +53,116 @@ impl GoTestOutcome {
     }
 }
 
+/// The result of one execution of the test binary.
 pub struct TestRun {
     pub end: GoTestOutcome,
     pub output: TestOutput,
-    /// Its folders, if it has changed them.
+    /// The run's folders, if the run has changed them.
     pub changed: Option<TestRunFolders>,
 }
 
 impl CompiledGoLab<'_> {
-    pub(super) fn execute(
+    /// Runs the test binary with one command-line option, in a copy of the student's folders.
+    pub(super) fn run_test_binary(
         &self,
         option: &str,
         seed: u64,
-        variables: &[(&str, &str)],
+        environment: &[(&str, &str)],
     ) -> Result<TestRun, GoLabError> {
-        let run = || {
-            let folders = self.folders.take(self.folder.path())?;
-            let mut child = Command::new(self.tests())
-                .arg(option)
-                .current_dir(self.folders.package_in(&folders))
-                .env("TMPDIR", folders.temporary())
-                .env("VIS_ENABLE", "never")
-                .env("RAFT_PLAY_SEED", seed.to_string())
-                .env("RAFT_PLAY_OWN", &self.copy.own_files)
-                .envs(variables.iter().copied())
-                .stdin(Stdio::null())
-                .stdout(Stdio::piped())
-                .stderr(Stdio::null())
-                .spawn()?;
-            let (end, output) = self.watch(&mut child)?;
-            Ok(TestRun {
-                end,
-                output,
-                changed: self.folders.give_back(folders),
-            })
-        };
-        run().map_err(GoLabError::Run)
+        let folders = self
+            .folder_pool
+            .acquire_copy(self.build_folder.path())
+            .map_err(GoLabError::Run)?;
+        let mut child = Command::new(self.test_binary_path())
+            .arg(option)
+            .current_dir(self.folder_pool.tested_folder_in(&folders))
+            .env("TMPDIR", folders.temp_folder())
+            .env("VIS_ENABLE", "never")
+            .env("RAFT_PLAY_SEED", seed.to_string())
+            .env("RAFT_PLAY_OWN", &self.solution.student_file_list)
+            .envs(environment.iter().copied())
+            .stdin(Stdio::null())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::null())
+            .spawn()
+            .map_err(GoLabError::Run)?;
+
+        let (outcome, output) = self.collect_output(&mut child).map_err(GoLabError::Run)?;
+        Ok(TestRun {
+            end: outcome,
+            output,
+            changed: self.folder_pool.release_if_unchanged(folders),
+        })
     }
 
-    /// Reads the output until the process ends, or passes a limit.
-    fn watch(&self, child: &mut Child) -> io::Result<(GoTestOutcome, TestOutput)> {
-        const LOCK: &str = "neither thread panics with it";
-        let mut pipe = BufReader::with_capacity(1 << 16, child.stdout.take().expect("it is piped"));
-        let (output, (reading, ended)) = (Mutex::new(TestOutput::default()), bounded::<()>(0));
-        let stopped = thread::scope(|scope| {
+    /// Reads the output of `child` until it exits, or is killed for exceeding a limit.
+    fn collect_output(&self, child: &mut Child) -> io::Result<(GoTestOutcome, TestOutput)> {
+        let stdout = child.stdout.take().expect("it is piped");
+        let mut pipe = BufReader::with_capacity(PIPE_BUFFER_BYTES, stdout);
+        let output = Mutex::new(TestOutput::default());
+
+        // Nothing is sent on this channel. The reader drops the sender to signal the end of output.
+        let (end_sender, end_receiver) = bounded::<()>(0);
+        let stop_reason = thread::scope(|scope| {
             scope.spawn(|| {
-                while let Ok(add) = TestOutput::read(&mut pipe, PRINTED_MAX) {
-                    add(&mut output.lock().expect(LOCK));
+                // Read without the lock, so that a silent child can't block the limit checks.
+                while let Ok(frame) = IncomingFrame::read_from(&mut pipe, PRINTED_MAX) {
+                    output.lock().expect(NEVER_POISONED).add_frame(frame, PRINTED_MAX);
                 }
-                drop(reading);
+                drop(end_sender);
             });
-            let (begun, mut moved) = (Instant::now(), (None, Instant::now()));
-            while ended.recv_timeout(CHECK) == Err(RecvTimeoutError::Timeout) {
-                let memory = memory_of(child.id()).unwrap_or_default();
-                let output = output.lock().expect(LOCK);
-                if moved.0 != Some(output.now) {
-                    moved = (Some(output.now), Instant::now());
-                }
-                let limits = [
-                    (
-                        self.interrupted.load(Ordering::Relaxed),
-                        GoTestOutcome::Interrupted,
-                    ),
-                    (output.printed > PRINTED_MAX, GoTestOutcome::Flooded),
-                    (output.logged > LOGGED_MAX, GoTestOutcome::LogTooLong),
-                    (memory > MEMORY_MAX, GoTestOutcome::TooLarge),
-                    (moved.1.elapsed() > STANDSTILL_MAX, GoTestOutcome::Hung),
-                    (begun.elapsed() > LENGTH_MAX, GoTestOutcome::TooSlow),
-                ];
-                if let Some((_, end)) = limits.into_iter().find(|(is_passed, _)| *is_passed) {
-                    // An error means that it has just ended.
-                    let _ = child.kill();
-                    return Some(end);
-                }
-            }
-            None
+            self.enforce_limits(child, &output, &end_receiver)
         });
-        let own = if child.wait()?.success() {
-            GoTestOutcome::Passed
-        } else {
-            GoTestOutcome::Failed
+
+        let exit_status = child.wait()?;
+        let outcome = match stop_reason {
+            Some(outcome) => outcome,
+            None if exit_status.success() => GoTestOutcome::Passed,
+            None => GoTestOutcome::Failed,
         };
-        let output = output.into_inner().expect(LOCK);
-        Ok((stopped.unwrap_or(own), output))
+        Ok((outcome, output.into_inner().expect(NEVER_POISONED)))
+    }
+
+    /// Checks the limits periodically until `end_of_output` disconnects. If the child exceeds a
+    /// limit or the user interrupts, kills the child and returns the reason.
+    fn enforce_limits(
+        &self,
+        child: &mut Child,
+        output: &Mutex<TestOutput>,
+        end_of_output: &Receiver<()>,
+    ) -> Option<GoTestOutcome> {
+        let started_at = Instant::now();
+        let mut last_virtual_time = None;
+        let mut clock_advanced_at = Instant::now();
+
+        while end_of_output.recv_timeout(CHECK_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+            let memory_bytes = memory_of(child.id()).unwrap_or_default();
+            let output = output.lock().expect(NEVER_POISONED);
+            if last_virtual_time != Some(output.now) {
+                last_virtual_time = Some(output.now);
+                clock_advanced_at = Instant::now();
+            }
+
+            let stop_reason = if self.interrupted.load(Ordering::Relaxed) {
+                GoTestOutcome::Interrupted
+            } else if output.printed_bytes > PRINTED_MAX {
+                GoTestOutcome::Flooded
+            } else if output.logged_bytes > LOGGED_MAX {
+                GoTestOutcome::LogTooLong
+            } else if memory_bytes > MEMORY_MAX {
+                GoTestOutcome::TooLarge
+            } else if clock_advanced_at.elapsed() > STANDSTILL_MAX {
+                GoTestOutcome::Hung
+            } else if started_at.elapsed() > LENGTH_MAX {
+                GoTestOutcome::TooSlow
+            } else {
+                continue;
+            };
+
+            // An error means that the child has just exited.
+            let _ = child.kill();
+            return Some(stop_reason);
+        }
+        None
     }
 }

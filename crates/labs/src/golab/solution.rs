@@ -1,22 +1,24 @@
-//! Finds a solution, and makes a copy with our hooks.
+//! Finds a student's solution, and writes a copy of it that contains our hooks.
 
 mod hooks;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use regex::{Captures, Regex};
 
-use super::{GoLabError, read, write};
+use super::{GoLabError, compile_regex, read_file, write_file};
 
 /// How far below the named folder the Raft package can be.
 const DEPTH_MAX: usize = 3;
-const MAKE: &str = r"(?m)^func Make\((\s*\w+ +\[\]\*labrpc\.ClientEnd)";
-/// The language of a solution without `go.mod`, as Go chooses it there.
-const OLD_LANGUAGE: &str = "go 1.21";
-/// Labs of 2020 and before import these without a path.
-const OLD_PACKAGES: [&str; 9] = [
+/// Matches the start of Raft's constructor, `func Make(peers []*labrpc.ClientEnd`.
+const MAKE_PATTERN: &str = r"(?m)^func Make\((\s*\w+ +\[\]\*labrpc\.ClientEnd)";
+/// The language version that Go assumes for a solution without `go.mod`.
+const DEFAULT_GO_DIRECTIVE: &str = "go 1.21";
+/// The labs of 2020 and earlier import these packages by their bare names.
+const BARE_IMPORT_NAMES: [&str; 9] = [
     "labrpc",
     "labgob",
     "raft",
@@ -28,272 +30,344 @@ const OLD_PACKAGES: [&str; 9] = [
     "models",
 ];
 
-/// The names and texts of the Go files in a folder.
+/// The source text of each Go file in a folder, by file name.
 type GoPackage = BTreeMap<String, String>;
 
-/// The tested package and all that it imports from its module.
+/// The tested package and everything that it imports from its module.
+///
+/// A package is identified by its folder, relative to `root`.
 #[derive(Default)]
 pub(super) struct GoSolution {
     root: PathBuf,
     go_mod: String,
-    module: String,
-    /// The folder of the tested package, from the root.
-    tested: String,
-    /// The folders of packages that are modules of their own, by the names of these modules.
-    modules: BTreeMap<String, String>,
+    module_name: String,
+    tested_package: String,
+    /// The sibling packages that are separate modules, by module name.
+    sibling_modules: BTreeMap<String, String>,
     packages: BTreeMap<String, GoPackage>,
 }
 
-/// The copy of a solution.
+/// The copy of a solution that contains our hooks.
 pub(super) struct InstrumentedSolution {
     /// The folder of the tested package.
-    pub(super) package: PathBuf,
-    /// The import path of our own package.
-    pub(super) hooks: String,
-    /// A line for each file of the student, as stacks name it.
-    pub(super) own_files: String,
+    pub(super) tested_folder: PathBuf,
+    pub(super) hooks_import_path: String,
+    /// The paths of the student's files as they appear in stack traces, one per line.
+    pub(super) student_file_list: String,
     /// False for a service on top of `labrpc`, with or without Raft.
     pub(super) is_raft: bool,
 }
 
-fn module_in(folder: &Path) -> Option<String> {
-    let go_mod = read(&folder.join("go.mod")).ok()?;
-    Some(pattern(r#"(?m)^\W*module\s+"?([^\s"]+)"#).captures(&go_mod)?[1].to_owned())
+/// Reads the module name from the folder's `go.mod`, e.g. `6.5840` from `module 6.5840`.
+fn read_module_name(folder: &Path) -> Option<String> {
+    let go_mod = read_file(&folder.join("go.mod")).ok()?;
+    let captures = compile_regex(r#"(?m)^\W*module\s+"?([^\s"]+)"#).captures(&go_mod)?;
+    Some(captures[1].to_owned())
 }
 
-fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("the patterns are constants")
-}
-
-fn entries(folder: &Path) -> Result<Vec<PathBuf>, GoLabError> {
+/// Lists a folder, without the names that Go ignores: those that start with `.` or `_`.
+fn list_visible_entries(folder: &Path) -> Result<Vec<PathBuf>, GoLabError> {
     let entries = fs::read_dir(folder).map_err(|source| GoLabError::Read {
         path: folder.to_owned(),
         source,
     })?;
-    let entries = entries
+    let visible_entries = entries
         .flatten()
         .filter(|entry| !entry.file_name().to_string_lossy().starts_with(['.', '_']));
-    Ok(entries.map(|entry| entry.path()).collect())
+    Ok(visible_entries.map(|entry| entry.path()).collect())
 }
 
-fn package(folder: &Path) -> Result<GoPackage, GoLabError> {
-    let files = entries(folder)?
-        .into_iter()
-        .filter(|path| path.is_file() && path.extension().is_some_and(|ending| ending == "go"));
-    files
-        .map(|path| {
-            Ok((
-                path.file_name()
-                    .unwrap_or_default()
-                    .to_string_lossy()
-                    .into_owned(),
-                read(&path)?,
-            ))
-        })
-        .collect()
+fn read_go_package(folder: &Path) -> Result<GoPackage, GoLabError> {
+    let mut package = GoPackage::new();
+    for path in list_visible_entries(folder)? {
+        let is_go_file = path.is_file() && path.extension().is_some_and(|extension| extension == "go");
+        if is_go_file {
+            let file_name = path.file_name().unwrap_or_default().to_string_lossy();
+            package.insert(file_name.into_owned(), read_file(&path)?);
+        }
+    }
+    Ok(package)
 }
 
-/// Returns the nearest folders with a Raft package, or else the folder itself if it has tests.
-fn candidates(folder: &Path) -> Result<BTreeSet<PathBuf>, GoLabError> {
-    let (make, mut level) = (pattern(MAKE), vec![folder.to_owned()]);
-    entries(folder).map_err(|problem| GoLabError::NoFolder(Box::new(problem)))?;
+/// Searches breadth-first for folders with a Raft package, and returns the shallowest ones.
+/// If there are none, returns `root` itself, provided that it contains tests.
+fn find_solution_folders(root: &Path) -> Result<BTreeSet<PathBuf>, GoLabError> {
+    // Report an unreadable root. Unreadable folders below it are skipped.
+    list_visible_entries(root).map_err(|problem| GoLabError::NoFolder(Box::new(problem)))?;
+
+    let make_regex = compile_regex(MAKE_PATTERN);
+    let has_raft_package = |folder: &&PathBuf| {
+        read_go_package(folder).is_ok_and(|files| files.values().any(|text| make_regex.is_match(text)))
+    };
+    let has_standard_name = |folder: &PathBuf| folder.ends_with("raft") || folder.ends_with("raft1");
+
+    let mut folders_at_depth = vec![root.to_owned()];
     for _ in 0..=DEPTH_MAX {
-        let is_raft = |folder: &&PathBuf| {
-            package(folder).is_ok_and(|files| files.values().any(|text| make.is_match(text)))
-        };
-        let mut found: BTreeSet<PathBuf> = level.iter().filter(is_raft).cloned().collect();
-        let is_usual = |folder: &PathBuf| folder.ends_with("raft") || folder.ends_with("raft1");
-        if found.iter().any(is_usual) {
-            found.retain(is_usual);
-        }
-        if !found.is_empty() {
-            return Ok(found);
-        }
-        level = level
+        let mut raft_folders: BTreeSet<PathBuf> = folders_at_depth
             .iter()
-            .flat_map(|folder| entries(folder).unwrap_or_default())
+            .filter(has_raft_package)
+            .cloned()
+            .collect();
+        if raft_folders.iter().any(has_standard_name) {
+            raft_folders.retain(has_standard_name);
+        }
+        if !raft_folders.is_empty() {
+            return Ok(raft_folders);
+        }
+
+        folders_at_depth = folders_at_depth
+            .iter()
+            .flat_map(|folder| list_visible_entries(folder).unwrap_or_default())
             .filter(|path| path.is_dir())
             .collect();
     }
 
-    let has_tests = package(folder)?.keys().any(|file| file.ends_with("_test.go"));
-    Ok(has_tests.then(|| folder.to_owned()).into_iter().collect())
+    let has_tests = read_go_package(root)?
+        .keys()
+        .any(|file| file.ends_with("_test.go"));
+    if has_tests {
+        Ok(BTreeSet::from([root.to_owned()]))
+    } else {
+        Ok(BTreeSet::new())
+    }
+}
+
+/// Returns the canonical path of the package to test. Fails unless there is exactly one candidate.
+fn find_tested_folder(root: &Path) -> Result<PathBuf, GoLabError> {
+    let candidates = Vec::from_iter(find_solution_folders(root)?);
+    match &candidates[..] {
+        [] => Err(GoLabError::NoSolution(root.to_owned())),
+        [folder] => folder.canonicalize().map_err(|source| GoLabError::Path {
+            path: folder.clone(),
+            source,
+        }),
+        folders => {
+            let names = folders.iter().map(|path| path.display().to_string()).collect();
+            Err(GoLabError::SeveralSolutions(names))
+        }
+    }
 }
 
 impl GoSolution {
-    /// Reads the solution in or below a folder.
-    pub(super) fn find(folder: &Path) -> Result<Self, GoLabError> {
-        let found = match &Vec::from_iter(candidates(folder)?)[..] {
-            [] => {
-                return Err(GoLabError::NoSolution(folder.to_owned()));
-            }
-            [only] => only.canonicalize().map_err(|source| GoLabError::Path {
-                path: only.clone(),
-                source,
-            })?,
-            several => {
-                let names: Vec<_> = several.iter().map(|path| path.display().to_string()).collect();
-                return Err(GoLabError::SeveralSolutions(names));
-            }
+    /// Finds the solution in or below a folder, and reads its packages.
+    pub(super) fn find_and_read(folder: &Path) -> Result<Self, GoLabError> {
+        let tested_folder = find_tested_folder(folder)?;
+
+        // If the package has a `go.mod` itself and `labrpc` is next to it, then that module does
+        // not contain the whole lab.
+        let module_root = tested_folder
+            .ancestors()
+            .find(|folder| folder.join("go.mod").is_file());
+        let is_labrpc_outside_module =
+            module_root == Some(tested_folder.as_path()) && tested_folder.with_file_name("labrpc").is_dir();
+        let mut solution = match module_root {
+            Some(root) if !is_labrpc_outside_module => Self::from_module(root)?,
+            Some(_) | None => Self::from_sibling_packages(&tested_folder)?,
         };
 
-        let root = found.ancestors().find(|folder| folder.join("go.mod").is_file());
-        let mut solution = match root {
-            Some(root) if root != found || !found.with_file_name("labrpc").is_dir() => Self::of_module(root)?,
-            Some(_) | None => Self::of_siblings(&found)?,
-        };
-        solution.tested = found
+        let relative_folder = tested_folder
             .strip_prefix(&solution.root)
-            .unwrap_or(&found)
-            .display()
-            .to_string();
-        solution.add(solution.tested.clone())?;
+            .unwrap_or(&tested_folder);
+        solution.tested_package = relative_folder.display().to_string();
+        solution.load_package_with_imports(solution.tested_package.clone())?;
         Ok(solution)
     }
 
-    fn of_module(root: &Path) -> Result<Self, GoLabError> {
-        let path = root.join("go.mod");
+    /// Creates a solution for the module whose `go.mod` is in `root`. No package is loaded yet.
+    fn from_module(root: &Path) -> Result<Self, GoLabError> {
+        let go_mod_path = root.join("go.mod");
         Ok(Self {
             root: root.to_owned(),
-            go_mod: read(&path)?,
-            module: module_in(root).ok_or_else(|| GoLabError::NoModule(path.clone()))?,
+            go_mod: read_file(&go_mod_path)?,
+            module_name: read_module_name(root).ok_or_else(|| GoLabError::NoModule(go_mod_path.clone()))?,
             ..Self::default()
         })
     }
 
-    /// Makes one module of a package and those beside it, which have no `go.mod`, or one each.
-    fn of_siblings(package: &Path) -> Result<Self, GoLabError> {
-        let root = package.parent().unwrap_or(package);
-        let own = read(&package.join("go.mod")).unwrap_or_default();
-        let language = own
+    /// Combines a package and its siblings into a new module `lab`. This is for solutions that have
+    /// no `go.mod`, or one per package. No package is loaded yet.
+    fn from_sibling_packages(package_folder: &Path) -> Result<Self, GoLabError> {
+        let root = package_folder.parent().unwrap_or(package_folder);
+        let package_go_mod = read_file(&package_folder.join("go.mod")).unwrap_or_default();
+        let go_directive = package_go_mod
             .lines()
             .find(|line| line.starts_with("go "))
-            .unwrap_or(OLD_LANGUAGE);
-        let named = |folder: PathBuf| {
-            Some((
-                module_in(&folder)?,
-                folder.file_name()?.to_string_lossy().into_owned(),
-            ))
-        };
+            .unwrap_or(DEFAULT_GO_DIRECTIVE);
+
+        let mut sibling_modules = BTreeMap::new();
+        for folder in list_visible_entries(root)? {
+            if let Some(module_name) = read_module_name(&folder)
+                && let Some(folder_name) = folder.file_name()
+            {
+                sibling_modules.insert(module_name, folder_name.to_string_lossy().into_owned());
+            }
+        }
+
         Ok(Self {
             root: root.to_owned(),
-            go_mod: format!("module lab\n\n{language}\n"),
-            module: "lab".to_owned(),
-            modules: entries(root)?.into_iter().filter_map(named).collect(),
+            go_mod: format!("module lab\n\n{go_directive}\n"),
+            module_name: "lab".to_owned(),
+            sibling_modules,
             ..Self::default()
         })
     }
 
     /// Returns the folder of the tested package.
-    pub(super) fn folder(&self) -> PathBuf {
-        self.root.join(&self.tested)
+    pub(super) fn tested_folder(&self) -> PathBuf {
+        self.root.join(&self.tested_package)
     }
 
-    /// Returns the outermost folder that a test is likely to use. The module of the labs is in `src`.
-    pub(super) fn home(&self) -> &Path {
-        let above = self.root.parent().filter(|_| self.root.ends_with("src"));
-        above.unwrap_or(&self.root)
+    /// Returns the outermost folder that a test is likely to use. The course keeps its module in
+    /// `src`, one level below that folder.
+    pub(super) fn lab_folder(&self) -> &Path {
+        match self.root.parent() {
+            Some(parent) if self.root.ends_with("src") => parent,
+            Some(_) | None => &self.root,
+        }
     }
 
-    /// Returns the package with `Make`. The first key-value lab has none.
-    fn raft(&self) -> Option<String> {
-        let make = pattern(MAKE);
-        let mut names = [&self.tested].into_iter().chain(self.packages.keys());
-        names
-            .find(|name| self.packages[*name].values().any(|text| make.is_match(text)))
+    /// Returns the package that defines `Make`, preferring the tested package. The first key-value
+    /// lab has none.
+    fn find_raft_package(&self) -> Option<String> {
+        let make_regex = compile_regex(MAKE_PATTERN);
+        std::iter::once(&self.tested_package)
+            .chain(self.packages.keys())
+            .find(|package| {
+                self.packages[*package]
+                    .values()
+                    .any(|text| make_regex.is_match(text))
+            })
             .cloned()
     }
 
-    /// Adds a package and those that it imports.
-    fn add(&mut self, name: String) -> Result<(), GoLabError> {
-        let mut wanted = vec![name];
-        while let Some(name) = wanted.pop() {
-            if self.packages.contains_key(&name) {
+    /// Loads a package, and all packages of this module that it imports directly or indirectly.
+    fn load_package_with_imports(&mut self, package: String) -> Result<(), GoLabError> {
+        let mut pending_packages = vec![package];
+        while let Some(package) = pending_packages.pop() {
+            if self.packages.contains_key(&package) {
                 continue;
             }
-            let mut files = package(&self.root.join(&name))?;
-            files.retain(|file, _| name == self.tested || !file.ends_with("_test.go"));
-            for text in files.values_mut() {
-                *text = self.with_full_imports(&name, text, &mut wanted);
+
+            let mut files = read_go_package(&self.root.join(&package))?;
+            if package != self.tested_package {
+                files.retain(|file, _| !file.ends_with("_test.go"));
             }
-            self.packages.insert(name, files);
+            for text in files.values_mut() {
+                *text = self.qualify_local_imports(&package, text, &mut pending_packages);
+            }
+            self.packages.insert(package, files);
         }
         Ok(())
     }
 
-    /// Gives the imports from the module their full path, and lists them.
-    fn with_full_imports(&self, package: &str, text: &str, imported: &mut Vec<String>) -> String {
-        static IMPORT: std::sync::LazyLock<Regex> = std::sync::LazyLock::new(|| {
-            pattern(r#"(?m)^(\s*(?:import\s*\(?\s*)?(?:[\w.]+\s+)?)"([^"\s]+)""#)
-        });
-        let ends =
-            ["\nfunc ", "\ntype ", "\nvar ", "\nconst "].map(|word| text.find(word).unwrap_or(text.len()));
-        let (head, rest) = text.split_at(ends.into_iter().min().unwrap_or_default());
-        let head = IMPORT.replace_all(head, |found: &Captures<'_>| {
-            let own = match found[2].strip_prefix(&format!("{}/", self.module)) {
-                Some(own) => Some(own.to_owned()),
-                None if self.modules.contains_key(&found[2]) => self.modules.get(&found[2]).cloned(),
-                None if OLD_PACKAGES.contains(&&found[2]) => Some(beside(package, &found[2])),
-                None => found[2].strip_prefix("../").map(|name| beside(package, name)),
+    /// Rewrites a file's imports from this module to full paths, e.g. `"../labrpc"` to
+    /// `"lab/labrpc"`. Appends the imported packages to `imported_packages`.
+    fn qualify_local_imports(
+        &self,
+        package: &str,
+        text: &str,
+        imported_packages: &mut Vec<String>,
+    ) -> String {
+        // Group 1 is everything before the opening quote, and group 2 is the import path.
+        static IMPORT: LazyLock<Regex> =
+            LazyLock::new(|| compile_regex(r#"(?m)^(\s*(?:import\s*\(?\s*)?(?:[\w.]+\s+)?)"([^"\s]+)""#));
+
+        // Imports come before the first declaration. Later strings must not be rewritten.
+        let first_declaration = ["\nfunc ", "\ntype ", "\nvar ", "\nconst "]
+            .into_iter()
+            .filter_map(|keyword| text.find(keyword))
+            .min();
+        let (header, body) = text.split_at(first_declaration.unwrap_or(text.len()));
+
+        let header = IMPORT.replace_all(header, |captures: &Captures<'_>| {
+            let Some(imported) = self.resolve_local_import(package, &captures[2]) else {
+                return captures[0].to_owned();
             };
-            let Some(own) = own.filter(|own| !own.contains("..") && self.root.join(own).is_dir()) else {
-                return found[0].to_owned();
-            };
-            let line = format!(r#"{}"{}/{own}""#, &found[1], self.module);
-            imported.push(own);
+            let line = format!(r#"{}"{}/{imported}""#, &captures[1], self.module_name);
+            imported_packages.push(imported);
             line
         });
-        format!("{head}{rest}")
+        format!("{header}{body}")
     }
 
-    /// Leaves out the requirements if only other labs have a use for them. Go would want to download them.
-    fn needed_go_mod(&self) -> String {
-        let required = pattern(r"(?m)^\s*(?:require\s+)?(\S+) v\d");
-        let texts = || self.packages.values().flat_map(BTreeMap::values);
-        let is_used = |found: Captures<'_>| texts().any(|text| text.contains(&format!("\"{}", &found[1])));
-        if required.captures_iter(&self.go_mod).any(is_used) {
-            return self.go_mod.clone();
-        }
-        let kept = self.go_mod.lines().filter(|line| line.starts_with("go "));
-        format!("module {}\n{}\n", self.module, kept.collect::<String>())
-    }
-
-    /// Writes the copy.
-    pub(super) fn copy_to(mut self, root: &Path) -> Result<InstrumentedSolution, GoLabError> {
-        let in_stacks = |(package, file): (String, String)| {
-            Path::new(&self.module)
-                .join(package)
-                .join(file)
-                .display()
-                .to_string()
+    /// Returns the package that an import path refers to, or `None` if it is not below the root.
+    fn resolve_local_import(&self, importing_package: &str, import_path: &str) -> Option<String> {
+        let module_prefix = format!("{}/", self.module_name);
+        let package = if let Some(package) = import_path.strip_prefix(&module_prefix) {
+            package.to_owned()
+        } else if let Some(package) = self.sibling_modules.get(import_path) {
+            package.clone()
+        } else if BARE_IMPORT_NAMES.contains(&import_path) {
+            sibling_package_path(importing_package, import_path)
+        } else {
+            sibling_package_path(importing_package, import_path.strip_prefix("../")?)
         };
-        let copied = InstrumentedSolution {
-            package: root.join(&self.tested),
-            hooks: format!("{}/raftplay", self.module),
-            own_files: self
-                .own_files()
-                .into_iter()
-                .map(in_stacks)
-                .collect::<Vec<_>>()
-                .join("\n"),
-            is_raft: self.raft().as_ref() == Some(&self.tested),
+
+        let is_below_root = !package.contains("..") && self.root.join(&package).is_dir();
+        is_below_root.then_some(package)
+    }
+
+    /// Returns the `go.mod` for the copy. If no loaded package imports a required module, drops the
+    /// requirements. They are for other labs, and Go would try to download them.
+    fn build_go_mod(&self) -> String {
+        let requirement_regex = compile_regex(r"(?m)^\s*(?:require\s+)?(\S+) v\d");
+        for requirement in requirement_regex.captures_iter(&self.go_mod) {
+            let import_prefix = format!("\"{}", &requirement[1]);
+            if self.any_file_contains(&import_prefix) {
+                return self.go_mod.clone();
+            }
+        }
+
+        let go_directive: String = self
+            .go_mod
+            .lines()
+            .filter(|line| line.starts_with("go "))
+            .collect();
+        format!("module {}\n{go_directive}\n", self.module_name)
+    }
+
+    fn any_file_contains(&self, needle: &str) -> bool {
+        let mut texts = self.packages.values().flat_map(BTreeMap::values);
+        texts.any(|text| text.contains(needle))
+    }
+
+    /// Adds the hooks, and writes the resulting module to the folder `destination`.
+    pub(super) fn write_instrumented_copy(
+        mut self,
+        destination: &Path,
+    ) -> Result<InstrumentedSolution, GoLabError> {
+        // Describe the solution first: the hooks add files, and rename `Make`.
+        let mut student_paths = Vec::new();
+        for (package, file) in self.list_student_files() {
+            let path = Path::new(&self.module_name).join(package).join(file);
+            student_paths.push(path.display().to_string());
+        }
+        let instrumented = InstrumentedSolution {
+            tested_folder: destination.join(&self.tested_package),
+            hooks_import_path: format!("{}/raftplay", self.module_name),
+            student_file_list: student_paths.join("\n"),
+            is_raft: self.find_raft_package().as_ref() == Some(&self.tested_package),
         };
 
         self.add_hooks()?;
-        write(&root.join("go.mod"), &self.needed_go_mod())?;
-        if let Ok(sums) = read(&self.root.join("go.sum")) {
-            write(&root.join("go.sum"), &sums)?;
+
+        write_file(&destination.join("go.mod"), &self.build_go_mod())?;
+        if let Ok(checksums) = read_file(&self.root.join("go.sum")) {
+            write_file(&destination.join("go.sum"), &checksums)?;
         }
         for (package, files) in &self.packages {
             for (file, text) in files {
-                write(&root.join(package).join(file), text)?;
+                write_file(&destination.join(package).join(file), text)?;
             }
         }
-        Ok(copied)
+        Ok(instrumented)
     }
 }
 
-/// Returns the path of a package in the same folder as another.
-fn beside(package: &str, name: &str) -> String {
-    Path::new(package).with_file_name(name).display().to_string()
+/// Returns the path of the package `sibling_name` that has the same parent folder as `package`.
+fn sibling_package_path(package: &str, sibling_name: &str) -> String {
+    Path::new(package)
+        .with_file_name(sibling_name)
+        .display()
+        .to_string()
 }

@@ -1,10 +1,14 @@
-//! Finds the events and the titles of tests in a file.
+//! Parses one log file into events and test titles.
 
 use std::collections::BTreeSet;
 
+use serde::de::IgnoredAny;
+
 use super::builder::{LogLineError, LoggedEvent};
+use super::etcd::EtcdTraceReader;
+use super::libraries::LibraryLogReader;
 use super::names::LoggedServerNames;
-use super::{Mapping, beginning, etcd, libraries, words};
+use super::{Mapping, shorten_for_quoting, words};
 
 /// A line that announces a test.
 #[derive(Clone)]
@@ -14,21 +18,22 @@ pub(super) struct TestStartLine {
 }
 
 impl TestStartLine {
-    /// True if no test runner writes this form, so that a server may have printed the line. An example is
-    /// `Testing connection...`.
+    /// True if no test runner writes this form, so a server may have printed the line. An example
+    /// is `Testing connection...`.
     pub(super) fn is_informal(&self) -> bool {
         let text = &self.text;
-        let is_longer_word = text
+        if text.starts_with("=== RUN") || text.starts_with("Test (") {
+            return false;
+        }
+
+        let starts_with_longer_word = text
             .strip_prefix("Test")
             .is_some_and(|rest| rest.starts_with(char::is_lowercase));
-        let is_formal = text.starts_with("=== RUN")
-            || text.starts_with("Test (")
-            || text.ends_with(" ...") && !is_longer_word;
-        !is_formal
+        starts_with_longer_word || !text.ends_with(" ...")
     }
 }
 
-/// A title, and the events up to the next title, each with the number of its line.
+/// A title, and the events up to the next title, each with its line number.
 pub(super) struct TestSection {
     /// `None` for the first section of a file, and only for that one.
     pub(super) title: Option<TestStartLine>,
@@ -36,106 +41,194 @@ pub(super) struct TestSection {
 }
 
 pub(super) struct ParsedTestLogFile {
-    /// A section can be without events.
+    /// A section can have no events.
     pub(super) sections: Vec<TestSection>,
     /// Numbers of the lines without an event.
-    pub(super) skipped: Vec<usize>,
+    pub(super) skipped_lines: Vec<usize>,
 }
 
 impl ParsedTestLogFile {
-    /// `own` is the server of lines that name none.
-    pub(super) fn read(
-        own: Option<u64>,
+    /// Parses the text of a log file. Lines that name no server belong to `default_server`.
+    ///
+    /// Registers new servers in `names`, and adds ignored JSON fields to `unknown_fields`.
+    pub(super) fn parse(
+        default_server: Option<u64>,
         text: &str,
         mapping: Option<&Mapping>,
-        (names, unknown_fields): (&mut LoggedServerNames, &mut BTreeSet<String>),
+        names: &mut LoggedServerNames,
+        unknown_fields: &mut BTreeSet<String>,
     ) -> Result<Self, LogLineError> {
-        let mut file = Self {
-            sections: Vec::new(),
-            skipped: Vec::new(),
-        };
-        let (mut traces, mut plain) = (
-            etcd::EtcdTraceReader::default(),
-            libraries::LibraryLogReader::new(own, text, names),
-        );
-        let (mut title, mut events) = (None, Vec::new());
-        let mut has_own_words = false;
-        for (number, whole) in (1..)
-            .zip(text.split_inclusive('\n'))
-            .filter(|(_, line)| !line.trim().is_empty())
-        {
-            let translated =
-                mapping.and_then(|mapping| mapping.translate(whole.trim_end_matches(['\r', '\n'])));
-            let line = translated.as_deref().unwrap_or(whole).trim();
-            if translated.is_none() && is_title(line) {
-                events.extend(std::mem::take(&mut traces).finish());
-                let next_title = TestStartLine {
-                    text: beginning(line),
-                    line: number,
-                };
-                file.sections.push(TestSection {
-                    title: title.replace(next_title),
-                    events: std::mem::take(&mut events),
+        let mut parser = EventLineParser::new(default_server, text, names, unknown_fields);
+        let mut sections = Vec::new();
+        let mut skipped_lines = Vec::new();
+        let mut current_title = None;
+
+        for (line_number, raw_line) in (1..).zip(text.split_inclusive('\n')) {
+            if raw_line.trim().is_empty() {
+                continue;
+            }
+            let translation =
+                mapping.and_then(|mapping| mapping.translate_line(raw_line.trim_end_matches(['\r', '\n'])));
+            let is_translated = translation.is_some();
+            let line = translation.as_deref().unwrap_or(raw_line).trim();
+
+            // A title ends the current section.
+            if !is_translated && is_test_title(line) {
+                sections.push(TestSection {
+                    title: current_title,
+                    events: parser.take_events(),
+                });
+                current_title = Some(TestStartLine {
+                    text: shorten_for_quoting(line),
+                    line: line_number,
                 });
                 continue;
             }
-            // Loggers and test runners write before and after the object.
-            let object = line.find('{').map_or("", |start| {
-                &line[start..=line.rfind('}').filter(|end| *end > start).unwrap_or(start)]
-            });
-            let read = if mapping.is_some() && translated.is_none() {
-                Ok(false)
-            } else if object.contains("\"nid\"") {
-                traces.read(number, object)
-            } else if translated.is_some() || words::is_event(line) {
-                let object = if line.starts_with('{') && object.len() == 1 || translated.is_some() {
-                    line
-                } else {
-                    object
-                };
-                words::read(object, own, names, unknown_fields)
-                    .map(|event| events.push((number, event)))
-                    .inspect(|()| has_own_words = true)
-                    .map(|()| true)
-                    .or_else(|problem| {
-                        let is_foreign = translated.is_none() && !has_own_words && words::is_of_logger(line);
-                        if is_foreign {
-                            Ok(plain.read(number, line, names, &mut events))
-                        } else {
-                            Err(problem)
-                        }
-                    })
-            } else {
-                Ok(!traces.has_steps() && plain.read(number, line, names, &mut events))
+
+            // With a mapping, only the lines that match it can be events.
+            if mapping.is_some() && !is_translated {
+                skipped_lines.push(line_number);
+                continue;
+            }
+
+            let to_error = |problem| LogLineError {
+                line: line_number,
+                problem,
             };
-            let is_cut =
-                !whole.ends_with('\n') && serde_json::from_str::<serde::de::IgnoredAny>(line).is_err();
-            match read {
+            match parser.parse_line(line_number, line, is_translated) {
                 Ok(true) => {}
-                Err(problem) if translated.is_some() => {
-                    return Err((
-                        number,
-                        format!("{problem}. The mapping made this line: {}", beginning(line)),
-                    ));
+                Err(problem) if is_translated => {
+                    let quoted_line = shorten_for_quoting(line);
+                    return Err(to_error(format!(
+                        "{problem}. The mapping made this line: {quoted_line}"
+                    )));
                 }
-                Err(problem) if line.starts_with('{') && !is_cut => return Err((number, problem)),
-                Ok(false) | Err(_) => file.skipped.push(number),
+                Err(problem) if line.starts_with('{') && !is_truncated_json(raw_line) => {
+                    return Err(to_error(problem));
+                }
+                Ok(false) | Err(_) => skipped_lines.push(line_number),
             }
         }
-        if traces.has_steps() {
-            // The logger of a trace also prints the same events as plain lines.
-            file.skipped.extend(events.drain(..).map(|(line, _)| line));
-            file.skipped.sort_unstable();
+
+        // The logger of an etcd trace also prints the same events as plain lines. Drop those.
+        if parser.trace_reader.has_steps() {
+            skipped_lines.extend(parser.events.drain(..).map(|(line_number, _)| line_number));
+            skipped_lines.sort_unstable();
         }
-        events.extend(traces.finish());
-        file.sections.push(TestSection { title, events });
-        Ok(file)
+        sections.push(TestSection {
+            title: current_title,
+            events: parser.take_events(),
+        });
+        Ok(Self {
+            sections,
+            skipped_lines,
+        })
     }
 }
 
+/// Detects the format of each line, and collects the events of the current section.
+struct EventLineParser<'a> {
+    default_server: Option<u64>,
+    names: &'a mut LoggedServerNames,
+    unknown_fields: &'a mut BTreeSet<String>,
+    trace_reader: EtcdTraceReader,
+    library_reader: LibraryLogReader,
+    /// The events with their line numbers, except those that `trace_reader` holds.
+    events: Vec<(usize, LoggedEvent)>,
+    /// True if the file has had a valid line in raft-play's JSON protocol.
+    has_protocol_events: bool,
+}
+
+impl<'a> EventLineParser<'a> {
+    fn new(
+        default_server: Option<u64>,
+        file_text: &str,
+        names: &'a mut LoggedServerNames,
+        unknown_fields: &'a mut BTreeSet<String>,
+    ) -> Self {
+        let library_reader = LibraryLogReader::new(default_server, file_text, names);
+        Self {
+            default_server,
+            names,
+            unknown_fields,
+            trace_reader: EtcdTraceReader::default(),
+            library_reader,
+            events: Vec::new(),
+            has_protocol_events: false,
+        }
+    }
+
+    /// Parses a line of an etcd trace, of raft-play's JSON protocol, or of a library's text log.
+    /// Returns false if the line contains no event.
+    fn parse_line(&mut self, line_number: usize, line: &str, is_translated: bool) -> Result<bool, String> {
+        let json_object = extract_json_object(line);
+        if json_object.contains("\"nid\"") {
+            return self.trace_reader.read_line(line_number, json_object);
+        }
+
+        if !is_translated && !words::looks_like_event(line) {
+            // The plain lines in a trace only repeat its events.
+            if self.trace_reader.has_steps() {
+                return Ok(false);
+            }
+            return Ok(self.parse_library_line(line_number, line));
+        }
+
+        let lacks_closing_brace = line.starts_with('{') && json_object == "{";
+        let json = if is_translated || lacks_closing_brace {
+            line
+        } else {
+            json_object
+        };
+        match words::parse_event(json, self.default_server, self.names, self.unknown_fields) {
+            Ok(event) => {
+                self.events.push((line_number, event));
+                self.has_protocol_events = true;
+                Ok(true)
+            }
+            // A library's JSON logger can use the protocol's field names by chance.
+            Err(_) if !is_translated && !self.has_protocol_events && words::is_from_json_logger(line) => {
+                Ok(self.parse_library_line(line_number, line))
+            }
+            Err(problem) => Err(problem),
+        }
+    }
+
+    /// Parses a line of a library's text log. Returns false if the line contains no event.
+    fn parse_library_line(&mut self, line_number: usize, line: &str) -> bool {
+        self.library_reader
+            .read_line(line_number, line, self.names, &mut self.events)
+    }
+
+    /// Removes and returns the events collected so far, followed by those of the etcd trace.
+    fn take_events(&mut self) -> Vec<(usize, LoggedEvent)> {
+        let mut events = std::mem::take(&mut self.events);
+        events.extend(std::mem::take(&mut self.trace_reader).into_events());
+        events
+    }
+}
+
+/// Returns the text from the first `{` to the last `}`, because loggers and test runners write
+/// before and after the object. Returns just `{` if it is never closed, and "" if there is none.
+fn extract_json_object(line: &str) -> &str {
+    let Some(start) = line.find('{') else {
+        return "";
+    };
+    match line.rfind('}') {
+        Some(end) if end > start => &line[start..=end],
+        Some(_) | None => "{",
+    }
+}
+
+/// True if a line has no line break and is invalid JSON, i.e. the file ends in the middle of it.
+fn is_truncated_json(raw_line: &str) -> bool {
+    !raw_line.ends_with('\n') && serde_json::from_str::<IgnoredAny>(raw_line.trim()).is_err()
+}
+
 /// True for the lines with which `go test`, MIT's tester and `cargo test --nocapture` begin a test.
-fn is_title(line: &str) -> bool {
-    line.starts_with("=== RUN")
-        || line.starts_with("Test (")
-        || (line.starts_with("test ") || line.starts_with("Test")) && line.ends_with("...")
+fn is_test_title(line: &str) -> bool {
+    if line.starts_with("=== RUN") || line.starts_with("Test (") {
+        return true;
+    }
+    (line.starts_with("test ") || line.starts_with("Test")) && line.ends_with("...")
 }

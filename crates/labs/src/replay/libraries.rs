@@ -1,4 +1,5 @@
-//! The plain logs of etcd/raft, raft-rs and hashicorp/raft. They have roles, terms and some votes.
+//! Parses the text logs of etcd/raft, raft-rs and hashicorp/raft. They reveal roles, terms and some
+//! votes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -12,10 +13,15 @@ use super::builder::{LogLineDescription, LoggedEvent, LoggedEventKind, PartialSe
 use super::names::LoggedServerNames;
 use super::order::STEP_BACK_MAX;
 use super::suspicion::LogLineProvenance;
-use super::{beginning, time};
+use super::{shorten_for_quoting, time};
 
-/// Patterns, and what their lines say besides a state. `$name` is a group, and `@` the server `other`.
-/// Of the state, a pattern can have `role`, `term`, `vote`, `start` or `crash`.
+/// Each pattern, with a template for its line in the Story. The first matching pattern is used.
+///
+/// In a pattern, `%` stands for `SERVER_ID_PREFIX`. The groups `role`, `term`, `vote`, `start` and
+/// `crash` give the server's state, and `again` marks the start of a pre-vote round.
+///
+/// In a template, `$name` is the text of a group, and `@` is the server in the group `other`. An
+/// empty template means that the line only reports a state.
 const PATTERNS: &[(&str, &str)] = &[
     // etcd/raft, and raft-rs, which names the server in a field.
     (
@@ -151,10 +157,10 @@ const PATTERNS: &[(&str, &str)] = &[
         "ends with: $why",
     ),
 ];
-/// Stands for `%`: the server before the words.
-const OWN_ID: &str = r#"(?:(?:^|[\s"])(?<id>[0-9a-f]+) )?"#;
-/// Each pattern has one of these. Most lines have none.
-const HINTS: [&str; 15] = [
+/// Replaces `%` in a pattern. Matches the optional ID of the logging server before the message.
+const SERVER_ID_PREFIX: &str = r#"(?:(?:^|[\s"])(?<id>[0-9a-f]+) )?"#;
+/// A quick filter: each pattern contains one of these, and most lines contain none.
+const KEYWORDS: [&str; 15] = [
     "ote RPC",
     "became ",
     "logterm",
@@ -172,293 +178,421 @@ const HINTS: [&str; 15] = [
     "[FATAL]",
 ];
 
-fn regex(pattern: &str) -> Regex {
-    Regex::new(&pattern.replace('%', OWN_ID)).expect("a valid pattern")
+/// Maximum number of events between the two lines that a server logs when it starts.
+const START_LINES_DISTANCE_MAX: usize = 1_000;
+
+/// Compiles a pattern, after replacing `%` with `SERVER_ID_PREFIX`.
+fn compile_pattern(pattern: &str) -> Regex {
+    Regex::new(&pattern.replace('%', SERVER_ID_PREFIX)).expect("a valid pattern")
 }
 
-static REGEXES: LazyLock<Vec<Regex>> =
-    LazyLock::new(|| PATTERNS.iter().map(|(pattern, _)| regex(pattern)).collect());
-static SERVER: LazyLock<Regex> = LazyLock::new(|| regex(r"Node at (\S+) \[|\braft_id(?:: |=)([0-9]+)"));
-static GROUP: LazyLock<Regex> = LazyLock::new(|| {
-    regex(r"\b(region|group|shard|range|partition)(?:_id(?:: |=)|-id=| id=)([0-9]+)|\[(region) ([0-9]+)\]")
-});
-
-/// The host in a line of syslog, the container in one of Docker Compose, or a numbered name before a date.
-static ORIGIN: LazyLock<Regex> = LazyLock::new(|| {
-    regex(r"^(?:\w{3} +[0-9]+ [0-9:.]+ (\S+) \S+: |([\w.-]+) +\| |([A-Za-z][\w.-]*[0-9]) +[0-9]{4}[-/])")
-});
-
-fn origin(line: &str) -> Option<&str> {
-    let found = ORIGIN.captures(line)?;
-    found
+static COMPILED_PATTERNS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
+    PATTERNS
         .iter()
-        .skip(1)
-        .flatten()
-        .next()
-        .map(|origin| origin.as_str())
+        .map(|(pattern, _)| compile_pattern(pattern))
+        .collect()
+});
+/// Matches a field that names the logging server, e.g. `raft_id: 2`.
+static SERVER_FIELD: LazyLock<Regex> =
+    LazyLock::new(|| compile_pattern(r"Node at (\S+) \[|\braft_id(?:: |=)([0-9]+)"));
+/// Matches a field that names a Raft group, e.g. `region_id=7`.
+static GROUP_FIELD: LazyLock<Regex> = LazyLock::new(|| {
+    compile_pattern(
+        r"\b(region|group|shard|range|partition)(?:_id(?:: |=)|-id=| id=)([0-9]+)|\[(region) ([0-9]+)\]",
+    )
+});
+
+/// Matches a prefix that names the origin of a line: a syslog host, a Docker Compose container, or
+/// a numbered name before a date.
+static ORIGIN_PREFIX: LazyLock<Regex> = LazyLock::new(|| {
+    compile_pattern(
+        r"^(?:\w{3} +[0-9]+ [0-9:.]+ (\S+) \S+: |([\w.-]+) +\| |([A-Za-z][\w.-]*[0-9]) +[0-9]{4}[-/])",
+    )
+});
+
+/// Matches the fields that also differ within one cluster: the server, the term, the log level and
+/// the location in the library's code.
+static VARYING_FIELDS: LazyLock<Regex> = LazyLock::new(|| {
+    compile_pattern(
+        r#"(?:\w+="?)?Node at \S+ \[\w+\]|\b(?:raft_id|peer_id|term|ts)(?:: |=)[0-9.]+|\S+\.(?:go|rs):[0-9]+|\b(?i:info|warn)\b"#,
+    )
+});
+
+/// Returns the text of each group that took part in a match.
+fn matched_groups<'a>(captures: &Captures<'a>) -> impl Iterator<Item = &'a str> {
+    // Group 0 is the whole match.
+    captures.iter().skip(1).flatten().map(|group| group.as_str())
 }
 
-/// A line that fits a pattern.
-struct MatchedLine<'a> {
-    found: Captures<'a>,
-    words: &'static str,
-    group: Option<String>,
-    server: Option<&'a str>,
+/// Returns the host or container that wrote a line, e.g. `etcd-1` for a line that starts with
+/// `etcd-1 | `.
+fn parse_origin(line: &str) -> Option<&str> {
+    let captures = ORIGIN_PREFIX.captures(line)?;
+    matched_groups(&captures).next()
 }
 
-impl<'a> MatchedLine<'a> {
-    fn of(text: &'a str) -> Option<Self> {
-        let mut patterns = REGEXES.iter().zip(PATTERNS);
-        let (found, words) =
-            patterns.find_map(|(regex, (_, words))| Some((regex.captures(text)?, *words)))?;
-        let named = SERVER
-            .captures(text)
-            .and_then(|server| server.get(1).or(server.get(2)));
-        let group = GROUP.captures(text).map(|group| {
-            let parts: Vec<_> = group.iter().skip(1).flatten().map(|part| part.as_str()).collect();
-            parts.join(" ")
+/// A log line as plain text.
+struct PlainLine {
+    text: String,
+    /// The time in seconds, if a JSON logger wrote it as a number.
+    numeric_time: Option<f64>,
+}
+
+impl PlainLine {
+    /// Converts a text or JSON line to plain text. Returns `None` if no pattern can match it.
+    fn from_relevant_line(line: &str) -> Option<Self> {
+        if !KEYWORDS.iter().any(|keyword| line.contains(keyword)) {
+            return None;
+        }
+
+        let plain_line = Self::from_json_line(line).unwrap_or_else(|| Self {
+            text: line.to_owned(),
+            numeric_time: None,
         });
-        let server = named.or(found.name("id")).map(|name| name.as_str());
+        Some(plain_line)
+    }
+
+    /// Flattens the line of a JSON logger, e.g. `{"msg": "election won", "term": 4}` to
+    /// `election won term=4`. Returns `None` unless the line has a JSON object with a message.
+    fn from_json_line(line: &str) -> Option<Self> {
+        let json = &line[line.find('{')?..];
+        let fields: serde_json::Map<String, Value> = serde_json::from_str(json).ok()?;
+        let message = ["msg", "@message", "message", "log", "MESSAGE"]
+            .iter()
+            .find_map(|name| fields.get(*name))?;
+
+        // Docker and journald wrap the original JSON line in another one.
+        if let Some(inner_line) = message.as_str().and_then(Self::from_json_line) {
+            return Some(inner_line);
+        }
+
+        let to_text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let mut pieces = vec![to_text(message)];
+        for (name, value) in &fields {
+            if value != message {
+                pieces.push(format!("{name}={}", to_text(value)));
+            }
+        }
+
         Some(Self {
-            found,
-            words,
-            group,
-            server,
+            text: pieces.join(" "),
+            numeric_time: fields
+                .get("ts")
+                .and_then(Value::as_f64)
+                .map(time::normalize_to_seconds),
         })
     }
 
-    /// Returns what the whole text of this line says besides its event.
-    fn source(&self, text: &str) -> LogLineProvenance {
-        // The server, the term, the level and the place in the library's code differ within one cluster, too.
-        static KNOWN: LazyLock<Regex> = LazyLock::new(|| {
-            regex(
-                r#"(?:\w+="?)?Node at \S+ \[\w+\]|\b(?:raft_id|peer_id|term|ts)(?:: |=)[0-9.]+|\S+\.(?:go|rs):[0-9]+|\b(?i:info|warn)\b"#,
-            )
-        });
-        let rest = text.replacen(&self.found[0], " ", 1);
-        let rest = time::without(&ORIGIN.replace(&rest, ""));
-        let rest = KNOWN.replace_all(&rest, " ");
-        let words: Vec<&str> = rest
-            .split(|sign: char| !sign.is_alphanumeric())
+    /// Returns the time of the line in seconds, from its numeric field or else from its text.
+    fn find_time_in_seconds(&self) -> Option<f64> {
+        self.numeric_time
+            .or_else(|| time::parse_first_timestamp(&self.text))
+    }
+}
+
+/// A line that matches one of `PATTERNS`.
+struct MatchedLine<'a> {
+    captures: Captures<'a>,
+    template: &'static str,
+    /// The Raft group, e.g. `region 7`.
+    group: Option<String>,
+    /// The server that wrote the line, if the line names it.
+    server_name: Option<&'a str>,
+}
+
+impl<'a> MatchedLine<'a> {
+    /// Matches a line such as `1 became leader at term 2` against the patterns.
+    fn parse(text: &'a str) -> Option<Self> {
+        let (captures, template) = COMPILED_PATTERNS
+            .iter()
+            .zip(PATTERNS)
+            .find_map(|(regex, (_, template))| Some((regex.captures(text)?, *template)))?;
+
+        let name_in_field = SERVER_FIELD
+            .captures(text)
+            .and_then(|field| matched_groups(&field).next());
+        let name_in_prefix = captures.name("id").map(|id| id.as_str());
+        let group = GROUP_FIELD
+            .captures(text)
+            .map(|field| matched_groups(&field).collect::<Vec<_>>().join(" "));
+
+        Some(Self {
+            captures,
+            template,
+            group,
+            server_name: name_in_field.or(name_in_prefix),
+        })
+    }
+
+    /// Returns the text that a named group of the pattern has matched.
+    fn captured_text(&self, group_name: &str) -> Option<&'a str> {
+        self.captures.name(group_name).map(|group| group.as_str())
+    }
+
+    /// Collects the evidence about which cluster the line comes from. `text` is the whole line.
+    fn to_provenance(&self, text: &str) -> LogLineProvenance {
+        // Remove everything that we understand. The remaining words may name a product or a group.
+        let context = text.replacen(&self.captures[0], " ", 1);
+        let context = ORIGIN_PREFIX.replace(&context, "");
+        let context = time::remove_timestamps(&context);
+        let context = VARYING_FIELDS.replace_all(&context, " ");
+        let context_words: Vec<&str> = context
+            .split(|c: char| !c.is_alphanumeric())
             .filter(|word| !word.is_empty())
             .collect();
+
         LogLineProvenance {
-            text: beginning(text),
-            frame: digest(&words.join(" ")),
-            origin: origin(text).map(str::to_owned),
-            names_server: self.server.is_some(),
-            names_group: self.group.is_some(),
+            text: shorten_for_quoting(text),
+            context_hash: digest(&context_words.join(" ")),
+            origin: parse_origin(text).map(str::to_owned),
+            has_server_name: self.server_name.is_some(),
+            has_group_name: self.group.is_some(),
             ..LogLineProvenance::default()
         }
     }
 
-    /// The servers of a group have any numbers, so a gap is no silent server.
-    fn number(&self, name: &str, names: &mut LoggedServerNames) -> u64 {
+    /// Returns the number for a server name that occurs in this line.
+    fn resolve_server_name(&self, name: &str, names: &mut LoggedServerNames) -> u64 {
+        // The servers of a Raft group have arbitrary IDs. The prefix makes them non-numeric, so
+        // that gaps between the IDs are not filled with silent servers.
         match self.group {
-            Some(_) => names.number(&format!("peer {name}")),
-            None => names.number(name),
+            Some(_) => names.get_or_assign_number(&format!("peer {name}")),
+            None => names.get_or_assign_number(name),
+        }
+    }
+
+    /// Returns the role that the line reports, if any.
+    fn parse_role(&self) -> Option<RoleName> {
+        let role = match &*self.captured_text("role")?.to_lowercase() {
+            "follower" => RoleName::Follower,
+            "candidate" => RoleName::Candidate,
+            _leader => RoleName::Leader,
+        };
+        Some(role)
+    }
+
+    /// Builds the line's description for the Story, e.g. `votes for @ in term 3`. Returns `None` if
+    /// the line only reports a state.
+    fn to_description(
+        &self,
+        is_repeated_pre_vote: bool,
+        names: &mut LoggedServerNames,
+    ) -> Option<LogLineDescription> {
+        if self.template.is_empty() {
+            return None;
+        }
+
+        let mut template = String::new();
+        if is_repeated_pre_vote {
+            template.push_str("has not got enough pre-votes. It ");
+        }
+        self.captures.expand(self.template, &mut template);
+
+        let other_server = self
+            .captured_text("other")
+            .map(|name| self.resolve_server_name(name, names));
+        Some(LogLineDescription {
+            template,
+            other_server,
+        })
+    }
+
+    /// Converts the line to an event of `server`. The caller fills in the time and the provenance.
+    fn to_event(
+        &self,
+        server: u64,
+        is_repeated_pre_vote: bool,
+        names: &mut LoggedServerNames,
+    ) -> LoggedEvent {
+        let description = self.to_description(is_repeated_pre_vote, names);
+        let role = self.parse_role();
+        let is_candidate = role == Some(RoleName::Candidate);
+
+        let kind = if self.captured_text("start").is_some() {
+            LoggedEventKind::Start
+        } else if self.captured_text("crash").is_some() {
+            LoggedEventKind::Stop
+        } else if is_candidate {
+            LoggedEventKind::ElectionTimeout
+        } else {
+            LoggedEventKind::Unknown
+        };
+
+        // "became candidate" implies that the server votes for itself. hashicorp/raft's "entering
+        // candidate state" does not, because it also precedes a pre-vote.
+        let voted_for = match self.captured_text("vote") {
+            Some(name) => Some(self.resolve_server_name(name, names)),
+            None if is_candidate && self.captures[0].contains("became") => Some(server),
+            None => None,
+        };
+
+        LoggedEvent {
+            description,
+            group: self.group.clone(),
+            provenance: None,
+            time: None,
+            is_time_in_seconds: true,
+            server,
+            voters: Vec::new(),
+            outgoing_voters: Vec::new(),
+            kind,
+            sent: Vec::new(),
+            state: PartialServerState {
+                role,
+                term: self.captured_text("term").and_then(|term| term.parse().ok()),
+                vote: voted_for.map(Some),
+                ..PartialServerState::default()
+            },
         }
     }
 }
 
-/// Returns the text of a line that can have an event, and its time if that is a number.
-fn plain(line: &str) -> Option<(String, Option<f64>)> {
-    let has_hint = HINTS.iter().any(|hint| line.contains(hint));
-    has_hint.then(|| flattened(line).unwrap_or_else(|| (line.to_owned(), None)))
-}
-
+/// Converts the lines of one file to events, and infers the server of lines that name none.
 pub(super) struct LibraryLogReader {
-    /// The first line of each part of the file, and the servers that the part names. Time goes back
-    /// between two parts, so they can be the logs of different servers.
-    parts: BTreeMap<usize, BTreeSet<u64>>,
-    /// The server of a file that names none. `None` if the file is no log of a library.
-    own: Option<u64>,
+    /// The servers that each part of the file names, by the number of the part's first line. Time
+    /// goes back between two parts, so they can be the logs of different servers.
+    servers_by_part: BTreeMap<usize, BTreeSet<u64>>,
+    /// The server that wrote the whole file. `None` if the file names several servers, or if it is
+    /// not the log of a library.
+    sole_server: Option<u64>,
     /// The first server that each host or container names.
-    origins: BTreeMap<String, u64>,
+    servers_by_origin: BTreeMap<String, u64>,
     /// Servers whose last round of pre-votes has not led to another role.
-    asking: BTreeSet<u64>,
+    pre_candidates: BTreeSet<u64>,
 }
 
 impl LibraryLogReader {
-    /// A file that names no server is that of `own`, or of one without a name.
-    pub(super) fn new(own: Option<u64>, text: &str, names: &mut LoggedServerNames) -> Self {
-        let (mut parts, mut origins) = (BTreeMap::<usize, BTreeSet<u64>>::new(), BTreeMap::new());
-        let (mut part, mut latest, mut has_state) = (0, f64::MIN, false);
-        for (number, line) in (1..).zip(text.lines()) {
-            let Some((text, epoch)) = plain(line) else {
+    /// Scans a file to find out which servers wrote it. A file that names no server belongs to
+    /// `default_server`, or else to a server called `the server`.
+    pub(super) fn new(default_server: Option<u64>, file_text: &str, names: &mut LoggedServerNames) -> Self {
+        let mut servers_by_part = BTreeMap::<usize, BTreeSet<u64>>::new();
+        let mut servers_by_origin = BTreeMap::new();
+        let mut part_start = 0;
+        let mut previous_seconds = f64::MIN;
+        let mut is_library_log = false;
+
+        for (line_number, line) in (1..).zip(file_text.lines()) {
+            let Some(plain_line) = PlainLine::from_relevant_line(line) else {
                 continue;
             };
-            let Some(line) = MatchedLine::of(&text) else {
+            let Some(matched_line) = MatchedLine::parse(&plain_line.text) else {
                 continue;
             };
-            has_state |= line.found.name("crash").is_none();
-            let at = epoch.or_else(|| time::find(&text)).unwrap_or(latest);
-            if at < latest - STEP_BACK_MAX {
-                part = number;
+
+            // Any program can print a panic, so that alone does not indicate a Raft library.
+            is_library_log |= matched_line.captured_text("crash").is_none();
+
+            let seconds = plain_line.find_time_in_seconds().unwrap_or(previous_seconds);
+            if seconds < previous_seconds - STEP_BACK_MAX {
+                part_start = line_number;
             }
-            latest = at;
-            let server = line.server.map(|name| line.number(name, names));
-            parts.entry(part).or_default().extend(server);
-            if let Some((origin, server)) = origin(&text).zip(server) {
-                origins.entry(origin.to_owned()).or_insert(server);
+            previous_seconds = seconds;
+
+            let part_servers = servers_by_part.entry(part_start).or_default();
+            if let Some(name) = matched_line.server_name {
+                let server = matched_line.resolve_server_name(name, names);
+                part_servers.insert(server);
+                if let Some(origin) = parse_origin(&plain_line.text) {
+                    servers_by_origin.entry(origin.to_owned()).or_insert(server);
+                }
             }
         }
-        let all: BTreeSet<u64> = parts.values().flatten().copied().collect();
-        let own = match all.len() {
-            0 => has_state.then(|| own.unwrap_or_else(|| names.number("the server"))),
-            1 => all.first().copied(),
+
+        let all_servers: BTreeSet<u64> = servers_by_part.values().flatten().copied().collect();
+        let sole_server = match all_servers.len() {
+            0 if is_library_log => {
+                Some(default_server.unwrap_or_else(|| names.get_or_assign_number("the server")))
+            }
+            1 => all_servers.first().copied(),
             _ => None,
         };
         Self {
-            parts,
-            own,
-            origins,
-            asking: BTreeSet::new(),
+            servers_by_part,
+            sole_server,
+            servers_by_origin,
+            pre_candidates: BTreeSet::new(),
         }
     }
 
-    /// Returns the server of a line that names none, if only one can have written it.
-    fn author(&self, number: usize, text: &str, names: &mut LoggedServerNames) -> Option<u64> {
-        let (_, servers) = self.parts.range(..=number).next_back()?;
-        let server = if servers.len() == 1 {
-            servers.first().copied()
+    /// Returns the server of a line that names none, if only one server can have written it.
+    fn infer_server(&self, line_number: usize, text: &str, names: &mut LoggedServerNames) -> Option<u64> {
+        let (_, part_servers) = self.servers_by_part.range(..=line_number).next_back()?;
+        if part_servers.is_empty() && self.sole_server.is_none() {
+            return None;
+        }
+
+        // The host or container is the best evidence. If it names no server, it counts as one.
+        if let Some(origin) = parse_origin(text) {
+            let server = match self.servers_by_origin.get(origin) {
+                Some(&server) => server,
+                None => names.get_or_assign_number(origin),
+            };
+            return Some(server);
+        }
+
+        if part_servers.len() == 1 {
+            part_servers.first().copied()
         } else {
-            self.own
-        };
-        match origin(text).filter(|_| server.is_some() || !servers.is_empty()) {
-            Some(origin) => Some(
-                self.origins
-                    .get(origin)
-                    .copied()
-                    .unwrap_or_else(|| names.number(origin)),
-            ),
-            None => server,
+            self.sole_server
         }
     }
 
-    /// Adds the event of a line. Returns false if it has none.
-    pub(super) fn read(
+    /// Parses a line such as `1 became leader at term 2`, and adds its event to `events`. Returns
+    /// false if the line has no event, or if its server is unknown.
+    pub(super) fn read_line(
         &mut self,
-        number: usize,
+        line_number: usize,
         line: &str,
         names: &mut LoggedServerNames,
         events: &mut Vec<(usize, LoggedEvent)>,
     ) -> bool {
-        let Some((text, epoch)) = plain(line) else {
+        let Some(plain_line) = PlainLine::from_relevant_line(line) else {
             return false;
         };
-        let Some(line) = MatchedLine::of(&text) else {
+        let Some(matched_line) = MatchedLine::parse(&plain_line.text) else {
             return false;
         };
-        let stated = line.server.map(|name| line.number(name, names));
-        let Some(server) = stated.or_else(|| self.author(number, &text, names)) else {
+        let server = match matched_line.server_name {
+            Some(name) => Some(matched_line.resolve_server_name(name, names)),
+            None => self.infer_server(line_number, &plain_line.text, names),
+        };
+        let Some(server) = server else {
             return false;
         };
-        let mut event = event_of(&line, server, names);
-        event.seconds = epoch.or_else(|| time::find(&text));
-        event.source = Some(Box::new(line.source(&text)));
-        if event.state.role.is_some() {
-            self.asking.remove(&server);
-        } else if let Some(details) = event
-            .details
-            .as_mut()
-            .filter(|_| line.found.name("again").is_some())
-            && !self.asking.insert(server)
-        {
-            details.words.insert_str(0, "has not got enough pre-votes. It ");
+
+        // Two pre-vote rounds without a change of role mean that the first one has failed.
+        let mut is_repeated_pre_vote = false;
+        if matched_line.captured_text("role").is_some() {
+            self.pre_candidates.remove(&server);
+        } else if matched_line.captured_text("again").is_some() {
+            is_repeated_pre_vote = self.pre_candidates.contains(&server);
+            self.pre_candidates.insert(server);
         }
-        // A server that starts says first that it became a follower.
-        let earlier = events.iter_mut().rev().map(|(_, event)| event);
-        let mut earlier = earlier
-            .take(STARTS_AT_ONCE)
-            .filter(|earlier| earlier.server == server && earlier.group == event.group);
-        match matches!(event.kind, LoggedEventKind::Start)
-            .then(|| earlier.next())
-            .flatten()
-        {
-            Some(last) if last.state.role == Some(RoleName::Follower) => last.kind = LoggedEventKind::Start,
-            _ => events.push((number, event)),
-        }
+
+        let mut event = matched_line.to_event(server, is_repeated_pre_vote, names);
+        event.time = plain_line.find_time_in_seconds();
+        event.provenance = Some(Box::new(matched_line.to_provenance(&plain_line.text)));
+        push_or_merge_event(events, line_number, event);
         true
     }
 }
 
-/// Maximum number of events between the two lines of a start.
-const STARTS_AT_ONCE: usize = 1_000;
-
-fn event_of(line: &MatchedLine<'_>, server: u64, names: &mut LoggedServerNames) -> LoggedEvent {
-    let found = &line.found;
-    let details = (!line.words.is_empty()).then(|| {
-        let mut words = String::new();
-        found.expand(line.words, &mut words);
-        LogLineDescription {
-            words,
-            other: found
-                .name("other")
-                .map(|other| line.number(other.as_str(), names)),
+/// Appends an event, unless it is the second line of a server's start.
+///
+/// A starting server logs first that it became a follower, and then that it has started. In that
+/// case, the earlier event becomes the start.
+fn push_or_merge_event(events: &mut Vec<(usize, LoggedEvent)>, line_number: usize, event: LoggedEvent) {
+    if matches!(event.kind, LoggedEventKind::Start) {
+        let mut recent_events = events.iter_mut().rev().take(START_LINES_DISTANCE_MAX);
+        let previous_event =
+            recent_events.find(|(_, earlier)| earlier.server == event.server && earlier.group == event.group);
+        if let Some((_, previous_event)) = previous_event
+            && previous_event.state.role == Some(RoleName::Follower)
+        {
+            previous_event.kind = LoggedEventKind::Start;
+            return;
         }
-    });
-    let role = found
-        .name("role")
-        .map(|role| match &*role.as_str().to_lowercase() {
-            "follower" => RoleName::Follower,
-            "candidate" => RoleName::Candidate,
-            _leader => RoleName::Leader,
-        });
-    let is_candidate = role == Some(RoleName::Candidate);
-    // hashicorp/raft says "entering" before a pre-vote, too.
-    let own_vote = (is_candidate && found[0].contains("became")).then_some(server);
-    LoggedEvent {
-        details,
-        group: line.group.clone(),
-        source: None,
-        seconds: None,
-        has_own_unit: true,
-        server,
-        voters: Vec::new(),
-        outgoing: Vec::new(),
-        kind: match found.name("start") {
-            Some(_) => LoggedEventKind::Start,
-            None if found.name("crash").is_some() => LoggedEventKind::Stop,
-            None if is_candidate => LoggedEventKind::ElectionTimeout,
-            None => LoggedEventKind::Unknown,
-        },
-        sent: Vec::new(),
-        state: PartialServerState {
-            role,
-            term: found.name("term").and_then(|term| term.as_str().parse().ok()),
-            vote: found
-                .name("vote")
-                .map(|vote| line.number(vote.as_str(), names))
-                .or(own_vote)
-                .map(Some),
-            ..PartialServerState::default()
-        },
     }
-}
 
-/// Returns a line of a JSON logger as a plain one, and its time if that is a number.
-fn flattened(line: &str) -> Option<(String, Option<f64>)> {
-    let fields: serde_json::Map<String, Value> = serde_json::from_str(&line[line.find('{')?..]).ok()?;
-    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let message = ["msg", "@message", "message", "log", "MESSAGE"]
-        .iter()
-        .find_map(|name| fields.get(*name))?;
-    // Docker and journald wrap whole lines.
-    if let Some(inner) = message.as_str().and_then(flattened) {
-        return Some(inner);
-    }
-    let pairs = fields
-        .iter()
-        .filter(|(_, value)| *value != message)
-        .map(|(name, value)| format!("{name}={}", text(value)));
-    let epoch = fields.get("ts").and_then(Value::as_f64).map(time::epoch_seconds);
-    Some((
-        [text(message)]
-            .into_iter()
-            .chain(pairs)
-            .collect::<Vec<_>>()
-            .join(" "),
-        epoch,
-    ))
+    events.push((line_number, event));
 }

@@ -1,11 +1,10 @@
 //! Regular expressions that translate the lines of any log into those of the protocol.
 
-use std::borrow::Cow;
 use std::path::Path;
 
 use raft_play_files::save::text::read_text;
 use raft_play_syntax::Problem;
-use regex::Regex;
+use regex::{Captures, Regex};
 use serde::Deserialize;
 
 use super::ReplayError;
@@ -20,6 +19,7 @@ const BYTES_MAX: u64 = 1 << 20;
 pub struct Mapping {
     /// Duration of one unit of `time`, in microseconds. `None` means a second.
     pub(super) unit_us: Option<f64>,
+    /// Each pattern, with the template for the protocol line that replaces a matching line.
     rules: Vec<(Regex, String)>,
 }
 
@@ -39,21 +39,25 @@ struct LogMappingRule {
     line: String,
 }
 
-/// Checks that the pattern has all groups that the line names.
-fn check_groups(pattern: &Regex, line: &str) -> Result<(), String> {
-    let reference =
+/// Checks that `pattern` defines every group that `template` refers to, as in `$1`, `$term` or
+/// `${term}`.
+fn validate_group_references(pattern: &Regex, template: &str) -> Result<(), String> {
+    let reference_regex =
         Regex::new(r"\$\$|\$\{(?<braced>[^}]*)\}|\$(?<plain>[_0-9A-Za-z]+)").expect("a valid pattern");
-    for found in reference.captures_iter(line) {
-        let Some(name) = found.name("braced").or(found.name("plain")) else {
+    for reference in reference_regex.captures_iter(template) {
+        // `$$` is an escaped dollar sign, and has no name.
+        let Some(name) = reference.name("braced").or(reference.name("plain")) else {
             continue;
         };
         let name = name.as_str();
-        let is_number = name
+
+        let is_group_number = name
             .parse()
             .is_ok_and(|number: usize| number < pattern.captures_len());
-        if !is_number && !pattern.capture_names().flatten().any(|known| known == name) {
+        let is_group_name = pattern.capture_names().flatten().any(|group| group == name);
+        if !is_group_number && !is_group_name {
             return Err(format!(
-                "`{line}` contains ${name}, but `find` has no group (?<{name}>…). If letters follow the name, write ${{name}}"
+                "`{template}` contains ${name}, but `find` has no group (?<{name}>…). If letters follow the name, write ${{name}}"
             ));
         }
     }
@@ -67,15 +71,16 @@ impl Mapping {
     ///
     /// Says what is wrong with the file.
     pub fn read(path: &Path) -> Result<Self, ReplayError> {
-        let text = read_text(path, BYTES_MAX).map_err(|error| error.to_string());
-        text.and_then(|text| Self::parse(&text))
-            .map_err(|problem| ReplayError::File {
-                path: path.display().to_string(),
-                problem,
-            })
+        let to_error = |problem| ReplayError::File {
+            path: path.display().to_string(),
+            problem,
+        };
+
+        let text = read_text(path, BYTES_MAX).map_err(|error| to_error(error.to_string()))?;
+        Self::parse(&text).map_err(to_error)
     }
 
-    /// Reads a mapping from its text.
+    /// Parses a mapping in RON, e.g. `(lines: [(find: "S(\\d+)", line: "{\"server\": $1}")])`.
     ///
     /// # Errors
     ///
@@ -87,39 +92,53 @@ impl Mapping {
             let Problem { line, column, what } = Problem::in_ron(&error, text, EXAMPLE);
             format!("line {line}, column {column}: {what}")
         })?;
-        let rules = file.lines.into_iter().map(|rule| {
-            let pattern = Regex::new(&rule.find).map_err(|error| error.to_string())?;
-            check_groups(&pattern, &rule.line)?;
-            Ok((pattern, rule.line))
-        });
-        if file.unit_us.is_some_and(|unit| !(unit.is_finite() && unit > 0.0)) {
+
+        let is_valid_unit = file.unit_us.is_none_or(|unit| unit.is_finite() && unit > 0.0);
+        if !is_valid_unit {
             return Err("`unit_us` must be greater than 0".to_owned());
+        }
+
+        let mut rules = Vec::new();
+        for rule in file.lines {
+            let pattern = Regex::new(&rule.find).map_err(|error| error.to_string())?;
+            validate_group_references(&pattern, &rule.line)?;
+            rules.push((pattern, rule.line));
         }
         Ok(Self {
             unit_us: file.unit_us,
-            rules: rules.collect::<Result<_, String>>()?,
+            rules,
         })
     }
 
-    /// Translates a line with the first pattern that it fits. Returns `None` if no pattern fits.
-    pub(super) fn translate<'a>(&self, line: &'a str) -> Option<Cow<'a, str>> {
-        self.rules.iter().find_map(|(pattern, template)| {
-            let found = pattern.captures(line)?;
-            let mut translated = String::new();
-            for (place, part) in template.split_inclusive('"').enumerate() {
-                // Inside a string of JSON, the text of a group needs escapes.
-                let Some(inside) = part
-                    .strip_suffix('"')
-                    .filter(|_| place % 2 == 1 && !template.contains('\\'))
-                else {
-                    found.expand(part, &mut translated);
-                    continue;
-                };
-                let mut text = String::new();
-                found.expand(inside, &mut text);
-                translated += &serde_json::Value::from(text).to_string()[1..];
+    /// Translates a line with the first rule that matches it. Returns `None` if no rule matches.
+    pub(super) fn translate_line(&self, line: &str) -> Option<String> {
+        for (pattern, template) in &self.rules {
+            if let Some(captures) = pattern.captures(line) {
+                return Some(expand_json_template(template, &captures));
             }
-            Some(Cow::Owned(translated))
-        })
+        }
+        None
     }
+}
+
+/// Replaces the group references in a JSON template. Escapes the text that goes into JSON strings.
+fn expand_json_template(template: &str, captures: &Captures<'_>) -> String {
+    // A backslash may escape a quote. Then counting quotes can't tell where the strings are.
+    let has_backslash = template.contains('\\');
+
+    let mut json = String::new();
+    for (index, piece) in template.split_inclusive('"').enumerate() {
+        let is_inside_string = index % 2 == 1 && !has_backslash;
+        if is_inside_string && let Some(string_template) = piece.strip_suffix('"') {
+            let mut text = String::new();
+            captures.expand(string_template, &mut text);
+
+            // The previous piece already ends with the opening quote.
+            let quoted_text = serde_json::Value::from(text).to_string();
+            json += &quoted_text[1..];
+        } else {
+            captures.expand(piece, &mut json);
+        }
+    }
+    json
 }

@@ -1,10 +1,10 @@
-//! Splits each file into tests and runs, without the titles that may be a server's own output.
+//! Splits each file into tests and runs. Ignores titles that a server may have printed.
 
 use std::collections::BTreeMap;
 
 use super::builder::LocatedEvent;
 use super::file::{ParsedTestLogFile, TestSection, TestStartLine};
-use super::order::split_by_time;
+use super::order::split_into_runs;
 
 /// Identifies a test across files.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,8 +18,8 @@ pub(super) enum TestId {
 /// The events that one file has for one run.
 pub(super) struct SingleFileRun {
     pub(super) test: TestId,
-    /// Position among the runs of its test. A test has several if the time goes back.
-    pub(super) number: usize,
+    /// Position among the runs of its test. A test has several runs if the time goes back.
+    pub(super) index_in_test: usize,
     /// The last title before its events.
     pub(super) title: Option<TestStartLine>,
     /// The line of a stray title at which another run may begin.
@@ -35,6 +35,32 @@ impl SingleFileRun {
 
     pub(super) fn end_seconds(&self) -> f64 {
         self.events[self.events.len() - 1].seconds
+    }
+
+    /// Sets `title` and `stray_line`, given all titles of the file and the lines of its stray ones.
+    fn assign_titles(
+        &mut self,
+        titles: &[TestStartLine],
+        stray_lines: &[usize],
+        have_several_files_strays: bool,
+    ) {
+        let line_numbers = || self.events.iter().map(|located| located.line);
+        let first_line = line_numbers().min().unwrap_or_default();
+        let last_line = line_numbers().max().unwrap_or_default();
+
+        let earlier_title_count = titles.partition_point(|title| title.line < first_line);
+        self.title = titles[..earlier_title_count].last().cloned();
+
+        // A stray title before the first event splits nothing. But if another file has one too, the
+        // two may name different tests.
+        let search_start = match &self.title {
+            Some(title) if have_several_files_strays => title.line,
+            Some(_) | None => first_line,
+        };
+        self.stray_line = stray_lines
+            .iter()
+            .copied()
+            .find(|line| (search_start..last_line).contains(line));
     }
 }
 
@@ -53,84 +79,84 @@ pub(super) struct LogFileOutline {
 
 /// Takes the sections out of the files, and returns an outline for each file that has events.
 ///
-/// A title is *stray* if it is informal, and the files don't all have it equally often. It begins no test,
-/// and is added to the skipped lines.
+/// A title is *stray* if it is informal, and the files don't all have it equally often. A stray
+/// title begins no test, and is added to the skipped lines.
 pub(super) fn outline_files(files: &mut [ParsedTestLogFile], unit_us: Option<f64>) -> Vec<LogFileOutline> {
-    let has_events =
-        |file: &ParsedTestLogFile| file.sections.iter().any(|section| !section.events.is_empty());
-    let title_counts: Vec<_> = files
+    let title_counts_by_file: Vec<_> = files
         .iter()
         .filter(|file| has_events(file))
         .map(count_titles)
         .collect();
     let is_stray = |title: &TestStartLine| {
-        let first_count = title_counts[0].get(&title.text);
+        let count_in_first_file = title_counts_by_file[0].get(&title.text);
         title.is_informal()
-            && title_counts
+            && title_counts_by_file
                 .iter()
-                .any(|counts| counts.get(&title.text) != first_count)
+                .any(|counts| counts.get(&title.text) != count_in_first_file)
     };
     let files_with_strays = files
         .iter()
-        .filter(|file| has_events(file) && titles_in(file).any(is_stray))
+        .filter(|file| has_events(file) && iter_titles(file).any(is_stray))
         .count();
 
     let mut outlines = Vec::new();
-    for (position, file) in files.iter_mut().enumerate().filter(|(_, file)| has_events(file)) {
-        let titles: Vec<TestStartLine> = titles_in(file).cloned().collect();
-        let strays = titles.iter().filter(|title| is_stray(title));
-        let stray_lines: Vec<usize> = strays.map(|title| title.line).collect();
-        file.skipped.extend(&stray_lines);
-        file.skipped.sort_unstable();
-
-        let mut sections: Vec<TestSection> = Vec::new();
-        for section in std::mem::take(&mut file.sections) {
-            match sections.last_mut() {
-                Some(last) if section.title.as_ref().is_some_and(is_stray) => {
-                    last.events.extend(section.events);
-                }
-                Some(_) | None => sections.push(section),
-            }
+    for (file_index, file) in files.iter_mut().enumerate() {
+        if !has_events(file) {
+            continue;
         }
 
-        let mut outline = LogFileOutline::from_sections(position, sections, unit_us);
-        for run in &mut outline.runs {
-            let lines = || run.events.iter().map(|located| located.line);
-            let first_line = lines().min().unwrap_or_default();
-            let last_line = lines().max().unwrap_or_default();
-            run.title = titles[..titles.partition_point(|title| title.line < first_line)]
-                .last()
-                .cloned();
+        let titles: Vec<TestStartLine> = iter_titles(file).cloned().collect();
+        let stray_titles = titles.iter().filter(|title| is_stray(title));
+        let stray_lines: Vec<usize> = stray_titles.map(|title| title.line).collect();
+        file.skipped_lines.extend(&stray_lines);
+        file.skipped_lines.sort_unstable();
 
-            // A stray title before the first event splits nothing. But if another file has one too, the two
-            // may name different tests.
-            let from_line = match &run.title {
-                Some(title) if files_with_strays > 1 => title.line,
-                Some(_) | None => first_line,
-            };
-            run.stray_line = stray_lines
-                .iter()
-                .copied()
-                .find(|line| (from_line..last_line).contains(line));
+        let sections = merge_stray_sections(std::mem::take(&mut file.sections), is_stray);
+        let mut outline = LogFileOutline::from_sections(file_index, sections, unit_us);
+        for run in &mut outline.runs {
+            run.assign_titles(&titles, &stray_lines, files_with_strays > 1);
         }
         outlines.push(outline);
     }
     outlines
 }
 
-fn titles_in(file: &ParsedTestLogFile) -> impl Iterator<Item = &TestStartLine> {
+/// Appends each section that has a stray title to the section before it.
+fn merge_stray_sections(
+    sections: Vec<TestSection>,
+    is_stray: impl Fn(&TestStartLine) -> bool,
+) -> Vec<TestSection> {
+    let mut merged_sections: Vec<TestSection> = Vec::new();
+    for section in sections {
+        let has_stray_title = section.title.as_ref().is_some_and(&is_stray);
+        if has_stray_title && let Some(previous_section) = merged_sections.last_mut() {
+            previous_section.events.extend(section.events);
+        } else {
+            merged_sections.push(section);
+        }
+    }
+    merged_sections
+}
+
+fn has_events(file: &ParsedTestLogFile) -> bool {
+    file.sections.iter().any(|section| !section.events.is_empty())
+}
+
+fn iter_titles(file: &ParsedTestLogFile) -> impl Iterator<Item = &TestStartLine> {
     file.sections.iter().filter_map(|section| section.title.as_ref())
 }
 
+/// Counts how often each title occurs in a file.
 fn count_titles(file: &ParsedTestLogFile) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
-    for title in titles_in(file) {
+    for title in iter_titles(file) {
         *counts.entry(title.text.clone()).or_default() += 1;
     }
     counts
 }
 
 impl LogFileOutline {
+    /// Makes a test of each section, and splits its events into runs.
     fn from_sections(file: usize, sections: Vec<TestSection>, unit_us: Option<f64>) -> Self {
         let mut outline = Self {
             file,
@@ -150,12 +176,12 @@ impl LogFileOutline {
                 None => TestId::Untitled,
             };
 
-            let runs = split_by_time(file, section.events, unit_us);
+            let runs = split_into_runs(file, section.events, unit_us);
             outline.run_counts.insert(test.clone(), runs.len());
-            for (number, events) in runs.into_iter().enumerate() {
+            for (index_in_test, events) in runs.into_iter().enumerate() {
                 outline.runs.push(SingleFileRun {
                     test: test.clone(),
-                    number,
+                    index_in_test,
                     title: None,
                     stray_line: None,
                     events,
@@ -170,14 +196,15 @@ impl LogFileOutline {
         self.run_counts.contains_key(test)
     }
 
-    /// True if the file has the title of a test, but no event of it.
-    pub(super) fn has_silent_test(&self) -> bool {
+    /// True if the file has the title of a test, but no events for that test.
+    pub(super) fn has_test_without_events(&self) -> bool {
         self.tests.iter().enumerate().any(|(position, test)| {
             let TestId::Titled { title, .. } = test else {
                 return false;
             };
 
-            // After `=== RUN TestA`, the same test can go on with `Test (3A): …` or `=== RUN TestA/case`.
+            // After `=== RUN TestA`, the same test can continue under a second title, such as
+            // `Test (3A): …` or `=== RUN TestA/case`.
             let has_subtitle = match self.tests.get(position + 1) {
                 Some(TestId::Titled { title: next, .. }) if title.starts_with("=== RUN") => {
                     !next.starts_with("=== RUN") || next.starts_with(&format!("{title}/"))

@@ -1,16 +1,17 @@
-//! Decides if a violation in a log is certain. It is not if the files disagree about its run.
+//! Decides whether a violation in a log is certain, or only a *suspicion*.
 //!
-//! The text log of a library can also be in any order, and can mix clusters in ways that no list of spellings
-//! covers. So a violation needs evidence for the order and the cluster of its two lines. Without that, it is
-//! a suspicion.
+//! It is a suspicion if the files disagree about its run. The text log of a library can also be out
+//! of order, and can mix clusters in ways that no list of patterns covers. So a violation in such a
+//! log needs evidence for the order and the cluster of its two conflicting lines.
 //!
 //! Two lines prove a violation only if all of this is true:
 //!
 //! - The times of their servers never go back. Two lines of one server have different times.
-//! - Apart from the event, the server and the time, both lines have the same words. Another word could name
-//!   another product or Raft group.
-//! - Two servers mention each other or a common third one, name the same group, or have separate files.
-//! - Neither server starts from nothing between the two lines.
+//! - Apart from the event, the server and the time, both lines have the same words. Another word
+//!   could name another product or Raft group.
+//! - Two servers mention each other or a common third one, name the same group, or have separate
+//!   files.
+//! - Neither server starts with an empty state between the two lines.
 
 use std::collections::BTreeSet;
 
@@ -22,24 +23,26 @@ use serde::Serialize;
 
 use super::logs::LoggedRun;
 
-/// What a line of a library says besides its event.
+/// Evidence about when and where a log line was written.
 #[derive(Default)]
 pub struct LogLineProvenance {
     /// Position of its file among all files.
     pub(super) file: usize,
     /// The beginning of the line.
     pub(super) text: String,
-    /// Its own time.
+    /// The timestamp in the line itself.
     pub(super) seconds: Option<f64>,
     /// A hash of the words that were not understood. One of them may name a product or a group.
-    pub(super) frame: u128,
+    pub(super) context_hash: u128,
     /// The host or container.
     pub(super) origin: Option<String>,
-    pub(super) names_server: bool,
-    pub(super) names_group: bool,
+    /// True if the line names the server that wrote it.
+    pub(super) has_server_name: bool,
+    pub(super) has_group_name: bool,
+    /// True if the line reports a role or a term.
     pub(super) has_state: bool,
-    /// Another server that it mentions.
-    pub(super) other: Option<NodeId>,
+    /// Another server that the line mentions.
+    pub(super) other_server: Option<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, thiserror::Error)]
@@ -54,7 +57,7 @@ pub enum ViolationDoubtReason {
 /// Why it is not certain which events belong to a run.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum RunBoundaryAmbiguity {
-    /// The run may have events of another run, and may lack some of its own.
+    /// The run may contain events of another run, and may be missing events.
     #[error(
         "{} and {} disagree about where runs begin. Begin each run with the same title in all files, such as \
          `=== RUN TestA`",
@@ -62,7 +65,7 @@ pub enum RunBoundaryAmbiguity {
         files[1]
     )]
     Boundaries { files: [String; 2] },
-    /// The run lacks no event. But another run may begin with the event at `seconds`, a time in the log.
+    /// No event is missing, but another run may begin with the event at the log time `seconds`.
     #[error("line {line} of {file} may begin another run. Delete that line, or add it to the other files")]
     StrayTitle { file: String, line: usize, seconds: f64 },
 }
@@ -85,26 +88,27 @@ pub struct QuotedLine {
     pub text: String,
 }
 
-/// The steps of a run, each with its source.
+/// The steps of a run, and the provenance of each step at the same index.
 struct StepsWithProvenance<'a> {
     steps: &'a [RecordedStep],
-    sources: &'a [LogLineProvenance],
+    provenances: &'a [LogLineProvenance],
 }
 
 impl LoggedRun {
-    /// Returns `None` if the violation, which was found at this time, is certain.
-    pub fn find_suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<DoubtfulViolation> {
+    /// Checks whether a violation that was detected at `time` may come from misreading the log.
+    /// Returns `None` if the violation is certain.
+    pub fn find_suspicion(&self, violation: &Violation, time: VirtualTime) -> Option<DoubtfulViolation> {
         let steps = &self.recording.steps;
         let evidence = StepsWithProvenance {
             steps,
-            sources: &self.sources,
+            provenances: &self.provenances,
         };
 
-        let first_disputed = steps.get(self.undisputed_steps);
-        if first_disputed.is_some_and(|step| step.at <= at) {
-            Some(evidence.suspect_mixed_runs(violation, at))
+        let first_disputed_step = steps.get(self.undisputed_steps);
+        if first_disputed_step.is_some_and(|step| step.at <= time) {
+            Some(evidence.build_mixed_runs_suspicion(violation, time))
         } else if self.is_text {
-            evidence.suspicion(violation, at)
+            evidence.find_text_log_suspicion(violation, time)
         } else {
             None
         }
@@ -112,132 +116,166 @@ impl LoggedRun {
 }
 
 impl StepsWithProvenance<'_> {
-    /// Returns `None` if the violation, which was found at this time, is certain.
-    fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<DoubtfulViolation> {
-        let pair = self.pair(violation);
-        let found = self.steps.iter().position(|step| step.at == at)?;
-        let reason = match pair {
-            Some(pair) if !self.is_ordered(pair) => ViolationDoubtReason::Order,
-            Some(pair) if self.is_one_cluster(pair) => return None,
+    /// Checks the evidence for a violation that was detected at `time` in a library's text log.
+    /// Returns `None` if the violation is certain.
+    fn find_text_log_suspicion(&self, violation: &Violation, time: VirtualTime) -> Option<DoubtfulViolation> {
+        let conflicting_steps = self.find_conflicting_steps(violation);
+        let detection_step = self.steps.iter().position(|step| step.at == time)?;
+        let reason = match conflicting_steps {
+            Some(pair) if !self.is_order_certain(pair) => ViolationDoubtReason::Order,
+            Some(pair) if self.are_from_same_cluster(pair) => return None,
             Some(_) | None => ViolationDoubtReason::Cluster,
         };
 
-        let pair = pair.unwrap_or([found.saturating_sub(1), found]);
+        // If the conflicting steps are unknown, quote the detecting step and its predecessor.
+        let quoted_steps = conflicting_steps.unwrap_or([detection_step.saturating_sub(1), detection_step]);
         Some(DoubtfulViolation {
             property: violation.property,
             detail: violation.detail.clone(),
             doubt: reason,
-            lines: pair.map(|place| self.quote(place)),
-            step: pair[1],
+            lines: quoted_steps.map(|index| self.quote_step_line(index)),
+            step: quoted_steps[1],
         })
     }
 
-    /// Returns the suspicion for a violation whose lines may come from different runs.
-    fn suspect_mixed_runs(&self, violation: &Violation, at: VirtualTime) -> DoubtfulViolation {
-        // Several steps can have this time, and any of them can be the cause. So all of them are cut off.
-        let first_step = self.steps.partition_point(|step| step.at < at);
-        let last_step = self.steps.partition_point(|step| step.at <= at).saturating_sub(1);
-        let pair = self.pair(violation).filter(|pair| pair[1] <= last_step);
-        let pair = pair.unwrap_or([last_step.saturating_sub(1), last_step]);
+    /// Returns the suspicion for a violation at `time` whose lines may come from different runs.
+    fn build_mixed_runs_suspicion(&self, violation: &Violation, time: VirtualTime) -> DoubtfulViolation {
+        // Several steps can have this time, and any of them can be the cause. So the suspicion
+        // starts at the first of them.
+        let first_step = self.steps.partition_point(|step| step.at < time);
+        let last_step = self
+            .steps
+            .partition_point(|step| step.at <= time)
+            .saturating_sub(1);
 
+        let quoted_steps = match self.find_conflicting_steps(violation) {
+            Some(pair) if pair[1] <= last_step => pair,
+            Some(_) | None => [last_step.saturating_sub(1), last_step],
+        };
         DoubtfulViolation {
             property: violation.property,
             detail: violation.detail.clone(),
             doubt: ViolationDoubtReason::Cluster,
-            lines: pair.map(|place| self.quote(place)),
+            lines: quoted_steps.map(|index| self.quote_step_line(index)),
             step: first_step.max(1),
         }
     }
 
-    fn quote(&self, place: usize) -> QuotedLine {
+    fn quote_step_line(&self, step_index: usize) -> QuotedLine {
         QuotedLine {
-            line: self.steps[place].line,
-            text: self.sources[place].text.clone(),
+            line: self.steps[step_index].line,
+            text: self.provenances[step_index].text.clone(),
         }
     }
 
-    /// Returns the steps of a server whose lines say something about its state.
-    fn stated(&self, node: NodeId) -> impl Iterator<Item = usize> {
+    /// Returns the indices of a server's steps whose lines report its state.
+    fn steps_with_state(&self, node: NodeId) -> impl Iterator<Item = usize> {
         (0..self.steps.len())
-            .filter(move |&place| self.steps[place].node == node && self.sources[place].has_state)
+            .filter(move |&index| self.steps[index].node == node && self.provenances[index].has_state)
     }
 
-    /// Returns the two steps that contradict each other, the earlier one first.
-    fn pair(&self, violation: &Violation) -> Option<[usize; 2]> {
-        let state = |place: usize| &self.steps[place].state;
-        let is_concerned =
-            |place: usize| violation.terms.is_empty() || violation.terms.contains(&state(place).term);
+    /// Returns the indices of the two steps that contradict each other, the earlier one first.
+    fn find_conflicting_steps(&self, violation: &Violation) -> Option<[usize; 2]> {
         let culprit = *violation.nodes.first()?;
+        let is_relevant_term = |term: Term| violation.terms.is_empty() || violation.terms.contains(&term);
+
+        // For two leaders in one term, these are the steps in which they became leader.
         if violation.property == Property::ElectionSafety {
-            let victory = |node| {
-                self.stated(node)
-                    .find(|&place| state(place).role == RoleName::Leader && is_concerned(place))
+            let find_election_win = |node| {
+                self.steps_with_state(node).find(|&index| {
+                    let state = &self.steps[index].state;
+                    state.role == RoleName::Leader && is_relevant_term(state.term)
+                })
             };
-            return Some([victory(*violation.nodes.get(1)?)?, victory(culprit)?]);
+            let earlier_leader = *violation.nodes.get(1)?;
+            return Some([find_election_win(earlier_leader)?, find_election_win(culprit)?]);
         }
 
-        let mut pairs = self.stated(culprit).zip(self.stated(culprit).skip(1));
-        let pair = pairs.find(|&(first, second)| {
-            let (before, after) = (state(first), state(second));
-            let has_other_vote =
+        // Otherwise, look for consecutive steps in which the term decreases or the vote changes.
+        let later_steps = self.steps_with_state(culprit).skip(1);
+        for (first, second) in self.steps_with_state(culprit).zip(later_steps) {
+            let before = &self.steps[first].state;
+            let after = &self.steps[second].state;
+            let has_term_decreased = after.term < before.term;
+            let has_vote_changed =
                 before.term == after.term && before.vote.is_some() && before.vote != after.vote;
-            (after.term < before.term || has_other_vote) && (is_concerned(first) || is_concerned(second))
-        });
-        pair.map(Into::into)
+            let is_relevant = is_relevant_term(before.term) || is_relevant_term(after.term);
+            if is_relevant && (has_term_decreased || has_vote_changed) {
+                return Some([first, second]);
+            }
+        }
+        None
     }
 
-    /// True if the times of both servers never go back, and if they decide between two lines of one server.
-    fn is_ordered(&self, [first, second]: [usize; 2]) -> bool {
-        let time = |place: usize| self.sources[place].seconds;
-        let nodes = [self.steps[first].node, self.steps[second].node];
-        let goes_on = |node: &NodeId| self.stated(*node).filter_map(time).is_sorted();
-        let is_later = time(first).is_some() && time(first) < time(second);
-        nodes.iter().all(goes_on) && (nodes[0] != nodes[1] || is_later)
+    /// True if the timestamps of both steps' servers never go back. Two steps of the same server
+    /// must also have strictly increasing timestamps.
+    fn is_order_certain(&self, [first, second]: [usize; 2]) -> bool {
+        let timestamp = |index: usize| self.provenances[index].seconds;
+        let has_monotonic_clock = |node| self.steps_with_state(node).filter_map(timestamp).is_sorted();
+
+        let first_node = self.steps[first].node;
+        let second_node = self.steps[second].node;
+        if !has_monotonic_clock(first_node) || !has_monotonic_clock(second_node) {
+            return false;
+        }
+
+        let is_strictly_later = timestamp(first).is_some() && timestamp(first) < timestamp(second);
+        first_node != second_node || is_strictly_later
     }
 
-    fn is_one_cluster(&self, [first, second]: [usize; 2]) -> bool {
-        let (one, other) = (&self.sources[first], &self.sources[second]);
-        let nodes = [self.steps[first].node, self.steps[second].node];
+    /// True if there is enough evidence that two steps come from the same cluster.
+    fn are_from_same_cluster(&self, [first, second]: [usize; 2]) -> bool {
+        let first_line = &self.provenances[first];
+        let second_line = &self.provenances[second];
+        if first_line.context_hash != second_line.context_hash {
+            return false;
+        }
 
-        // A cluster that is founded again uses the same names and terms.
-        let is_founding = |step: &RecordedStep| {
+        // A cluster that is created again from scratch reuses the same names and terms.
+        let nodes = [self.steps[first].node, self.steps[second].node];
+        let is_fresh_start = |step: &RecordedStep| {
             matches!(step.cause, Cause::Start)
                 && step.state.term <= Term::new(1)
                 && nodes.contains(&step.node)
         };
-        if one.frame != other.frame
-            || self
-                .steps
-                .iter()
-                .take(second + 1)
-                .skip(first + 1)
-                .any(is_founding)
-        {
+        let mut steps_between = self.steps.iter().take(second + 1).skip(first + 1);
+        if steps_between.any(is_fresh_start) {
             return false;
         }
 
-        let are_named = one.names_server && other.names_server;
+        let have_server_names = first_line.has_server_name && second_line.has_server_name;
+        let is_same_file = first_line.file == second_line.file;
         if nodes[0] == nodes[1] {
-            return are_named && one.origin == other.origin && one.file == other.file;
+            return have_server_names && is_same_file && first_line.origin == second_line.origin;
         }
-        // By naming several files, the user says that they belong to one cluster.
-        one.file != other.file || are_named && (one.names_group || self.know_each_other(nodes))
+
+        // By passing several files, the user says that they belong to one cluster.
+        if !is_same_file {
+            return true;
+        }
+        have_server_names && (first_line.has_group_name || self.have_common_contact(nodes))
     }
 
-    /// True if one server mentions the other, or if both deal with the same third one.
-    fn know_each_other(&self, nodes: [NodeId; 2]) -> bool {
-        let [one, other] = nodes.map(|node| {
-            let certain = self
-                .steps
-                .iter()
-                .zip(self.sources)
-                .filter(|(_, source)| source.names_server || source.origin.is_some());
-            let links = certain.filter_map(|(step, source)| Some([step.node, source.other?]));
-            links
-                .filter(|link| link.contains(&node))
-                .flatten()
-                .collect::<BTreeSet<_>>()
-        });
-        !one.is_disjoint(&other)
+    /// True if one server mentions the other, or if both deal with the same third server.
+    fn have_common_contact(&self, [first, second]: [NodeId; 2]) -> bool {
+        !self
+            .collect_contacts(first)
+            .is_disjoint(&self.collect_contacts(second))
+    }
+
+    /// Returns the servers that mention `node` or that it mentions. If there are any, the result
+    /// also includes `node` itself.
+    fn collect_contacts(&self, node: NodeId) -> BTreeSet<NodeId> {
+        let mut contacts = BTreeSet::new();
+        for (step, provenance) in self.steps.iter().zip(self.provenances) {
+            let is_author_certain = provenance.has_server_name || provenance.origin.is_some();
+            if is_author_certain
+                && let Some(other_server) = provenance.other_server
+                && (step.node == node || other_server == node)
+            {
+                contacts.extend([step.node, other_server]);
+            }
+        }
+        contacts
     }
 }

@@ -1,4 +1,4 @@
-//! Lines in the words of the protocol for programs.
+//! Parses log lines that use the field and event names of the JSON protocol for programs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,30 +15,32 @@ use super::names::LoggedServerNames;
 use super::time;
 use crate::programs::{TypoCheckedObject, read_log, read_message};
 
-/// A number, or a text that contains one.
+/// A finite JSON number, or a string that contains one, e.g. `3` or `"3"`.
 #[derive(Clone, Copy, Debug)]
 struct LenientNumber(f64);
 
 impl<'de> Deserialize<'de> for LenientNumber {
-    fn deserialize<D: Deserializer<'de>>(value: D) -> Result<Self, D::Error> {
-        let value = Value::deserialize(value)?;
-        let number = match &value {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let value = Value::deserialize(deserializer)?;
+        let number: Option<f64> = match &value {
             Value::Number(number) => number.as_f64(),
             Value::String(text) => text.trim().parse().ok(),
             _ => None,
         };
-        let number = number.filter(|number: &f64| number.is_finite());
-        number
-            .map(Self)
-            .ok_or_else(|| serde::de::Error::custom(format!("{value} is not a number")))
+
+        match number {
+            Some(number) if number.is_finite() => Ok(Self(number)),
+            Some(_) | None => Err(serde::de::Error::custom(format!("{value} is not a number"))),
+        }
     }
 }
 
 impl LenientNumber {
-    /// Returns the number of a server, a term or an index.
-    fn whole(self) -> Result<u64, String> {
-        const MOST: f64 = 9_007_199_254_740_991.0;
-        if self.0.fract() != 0.0 || !(0.0..=MOST).contains(&self.0) {
+    /// Converts a server number, a term or an index. Fails unless it is a non-negative integer that
+    /// an `f64` represents exactly.
+    fn to_u64(self) -> Result<u64, String> {
+        const LARGEST_SAFE_INTEGER: f64 = 9_007_199_254_740_991.0;
+        if self.0.fract() != 0.0 || !(0.0..=LARGEST_SAFE_INTEGER).contains(&self.0) {
             return Err(format!(
                 "{} is not the number of a server, a term or an index",
                 self.0
@@ -71,7 +73,7 @@ struct Line<'a> {
     send: Option<Vec<TypoCheckedObject<SentLine<'a>>>>,
     #[serde(borrow)]
     state: Option<TypoCheckedObject<State<'a>>>,
-    /// Programs answer with it. It is no misspelling of `time_ms`.
+    /// Programs include this field in their responses. It is not a misspelling of `time_ms`.
     #[serde(rename = "timers")]
     _timers: Option<IgnoredAny>,
 }
@@ -90,7 +92,7 @@ struct State<'a> {
     current_term: Option<LenientNumber>,
     /// The outer option is `None` if the field is missing, and the inner one if it is `null`.
     #[expect(clippy::option_option, reason = "missing, `null`, or a vote")]
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "deserialize_present_vote")]
     voted_for: Option<Option<LenientNumber>>,
     last_included_index: Option<LenientNumber>,
     last_included_term: Option<LenientNumber>,
@@ -103,147 +105,200 @@ struct State<'a> {
     match_index: Option<BTreeMap<u64, LenientNumber>>,
 }
 
+/// Deserializes a `votedFor` field that is present, so that `null` becomes `Some(None)`.
 #[expect(clippy::option_option, reason = "missing, `null`, or a vote")]
-fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<Option<LenientNumber>>, D::Error> {
-    Option::deserialize(value).map(Some)
+fn deserialize_present_vote<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Option<LenientNumber>>, D::Error> {
+    Option::deserialize(deserializer).map(Some)
 }
 
-/// True if a line is meant as an event. Other programs print JSON, too.
-pub(super) fn is_event(line: &str) -> bool {
-    let has = |field: &str| {
-        line.split(field)
+/// True if a line seems to be meant as an event. Other programs also print JSON.
+pub(super) fn looks_like_event(line: &str) -> bool {
+    // A quoted word is a JSON key if a colon follows it.
+    let has_key = |quoted_key: &str| {
+        line.split(quoted_key)
             .skip(1)
             .any(|rest| rest.trim_start().starts_with(':'))
     };
-    let has_facts = has("\"event\"") || has("\"state\"");
-    if is_of_logger(line) {
-        has("\"server\"") && (has_facts || has("\"send\""))
+
+    // A JSON logger can use one of these keys by chance, so its lines need two of them.
+    let has_event_or_state = has_key("\"event\"") || has_key("\"state\"");
+    if is_from_json_logger(line) {
+        has_key("\"server\"") && (has_event_or_state || has_key("\"send\""))
     } else {
-        has("\"server\"") || has_facts
+        has_key("\"server\"") || has_event_or_state
     }
 }
 
-/// True if a JSON logger wrote the line. Its fields can have our names by chance.
-pub(super) fn is_of_logger(line: &str) -> bool {
+/// True if a line has a log level, which means that a general-purpose JSON logger wrote it.
+pub(super) fn is_from_json_logger(line: &str) -> bool {
     line.contains("\"level\"") || line.contains("\"@level\"")
 }
 
-/// Reads a line. `own` is its server if it names none.
+/// Parses a line such as `{"time": 0.2, "server": "n1", "event": "election_timeout"}`.
+///
+/// A line that names no server belongs to `default_server`. Adds the names of ignored fields to
+/// `unknown_fields`.
 ///
 /// # Errors
 ///
 /// Says what is wrong with the line.
-pub(super) fn read(
+pub(super) fn parse_event(
     text: &str,
-    own: Option<u64>,
+    default_server: Option<u64>,
     names: &mut LoggedServerNames,
-    unknown: &mut BTreeSet<String>,
+    unknown_fields: &mut BTreeSet<String>,
 ) -> Result<LoggedEvent, String> {
-    read_plain(text, own, unknown).or_else(|problem| {
-        let mut line = serde_json::from_str(text).map_err(|_| problem)?;
-        make_plain(&mut line, names);
-        read_plain(&line.to_string(), own, unknown)
-    })
+    let problem = match parse_normalized_event(text, default_server, unknown_fields) {
+        Ok(event) => return Ok(event),
+        Err(problem) => problem,
+    };
+
+    // The line may contain server names or dates. Convert them to numbers, and try again.
+    let Ok(mut json) = serde_json::from_str::<Value>(text) else {
+        return Err(problem);
+    };
+    normalize_json(&mut json, names);
+    parse_normalized_event(&json.to_string(), default_server, unknown_fields)
 }
 
-/// Replaces names by numbers, dates by seconds, and commands that are no strings by their JSON.
-fn make_plain(value: &mut Value, names: &mut LoggedServerNames) {
-    let Value::Object(fields) = value else {
-        return value
-            .as_array_mut()
-            .into_iter()
-            .flatten()
-            .for_each(|item| make_plain(item, names));
+/// Recursively replaces server names and dates with numbers, and non-string commands with their
+/// JSON text.
+fn normalize_json(json: &mut Value, names: &mut LoggedServerNames) {
+    if let Value::Array(items) = json {
+        for item in items {
+            normalize_json(item, names);
+        }
+        return;
+    }
+    let Value::Object(fields) = json else {
+        return;
     };
-    if let Some(seconds) = fields.get("time").and_then(Value::as_str).and_then(time::find) {
+
+    if let Some(Value::String(timestamp)) = fields.get("time")
+        && let Some(seconds) = time::parse_first_timestamp(timestamp)
+    {
         fields.remove("time");
         fields.insert("time_ms".to_owned(), (seconds * 1e3).into());
     }
-    for (field, value) in fields {
-        let mut number = |server: &mut Value| match server {
-            Value::String(name) if name.is_empty() => *server = Value::Null,
-            Value::String(name) if name != "-1" => *server = names.number(name).into(),
-            Value::Number(large) if large.is_u64() => *server = names.number(&large.to_string()).into(),
-            _ => {}
-        };
-        match (&**field, value) {
+
+    for (key, value) in fields {
+        match (key.as_str(), value) {
             ("server" | "id" | "from" | "to" | "votedFor" | "candidateId" | "leaderId", server) => {
-                number(server);
+                replace_server_name_with_number(server, names);
             }
-            ("servers", Value::Array(servers)) => servers.iter_mut().for_each(number),
+            ("servers", Value::Array(servers)) => {
+                for server in servers {
+                    replace_server_name_with_number(server, names);
+                }
+            }
             ("nextIndex" | "matchIndex", Value::Object(indices)) => {
-                let old = std::mem::take(indices).into_iter();
-                *indices = old
-                    .map(|(name, index)| (names.number(&name).to_string(), index))
-                    .collect();
+                for (name, index) in std::mem::take(indices) {
+                    indices.insert(names.get_or_assign_number(&name).to_string(), index);
+                }
             }
             ("command", command) if !command.is_string() && !command.is_null() => {
                 *command = command.to_string().into();
             }
-            ("state" | "log" | "send" | "message" | "entries", inner) => make_plain(inner, names),
+            ("state" | "log" | "send" | "message" | "entries", nested) => normalize_json(nested, names),
             _ => {}
         }
     }
 }
 
-fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> Result<LoggedEvent, String> {
-    // A log can have more fields than those of the protocol.
-    let line: TypoCheckedObject<Line<'_>> = serde_json::from_str(text).map_err(|error| {
-        let what = error.to_string();
-        let position = format!(" at line {} column {}", error.line(), error.column());
-        let what = what.strip_suffix(&position).unwrap_or(&what);
-        if error.is_data() {
-            what.to_owned()
-        } else {
-            format!("this is not JSON: {what}. --mapping translates other lines")
-        }
-    })?;
-    let in_state = line.value.state.iter().flat_map(TypoCheckedObject::unknown);
-    unknown.extend(line.unknown().iter().chain(in_state).cloned());
-    let line = line.value;
-    let server = line.server.or(line.id).map_or(
-        own.ok_or_else(|| "there is no `server`".to_owned()),
-        LenientNumber::whole,
-    )?;
-    let what = what_of(&line, server)?;
-    let sent = line.send.as_deref().unwrap_or_default().iter().map(|sent| {
-        let sent = &sent.value;
-        Ok(LoggedMessage {
-            from: server,
-            to: sent.to.whole()?,
-            key: key_of(sent.message)?,
-            rpc: read_message(sent.message.get())?,
-        })
-    });
-    let seconds = [(line.time, 1.0), (line.time_ms, 1e3), (line.time_us, 1e6)];
-    let seconds = seconds.iter().find_map(|(time, unit)| Some((*time)?.0 / unit));
-    let servers = line.servers.unwrap_or_default();
+/// Replaces a server's name, or its oversized numeric ID, with its assigned number. An empty name
+/// becomes `null`, and `"-1"` stays, because both mean "no server".
+fn replace_server_name_with_number(server: &mut Value, names: &mut LoggedServerNames) {
+    match server {
+        Value::String(name) if name.is_empty() => *server = Value::Null,
+        Value::String(name) if name != "-1" => *server = names.get_or_assign_number(name).into(),
+        Value::Number(id) if id.is_u64() => *server = names.get_or_assign_number(&id.to_string()).into(),
+        _ => {}
+    }
+}
+
+/// Parses a line whose servers and times are numbers, e.g. `{"time": 0.2, "server": 1}`.
+fn parse_normalized_event(
+    text: &str,
+    default_server: Option<u64>,
+    unknown_fields: &mut BTreeSet<String>,
+) -> Result<LoggedEvent, String> {
+    let checked_line: TypoCheckedObject<Line<'_>> =
+        serde_json::from_str(text).map_err(|error| describe_json_error(&error))?;
+
+    // A log can have more fields than the protocol.
+    unknown_fields.extend(checked_line.unknown().iter().cloned());
+    let line = checked_line.value;
+    if let Some(state) = &line.state {
+        unknown_fields.extend(state.unknown().iter().cloned());
+    }
+
+    let server = match line.server.or(line.id) {
+        Some(number) => number.to_u64()?,
+        None => default_server.ok_or_else(|| "there is no `server`".to_owned())?,
+    };
+    let kind = parse_event_kind(&line, server)?;
+
+    let mut voters = Vec::new();
+    for voter in line.servers.unwrap_or_default() {
+        voters.push(voter.to_u64()?);
+    }
+
+    let mut sent = Vec::new();
+    for sent_line in line.send.unwrap_or_default() {
+        let SentLine { to, message } = sent_line.value;
+        sent.push(parse_logged_message(server, to.to_u64()?, message)?);
+    }
+
+    let state = match line.state {
+        Some(state) => parse_server_state(state.value)?,
+        None => PartialServerState::default(),
+    };
+
+    // The unit of `time` is decided later, because it can depend on the mapping.
+    let time = line
+        .time
+        .map(|time| time.0)
+        .or(line.time_ms.map(|millis| millis.0 / 1e3))
+        .or(line.time_us.map(|micros| micros.0 / 1e6));
+
     Ok(LoggedEvent {
-        details: None,
+        description: None,
         group: None,
-        source: None,
-        seconds,
-        has_own_unit: line.time.is_none(),
+        provenance: None,
+        time,
+        is_time_in_seconds: line.time.is_none(),
         server,
-        voters: servers
-            .into_iter()
-            .map(LenientNumber::whole)
-            .collect::<Result<_, _>>()?,
-        outgoing: Vec::new(),
-        kind: what,
-        sent: sent.collect::<Result<_, String>>()?,
-        state: line.state.map_or_else(
-            || Ok(PartialServerState::default()),
-            |state| state_of(state.value),
-        )?,
+        voters,
+        outgoing_voters: Vec::new(),
+        kind,
+        sent,
+        state,
     })
 }
 
-fn what_of(line: &Line<'_>, server: u64) -> Result<LoggedEventKind, String> {
-    let Some(event) = &line.event else {
+/// Describes a JSON error without its position, which is relative to the line and not to the file.
+/// Returns e.g. `true is not a number`.
+fn describe_json_error(error: &serde_json::Error) -> String {
+    let full_message = error.to_string();
+    let position = format!(" at line {} column {}", error.line(), error.column());
+    let message = full_message.strip_suffix(&position).unwrap_or(&full_message);
+
+    if error.is_data() {
+        message.to_owned()
+    } else {
+        format!("this is not JSON: {message}. --mapping translates other lines")
+    }
+}
+
+/// Parses the `event` field of a line from `server`, e.g. `election_timeout` or `receive`.
+fn parse_event_kind(line: &Line<'_>, server: u64) -> Result<LoggedEventKind, String> {
+    let Some(event_name) = &line.event else {
         return Ok(LoggedEventKind::Unknown);
     };
-    Ok(match &**event {
+
+    Ok(match event_name.as_str() {
         "start" => LoggedEventKind::Start,
         "crash" | "stop" => LoggedEventKind::Stop,
         "election_timeout" => LoggedEventKind::ElectionTimeout,
@@ -251,15 +306,10 @@ fn what_of(line: &Line<'_>, server: u64) -> Result<LoggedEventKind, String> {
         "propose" => LoggedEventKind::Propose(line.command.clone().unwrap_or_else(|| "?".to_owned())),
         "state" => LoggedEventKind::Unknown,
         "receive" => {
-            let (Some(from), Some(message)) = (line.from, line.message) else {
+            let (Some(sender), Some(message)) = (line.from, line.message) else {
                 return Err("`receive` needs `from` and `message`".to_owned());
             };
-            LoggedEventKind::Receive(LoggedMessage {
-                from: from.whole()?,
-                to: server,
-                key: key_of(message)?,
-                rpc: read_message(message.get())?,
-            })
+            LoggedEventKind::Receive(parse_logged_message(sender.to_u64()?, server, message)?)
         }
         "snapshot" => LoggedEventKind::Snapshot,
         other => {
@@ -270,58 +320,97 @@ fn what_of(line: &Line<'_>, server: u64) -> Result<LoggedEventKind, String> {
     })
 }
 
-/// Returns a hash that is the same for the sender's and the receiver's line.
-fn key_of(message: &RawValue) -> Result<u128, String> {
-    let value: Value = serde_json::from_str(message.get()).map_err(|error| error.to_string())?;
-    Ok(digest(&value.to_string()))
+/// Parses a message of the form `{"type": "RequestVote", "term": 1, …}`.
+fn parse_logged_message(from: u64, to: u64, json: &RawValue) -> Result<LoggedMessage, String> {
+    // Hash the re-serialized JSON, so that the sender and the receiver can format it differently.
+    let value: Value = serde_json::from_str(json.get()).map_err(|error| error.to_string())?;
+    Ok(LoggedMessage {
+        from,
+        to,
+        content_hash: digest(&value.to_string()),
+        rpc: read_message(json.get())?,
+    })
 }
 
-fn state_of(state: State<'_>) -> Result<PartialServerState, String> {
-    let role = match state.role.as_deref().map(str::to_ascii_lowercase).as_deref() {
+/// Validates and converts a `state` object, e.g. `{"role": "candidate", "currentTerm": 1}`.
+fn parse_server_state(state: State<'_>) -> Result<PartialServerState, String> {
+    let role = state.role.as_deref().map(parse_role).transpose()?;
+    let term = to_optional_u64(state.current_term)?;
+    let vote = match state.voted_for {
         None => None,
-        Some("follower") => Some(RoleName::Follower),
-        Some("candidate") => Some(RoleName::Candidate),
-        Some("leader") => Some(RoleName::Leader),
-        Some(other) => {
-            return Err(format!(
-                "`role` is {other}, but must be follower, candidate or leader"
-            ));
-        }
+        Some(Some(candidate)) if candidate.0 >= 0.0 => Some(Some(candidate.to_u64()?)),
+        // Programs in Go often write -1 for `null`.
+        Some(_) => Some(None),
     };
-    let whole = |number: Option<LenientNumber>| number.map(LenientNumber::whole).transpose();
-    // Programs in Go often write -1 for `null`.
-    let vote = state
-        .voted_for
-        .map(|vote| whole(vote.filter(|vote| vote.0 >= 0.0)));
-    let log = state.log.map(|log| {
-        let from = whole(state.log_from)?.map(LogIndex::new);
-        if from == Some(LogIndex::GENESIS) {
-            return Err("`log_from` is 0, but log indices start at 1".to_owned());
-        }
-        Ok(LoggedEntrySuffix {
-            from,
-            entries: read_log(log.get())?,
-        })
-    });
-    let (next, matched) = (
-        state.next_index.unwrap_or_default(),
-        state.match_index.unwrap_or_default(),
-    );
-    let others = next.keys().chain(matched.keys()).copied();
-    let progress = others.map(|id| {
-        let index = |map: &BTreeMap<u64, LenientNumber>, missing| {
-            map.get(&id).map_or(Ok(missing), |index| index.whole())
-        };
-        Ok((id, (index(&next, 1)?, index(&matched, 0)?)))
-    });
+
+    let snapshot_index = to_optional_u64(state.last_included_index)?.map(LogIndex::new);
+    let snapshot_term = to_optional_u64(state.last_included_term)?.map(Term::new);
+    let log = match state.log {
+        Some(entries) => Some(parse_log_suffix(state.log_from, entries)?),
+        None => None,
+    };
+    let commit = to_optional_u64(state.commit_index)?;
+
+    let next_indices = state.next_index.unwrap_or_default();
+    let match_indices = state.match_index.unwrap_or_default();
+    let progress = merge_follower_indices(&next_indices, &match_indices)?;
+
     Ok(PartialServerState {
         role,
-        term: whole(state.current_term)?,
-        vote: vote.transpose()?,
-        snapshot: whole(state.last_included_index)?.map(LogIndex::new),
-        snapshot_term: whole(state.last_included_term)?.map(Term::new),
-        log: log.transpose()?,
-        commit: whole(state.commit_index)?,
-        progress: progress.collect::<Result<_, String>>()?,
+        term,
+        vote,
+        snapshot_index,
+        snapshot_term,
+        log,
+        commit,
+        progress,
     })
+}
+
+/// Parses `follower`, `candidate` or `leader`, ignoring case.
+fn parse_role(name: &str) -> Result<RoleName, String> {
+    match name.to_ascii_lowercase().as_str() {
+        "follower" => Ok(RoleName::Follower),
+        "candidate" => Ok(RoleName::Candidate),
+        "leader" => Ok(RoleName::Leader),
+        other => Err(format!(
+            "`role` is {other}, but must be follower, candidate or leader"
+        )),
+    }
+}
+
+/// Parses the fields `log_from` and `log` of a state.
+fn parse_log_suffix(
+    log_from: Option<LenientNumber>,
+    entries: &RawValue,
+) -> Result<LoggedEntrySuffix, String> {
+    let first_index = to_optional_u64(log_from)?.map(LogIndex::new);
+    if first_index == Some(LogIndex::GENESIS) {
+        return Err("`log_from` is 0, but log indices start at 1".to_owned());
+    }
+
+    Ok(LoggedEntrySuffix {
+        first_index,
+        entries: read_log(entries.get())?,
+    })
+}
+
+/// Returns `nextIndex` and `matchIndex` for each follower in either map. A missing `nextIndex`
+/// defaults to 1, and a missing `matchIndex` to 0.
+fn merge_follower_indices(
+    next_indices: &BTreeMap<u64, LenientNumber>,
+    match_indices: &BTreeMap<u64, LenientNumber>,
+) -> Result<BTreeMap<u64, (u64, u64)>, String> {
+    let mut progress = BTreeMap::new();
+    for follower in next_indices.keys().chain(match_indices.keys()) {
+        let next_index = to_optional_u64(next_indices.get(follower).copied())?.unwrap_or(1);
+        let match_index = to_optional_u64(match_indices.get(follower).copied())?.unwrap_or(0);
+        progress.insert(*follower, (next_index, match_index));
+    }
+    Ok(progress)
+}
+
+/// Converts an optional field with [`LenientNumber::to_u64`].
+fn to_optional_u64(number: Option<LenientNumber>) -> Result<Option<u64>, String> {
+    number.map(LenientNumber::to_u64).transpose()
 }
