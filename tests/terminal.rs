@@ -14,7 +14,7 @@ use std::process::{Command, Stdio};
 
 use person::Person;
 
-use crate::common::program::program;
+use crate::common::program::{program, run};
 
 /// Number of window resizes while the user presses keys.
 const ROUNDS: u16 = 60;
@@ -35,7 +35,7 @@ fn paused_with_leader(nodes: u64, seed: u64) -> Person {
 
 /// Proposes a value, crashes the leader and waits for another one, with the keyboard.
 #[test]
-fn a_first_session() {
+fn keyboard_session_writes_crashes_and_restarts_the_leader() {
     let mut person = paused_with_leader(5, 42);
     person.sees("★ S5");
     person.types("n");
@@ -55,7 +55,7 @@ fn a_first_session() {
 
 /// Without a screen, long lines are wrapped between words and never truncated.
 #[test]
-fn a_run_on_a_terminal() {
+fn run_wraps_long_lines_on_a_terminal() {
     let mut person = Person::starts(&["run", "lost-vote", "--for", "1s"]);
     person.leaves(1);
     let rows: Vec<&str> = person.printed().lines().map(str::trim_end).collect();
@@ -70,7 +70,7 @@ fn a_run_on_a_terminal() {
 
 /// After Ctrl-C, the fuzzer still prints its results so far.
 #[test]
-fn ctrl_c_ends_a_search_and_not_what_is_told_of_it() {
+fn ctrl_c_stops_the_fuzzer_and_prints_its_results() {
     let mut person = Person::starts(&["fuzz", "--for", "2s", "--threads", "1"]);
     person.sees("seeds, ").signals("INT");
     person.leaves(130);
@@ -82,7 +82,7 @@ fn ctrl_c_ends_a_search_and_not_what_is_told_of_it() {
 
 /// Goes back to before a crash and executes another command. The old run is still available.
 #[test]
-fn going_back_and_branching() {
+fn command_after_undo_starts_a_branch_and_keeps_the_old_run() {
     let mut person = paused_with_leader(5, 42);
     person.sees("★ S5");
     let before = person.clock();
@@ -111,7 +111,7 @@ fn going_back_and_branching() {
 
 /// Drops a message, and holds and releases another one, with the keyboard.
 #[test]
-fn a_message_in_the_hand() {
+fn keys_hold_release_and_drop_messages() {
     let mut person = paused_with_leader(3, 1);
     person.types("n").sees("You write x=1");
     person.types("m").sees("Messages on their way").sees("x drop");
@@ -127,7 +127,7 @@ fn a_message_in_the_hand() {
 
 /// `Enter` on a message explains why it was sent. `Esc` returns to the list.
 #[test]
-fn why_of_a_message() {
+fn enter_explains_why_a_message_was_sent() {
     let mut person = paused_with_leader(3, 1);
     person.types("n").sees("You write x=1");
     person.types("m").sees("Messages on their way").sees("Enter why");
@@ -147,7 +147,7 @@ fn why_of_a_message() {
 
 /// A filter hides other events, also for the arrow keys, until `Esc` clears it.
 #[test]
-fn a_filtered_story() {
+fn filter_hides_other_events_until_esc() {
     let mut person = paused_with_leader(3, 1);
     person.types("/").sees("Show only");
     person.types("votes for").sees("only votes for");
@@ -162,7 +162,7 @@ fn a_filtered_story() {
 
 /// A request waits and gets an answer. The clients tab shows both.
 #[test]
-fn what_clients_see() {
+fn clients_tab_shows_requests_and_answers() {
     let mut person = paused_with_leader(3, 42);
     person.sees("leads term 1");
     person
@@ -181,7 +181,7 @@ fn what_clients_see() {
 /// Simulated clients send requests, and their history is linearizable. Then the test switches to
 /// the layout for lecture halls.
 #[test]
-fn a_load_in_a_lecture_hall() {
+fn workload_stays_linearizable_and_f5_toggles_the_lecture_layout() {
     let mut person = paused_with_leader(3, 42);
     person.sees("leads term 1");
     person.types(":workload ").sees("5 requests per second");
@@ -200,7 +200,7 @@ fn a_load_in_a_lecture_hall() {
 
 /// Compares two branches at the same time.
 #[test]
-fn comparing_branches() {
+fn compare_shows_where_two_branches_differ() {
     let mut person = paused_with_leader(5, 42);
     person.sees("★ S5");
     person.types("c").sees("You crash S5");
@@ -214,7 +214,7 @@ fn comparing_branches() {
 
 /// A share code contains the whole run. Opening it leads to the moment at which it was created.
 #[test]
-fn a_share_code() {
+fn share_code_reopens_the_run_at_the_same_time() {
     let mut person = paused_with_leader(3, 7);
     person.types("n").sees("You write x=1");
     let time = person.clock();
@@ -231,7 +231,7 @@ fn a_share_code() {
 
 /// A run of 95 years. The screen shows the progress, and `Esc` and signals stop it.
 #[test]
-fn a_share_code_without_end() {
+fn esc_and_sigterm_stop_the_replay_of_an_endless_share_code() {
     // Content of the code: `fresh 25 1, until: 3000000000`.
     const ENDLESS: &str = "rp1.eNpLK0otzlAwMlUw5NIozSvJzLFSMDaAAR2F5Pzc3MS8lGIrhehYTQAWfwxl";
     let mut person = Person::starts(&["--share", ENDLESS]);
@@ -247,7 +247,7 @@ fn a_share_code_without_end() {
 
 /// The records on a disk. A power failure loses those below the mark and keeps those above it.
 #[test]
-fn what_stands_on_a_disk() {
+fn disk_tab_shows_that_a_power_failure_loses_unsynced_records() {
     let mut person = paused_with_leader(3, 42);
     person.types("0n").sees("You write x=1");
     person
@@ -272,7 +272,7 @@ fn what_stands_on_a_disk() {
 
 /// The cursor in the logs explains an entry and a server, with the keyboard.
 #[test]
-fn why_of_what_is_pointed_at() {
+fn enter_explains_the_entry_or_server_under_the_cursor() {
     let mut person = paused_with_leader(3, 42);
     person.types("0n").sees("You write x=1");
     person.types("e").sees("edit: + - term");
@@ -286,7 +286,7 @@ fn why_of_what_is_pointed_at() {
 
 /// Solves a task on the screen and writes a script. `raft-play grade` accepts it.
 #[test]
-fn homework() {
+fn homework_solved_on_the_screen_passes_grading() {
     let mut person = Person::starts(&["--task", "lost-value"]);
     person.sees("PAUSED").sees("A client sends x=lost");
     person.types(":wait 600ms\r").sees("★ S3");
@@ -318,16 +318,9 @@ fn homework() {
     person.types(":script homework.ron\r").sees("homework.ron");
     person.types("q");
     person.leaves(0);
-    let grade = |file: &str| {
-        let mut command = Command::new(program());
-        command
-            .args(["grade", "lost-value", file])
-            .current_dir(person.folder());
-        command.output().unwrap()
-    };
+    let grade = |file: &str| run(person.folder(), &format!("grade lost-value {file}"));
     let graded = grade("homework.ron");
-    let said = String::from_utf8_lossy(&graded.stdout).into_owned();
-    assert_eq!(graded.status.code(), Some(0), "{said}");
+    assert_eq!(graded.code, 0, "{}", graded.out);
     let submission = std::fs::read_to_string(person.folder().join("homework.ron")).unwrap();
     assert!(submission.contains("x=lost"), "{submission}");
     std::fs::write(
@@ -335,13 +328,13 @@ fn homework() {
         submission.replace("x=kept", "x=cept"),
     )
     .unwrap();
-    assert_eq!(grade("without.ron").status.code(), Some(1), "{submission}");
+    assert_eq!(grade("without.ron").code, 1, "{submission}");
 }
 
 /// Goes through a scene from the first to the last note. The answer to a question is hidden until
 /// the user asks for it.
 #[test]
-fn a_guided_scene() {
+fn guided_scene_steps_through_notes_and_hides_answers_until_asked() {
     let mut person = Person::starts(&["--load", "stale-read", "--speed", "1"]);
     person
         .sees("PAUSED")
@@ -369,7 +362,7 @@ fn a_guided_scene() {
 
 /// Elects a leader in manual mode, event by event. Then time continues.
 #[test]
-fn manual_mode() {
+fn manual_mode_elects_a_leader_while_time_stands_still() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("PAUSED");
     person.types("M").sees("MANUAL").sees("What can happen next");
@@ -395,7 +388,7 @@ fn manual_mode() {
 
 /// A save can be opened by its name, from the dialog, and as `last`.
 #[test]
-fn saving_and_loading() {
+fn save_reopens_by_name_and_as_last() {
     let mut person = paused_with_leader(3, 1);
     person.types("n").sees("x=1").types("n").sees("x=2");
     person.types("s").sees("Save as");
@@ -421,7 +414,7 @@ fn saving_and_loading() {
 
 /// Job control of the shell: the program is suspended, and then shows the same screen again.
 #[test]
-fn sleeping_and_waking() {
+fn suspend_restores_the_terminal_and_resume_redraws_the_screen() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("? help");
     let before = person.screen();
@@ -448,7 +441,7 @@ type Way = (&'static str, fn(&mut Person), u32);
 /// Whatever ends the program, it restores the terminal, saves the cluster, and returns the exit
 /// code that shells expect.
 #[test]
-fn ways_out() {
+fn every_exit_restores_the_terminal_and_saves_the_work() {
     let ways: [Way; 5] = [
         ("q", |person| person.presses("q"), 0),
         ("Ctrl-C", |person| person.presses("\x03"), 130),
@@ -472,7 +465,7 @@ fn ways_out() {
 }
 
 #[test]
-fn a_killed_lecture_keeps_the_lecturer_s_value() {
+fn killed_lecture_keeps_the_proposed_value() {
     let mut person = Person::starts(&["--lecture", "figure-7"]);
     person
         .sees("asks for votes in term 8")
@@ -487,7 +480,7 @@ fn a_killed_lecture_keeps_the_lecturer_s_value() {
 }
 
 #[test]
-fn work_that_is_dropped_is_exit_code_1() {
+fn quitting_with_unsaved_work_exits_with_code_1() {
     let mut person = Person::starts_with(&[("XDG_STATE_HOME", "/dev/null")], &["--seed", "1"]);
     person.sees("RUNNING").types("2c").sees("NOT SAVED");
     person.types("q").sees("quit again").presses("q");
@@ -512,7 +505,7 @@ fn load_opens_a_task_and_a_lecture() {
 
 /// Ctrl-C exits even from a prompt that accepts text.
 #[test]
-fn leaving_from_a_prompt() {
+fn ctrl_c_exits_from_a_text_prompt() {
     let mut person = Person::starts(&["--nodes", "3", "--paused"]);
     person.sees("PAUSED");
     person.types(":cra").sees("crash");
@@ -526,7 +519,7 @@ fn leaving_from_a_prompt() {
 /// The program can't panic on demand. So this test runs the real event loop with a library that
 /// panics. It starts its own binary as a separate process, which runs the test below.
 #[test]
-fn a_panic() {
+fn panic_restores_the_terminal_and_saves_the_work() {
     let mut person = Person::runs_test("terminal::a_program_that_panics");
     person.sees("PAUSED");
     person.types("o");
@@ -542,7 +535,7 @@ fn a_panic() {
 }
 
 #[test]
-#[ignore = "run by `a_panic`, at a terminal of its own"]
+#[ignore = "run by `panic_restores_the_terminal_and_saves_the_work`, in a separate terminal"]
 fn a_program_that_panics() {
     person::play_until_panic();
 }
@@ -550,7 +543,7 @@ fn a_program_that_panics() {
 /// While time is paused, the program uses no CPU time.
 #[test]
 #[cfg(target_os = "linux")]
-fn standing_still_costs_nothing() {
+fn paused_program_uses_no_cpu_time() {
     let mut person = Person::starts(&["--nodes", "5", "--seed", "42", "--paused"]);
     person.sees("PAUSED");
     person.waits_until_it_rests();
@@ -563,7 +556,7 @@ fn standing_still_costs_nothing() {
 
 /// A terminal that is too small shows a message. After it grows, everything is visible again.
 #[test]
-fn growing_and_shrinking() {
+fn screen_recovers_after_the_terminal_was_too_small() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("Logs");
     person.resizes(30, 8);
@@ -576,7 +569,7 @@ fn growing_and_shrinking() {
 
 /// Ctrl-L repaints the screen after another program has overwritten it.
 #[test]
-fn painting_again() {
+fn ctrl_l_repaints_the_screen() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("? help");
     let before = person.screen();
@@ -590,7 +583,7 @@ fn painting_again() {
 
 /// Some terminals report no size. The program then assumes 80×24.
 #[test]
-fn a_terminal_without_a_size() {
+fn screen_works_if_the_terminal_reports_no_size() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("PAUSED");
     person.reports_no_size();
@@ -604,7 +597,7 @@ fn a_terminal_without_a_size() {
 /// The window is closed, so the program can't write to the terminal. The exit code is still
 /// correct.
 #[test]
-fn a_closed_window() {
+fn closing_the_window_exits_with_code_129() {
     assert_eq!(
         person::code_after_closing_the_window(
             &tempfile::tempdir().unwrap(),
@@ -626,7 +619,7 @@ fn a_locale_without_utf8_gets_ascii() {
 
 /// Keys that are pressed while the window is resized must not be lost.
 #[test]
-fn keys_pressed_while_the_window_changes() {
+fn keys_pressed_during_a_resize_are_not_lost() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("PAUSED");
     for round in 0..ROUNDS {
@@ -642,7 +635,7 @@ fn keys_pressed_while_the_window_changes() {
 
 /// Pasted text is inserted into the open prompt, or else ignored.
 #[test]
-fn pasting() {
+fn pasted_text_goes_only_into_an_open_prompt() {
     let mut person = Person::starts(&["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("PAUSED");
     person.types("\x1b[200~q\x1b[201~");
@@ -655,7 +648,7 @@ fn pasting() {
 
 /// With `NO_COLOR`, the program uses no colours.
 #[test]
-fn no_color() {
+fn no_color_disables_colours_until_a_theme_is_chosen() {
     let mut person = Person::starts_with(&[("NO_COLOR", "1")], &["--nodes", "3", "--seed", "1", "--paused"]);
     person.sees("PAUSED");
     assert!(!person.sees_colours());
@@ -666,7 +659,7 @@ fn no_color() {
 }
 
 #[test]
-fn without_a_terminal() {
+fn start_without_a_terminal_suggests_repl_and_run() {
     let output = Command::new(program())
         .args(["--nodes", "3", "--seed", "7"])
         .stdin(Stdio::null())
@@ -685,7 +678,7 @@ fn without_a_terminal() {
 
 /// Over ssh, `Esc` and the next key can arrive together.
 #[test]
-fn a_key_right_after_esc_is_a_key_of_its_own() {
+fn key_right_after_esc_is_handled_separately() {
     let mut person = Person::starts(&["--seed", "42", "--paused"]);
     person.sees("PAUSED").types("?").sees("searches");
     person

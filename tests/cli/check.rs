@@ -5,14 +5,12 @@ use std::path::MAIN_SEPARATOR;
 
 use tempfile::TempDir;
 
-use crate::common::program::run;
+use crate::common::program::{folder_with, run};
 
-fn folder(files: &[(&str, &str)]) -> TempDir {
-    let folder = tempfile::tempdir().unwrap();
-    for (name, text) in files {
-        fs::write(folder.path().join(name), text).unwrap();
-    }
-    folder
+/// Runs `check` on a file, and returns the name, the exit code and the output as a transcript.
+fn check_transcript(folder: &TempDir, name: &str) -> String {
+    let ran = run(folder, &format!("check {name}"));
+    format!("$ {name}: {}\n{}{}", ran.code, ran.out, ran.error)
 }
 
 /// Typed commands, and the same in the released spelling. S1 leads when they are given.
@@ -29,7 +27,7 @@ const LOGS: &str = "\"1 leader / 1 / 1\"";
 fn a_typed_command_has_the_effect_of_its_released_spelling_in_every_file() {
     let outputs = |command: &str| {
         let timed = format!("[(at: 0.1, do: {command})]");
-        let folder = folder(&[
+        let folder = folder_with(&[
             ("start.ron", &format!("(nodes: {LOGS})")),
             ("script.ron", &format!("(commands: {timed})")),
             ("then.ron", &format!("(nodes: {LOGS}, then: {timed})")),
@@ -80,7 +78,7 @@ fn a_typed_command_has_the_effect_of_its_released_spelling_in_every_file() {
 fn a_task_permits_the_verbs_of_the_screen() {
     let task =
         "(title: \"T\", start: \"nodes 3\", time: 1, permit: [\"elect\", \"write\"], goals: [\"2 leads\"])";
-    let folder = folder(&[
+    let folder = folder_with(&[
         ("task.ron", task),
         ("good.ron", "(commands: [(at: 0, do: \"elect 2\")])"),
         ("bad.ron", "(commands: [(at: 0, do: \"crash 1\")])"),
@@ -107,7 +105,7 @@ fn check_names_each_mistake_of_each_kind_of_file() {
             \"{long}\",
         ])"
     );
-    let folder = folder(&[
+    let folder = folder_with(&[
         ("lesson.md", "A\n```raft\ncrash 9\nuntil 2 leaders\n```"),
         ("scene.ron", &scene),
         (
@@ -135,10 +133,7 @@ fn check_names_each_mistake_of_each_kind_of_file() {
 
     let names = "lesson.md scene.ron hands.ron lecture.ron script.ron typo.ron unit.ron share.ron time.ron \
         minutes.ron start.ron 15-minutes";
-    let report = |name| {
-        let ran = run(&folder, &format!("check {name}"));
-        format!("$ {name}: {}\n{}{}", ran.code, ran.out, ran.error)
-    };
+    let report = |name| check_transcript(&folder, name);
     let reports: String = names.split(' ').map(report).collect();
     let inside = format!("{}{MAIN_SEPARATOR}", folder.path().display());
     insta::assert_snapshot!(reports.replace(&inside, ""));
@@ -149,18 +144,15 @@ fn check_names_each_mistake_of_each_kind_of_file() {
 #[test]
 fn check_lists_each_ending_and_sums_up_what_is_not_shown() {
     let lesson = "## A\n\nText $x$\n\n> A note\n\n```raft\nelect 1\nwrite x=1\n```\n\n## B\n\n- one\n";
-    let folder = folder(&[("a.md", lesson), ("long.md", &"- item\n".repeat(30))]);
-    let report = |name| {
-        let ran = run(&folder, &format!("check {name}"));
-        format!("$ {name}: {}\n{}{}", ran.code, ran.out, ran.error)
-    };
+    let folder = folder_with(&[("a.md", lesson), ("long.md", &"- item\n".repeat(30))]);
+    let report = |name| check_transcript(&folder, name);
     insta::assert_snapshot!(report("a.md") + &report("long.md"));
 }
 
 #[test]
 fn slides_become_pictures_and_a_page_with_links() {
     let deck = "# One\n\n---\n## Two\nText\n```raft\nelect 2\n```\n";
-    let folder = folder(&[
+    let folder = folder_with(&[
         ("a.md", deck),
         ("b.md", "# Only\nText"),
         ("bad.md", "A\n```raft\ncrash 9\n```"),
@@ -204,8 +196,8 @@ fn slides_become_pictures_and_a_page_with_links() {
 }
 
 #[test]
-fn an_export_has_a_source_that_plays_and_keeps_the_edits_of_a_teacher() {
-    let folder = folder(&[]);
+fn export_writes_a_playable_source_and_never_overwrites_edits() {
+    let folder = tempfile::tempdir().unwrap();
     let hint = run(&folder, "export log-repair").error;
     let export = hint.split_once("Try: raft-play ").unwrap().1.trim();
     assert_eq!(run(&folder, export).code, 0);
@@ -221,7 +213,7 @@ fn an_export_has_a_source_that_plays_and_keeps_the_edits_of_a_teacher() {
 
 #[test]
 fn an_export_says_that_its_svg_files_lack_the_pictures() {
-    let folder = folder(&[("a.md", "# A\n![A plot](a.png)"), ("b.md", "# B\nText")]);
+    let folder = folder_with(&[("a.md", "# A\n![A plot](a.png)"), ("b.md", "# B\nText")]);
     fs::write(folder.path().join("a.png"), b"\x89PNG\r\n\x1a\n").unwrap();
 
     let says_so = |line| run(&folder, line).out.contains("only the descriptions");

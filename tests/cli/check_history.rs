@@ -1,31 +1,8 @@
 //! `raft-play check-history`: its output, its images and its exit codes.
 
 use std::fs;
-use std::path::Path;
-use std::process::{Command, Stdio};
 
-use crate::common::program::program;
-
-struct Ended {
-    code: Option<i32>,
-    out: String,
-    error: String,
-}
-
-fn raft_play(folder: &Path, arguments: &str) -> Ended {
-    let output = Command::new(program())
-        .args(arguments.split_whitespace())
-        .current_dir(folder)
-        .stdin(Stdio::null())
-        .output()
-        .expect("the program can be started");
-    let text = |bytes| String::from_utf8(bytes).expect("the program prints text");
-    Ended {
-        code: output.status.code(),
-        out: text(output.stdout),
-        error: text(output.stderr),
-    }
-}
+use crate::common::program::{folder_with, run};
 
 /// Client 3 reads a value that was overwritten long before. The operations on `y` are irrelevant.
 const STALE: &str = r#"(history: 1, operations: [
@@ -39,12 +16,12 @@ const STALE: &str = r#"(history: 1, operations: [
 ])"#;
 
 #[test]
-fn a_verdict_is_told_and_drawn() {
+fn prints_the_verdict_and_draws_only_a_violation() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path();
     fs::write(path.join("stale.ron"), STALE).expect("a file");
-    let ended = raft_play(path, "check-history stale.ron --picture why.svg");
-    assert_eq!(ended.code, Some(1), "{}{}", ended.out, ended.error);
+    let ran = run(path, "check-history stale.ron --picture why.svg");
+    assert_eq!(ran.code, 1, "{}{}", ran.out, ran.error);
     for told in [
         "not linearizable: 7 operations on 2 keys, 1 with unknown outcome\n",
         "key x: client 3: get x -> 1 (50 to 60) can't be placed.",
@@ -55,7 +32,7 @@ fn a_verdict_is_told_and_drawn() {
         "✗  client 3: get x -> 1 (50 to 60)  <- can't be placed",
         "why.svg",
     ] {
-        assert!(ended.out.contains(told), "{told:?} in\n{}", ended.out);
+        assert!(ran.out.contains(told), "{told:?} in\n{}", ran.out);
     }
     let picture = fs::read_to_string(path.join("why.svg")).expect("the picture");
     for drawn in [
@@ -79,18 +56,18 @@ fn a_verdict_is_told_and_drawn() {
         "until: 60, answer: Value(\"2\")",
     );
     fs::write(path.join("sound.ron"), sound).expect("a file");
-    let ended = raft_play(path, "check-history sound.ron --picture no.svg");
-    assert_eq!(ended.code, Some(0), "{}", ended.out);
+    let ran = run(path, "check-history sound.ron --picture no.svg");
+    assert_eq!(ran.code, 0, "{}", ran.out);
     assert!(
-        ended.out.starts_with("linearizable: 7 operations on 2 keys"),
+        ran.out.starts_with("linearizable: 7 operations on 2 keys"),
         "{}",
-        ended.out
+        ran.out
     );
     assert!(!path.join("no.svg").exists(), "there is nothing to draw");
 }
 
 #[test]
-fn what_is_no_history_is_exit_code_2_and_one_sentence() {
+fn invalid_history_or_option_exits_with_code_2_and_a_reason() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path();
     fs::write(
@@ -118,14 +95,9 @@ fn what_is_no_history_is_exit_code_2_and_one_sentence() {
         ("check-history stale.ron --format xml", "porcupine"),
         ("check-history", "<FILE>"),
     ] {
-        let ended = raft_play(path, line);
-        assert_eq!(
-            (ended.code, ended.out.as_str()),
-            (Some(2), ""),
-            "{line}: {}",
-            ended.error
-        );
-        assert!(ended.error.contains(words), "{line}: {}", ended.error);
+        let ran = run(path, line);
+        assert_eq!((ran.code, ran.out.as_str()), (2, ""), "{line}: {}", ran.error);
+        assert!(ran.error.contains(words), "{line}: {}", ran.error);
     }
 }
 
@@ -133,24 +105,19 @@ fn what_is_no_history_is_exit_code_2_and_one_sentence() {
 fn too_little_memory_is_exit_code_3() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     fs::write(folder.path().join("stale.ron"), STALE).expect("a file");
-    let ended = raft_play(folder.path(), "check-history stale.ron --max-memory 0");
-    assert_eq!(ended.code, Some(3), "{}{}", ended.out, ended.error);
+    let ran = run(folder.path(), "check-history stale.ron --max-memory 0");
+    assert_eq!(ran.code, 3, "{}{}", ran.out, ran.error);
     assert!(
-        ended
-            .out
+        ran.out
             .contains("undecided: the key \"x\" would take more than 0 bytes"),
         "{}",
-        ended.out
+        ran.out
     );
-    assert!(
-        ended.out.contains("--max-memory raises the limit"),
-        "{}",
-        ended.out
-    );
+    assert!(ran.out.contains("--max-memory raises the limit"), "{}", ran.out);
 }
 
 #[test]
-fn what_a_run_s_clients_saw_can_be_judged() {
+fn history_written_by_run_is_linearizable() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path();
     let script = r#"(commands: [
@@ -163,14 +130,14 @@ fn what_a_run_s_clients_saw_can_be_judged() {
         (at: 5.0, do: Read(query: "x", way: Log)),
     ])"#;
     fs::write(path.join("script.ron"), script).expect("a file");
-    let ended = raft_play(
+    let ran = run(
         path,
         "run --seed 3 --for 6s --commands script.ron --history seen.ron",
     );
-    assert_eq!(ended.code, Some(0), "{}", ended.error);
-    let ended = raft_play(path, "check-history seen.ron");
-    assert_eq!(ended.code, Some(0), "{}{}", ended.out, ended.error);
-    assert!(ended.out.starts_with("linearizable: "), "{}", ended.out);
+    assert_eq!(ran.code, 0, "{}", ran.error);
+    let ran = run(path, "check-history seen.ron");
+    assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
+    assert!(ran.out.starts_with("linearizable: "), "{}", ran.out);
     let seen = fs::read_to_string(path.join("seen.ron")).expect("the history");
     assert!(seen.contains(r#"do: Set("x", "1"), until: "#), "{seen}");
     assert!(seen.contains(r#"do: Get("x"), until: "#), "{seen}");
@@ -178,7 +145,7 @@ fn what_a_run_s_clients_saw_can_be_judged() {
 
 /// Checks calls of one client, such as `put ""`. A `get` is followed by the value that it returns.
 /// `form` is a line, with `T` for the type, `F` for the function and `V` for the value.
-fn check_calls(form: &str, calls: &[&str], options: &str) -> Option<i32> {
+fn check_calls(form: &str, calls: &[&str], options: &str) -> i32 {
     let mut history = String::new();
     for call in calls {
         let (function, value) = call.split_once(' ').expect("a function and a value");
@@ -188,8 +155,8 @@ fn check_calls(form: &str, calls: &[&str], options: &str) -> Option<i32> {
         }
     }
 
-    let folder = crate::common::program::folder_with(&[("h", history)]);
-    raft_play(folder.path(), &format!("check-history h {options}")).code
+    let folder = folder_with(&[("h", history)]);
+    run(folder, format!("check-history h {options}").trim_end()).code
 }
 
 /// Porcupine's form, and those of Jepsen.
@@ -210,7 +177,7 @@ fn empty_value_means_the_same_in_writes_and_reads() {
             (&[r#"put "a""#, r#"get """#], 1),
             (&[r#"put "a""#, r#"put """#, r#"get "a""#], 1),
         ] {
-            assert_eq!(check_calls(form, calls, ""), Some(code), "{form}{calls:?}");
+            assert_eq!(check_calls(form, calls, ""), code, "{form}{calls:?}");
         }
     }
 }
@@ -223,11 +190,7 @@ fn empty_value_differs_from_nil_once_it_is_written() {
         (&[r#"put "a""#, r#"cas ["a" ""]"#, r#"get """#], 0),
         (&[r#"put """#, r#"get """#, "get nil"], 1),
     ] {
-        assert_eq!(
-            check_calls(KEY_VALUE_FORMS[1], calls, ""),
-            Some(code),
-            "{calls:?}"
-        );
+        assert_eq!(check_calls(KEY_VALUE_FORMS[1], calls, ""), code, "{calls:?}");
     }
 }
 
@@ -235,6 +198,6 @@ fn empty_value_differs_from_nil_once_it_is_written() {
 fn empty_first_value_can_be_read() {
     assert_eq!(
         check_calls(KEY_VALUE_FORMS[1], &[r#"get """#], "--first-value="),
-        Some(0)
+        0
     );
 }

@@ -30,7 +30,7 @@ fn public_questions_get_their_published_answers() {
 }
 
 #[test]
-fn a_wrong_case_says_what_is_wrong() {
+fn invalid_server_description_is_rejected_with_a_reason() {
     for (server, told) in [
         ("follower currentTerm=1 log=1", "its name and its role"),
         ("S1 follower log=1", "`currentTerm=` is missing"),
@@ -45,7 +45,7 @@ fn a_wrong_case_says_what_is_wrong() {
 }
 
 #[test]
-fn a_case_shows_the_requests_that_follow() {
+fn answer_lists_the_requests_that_the_server_sends() {
     let leader = "S1 leader currentTerm=6 log=10 11 12 13 / 3 3 5 6 servers=3 nextIndex=13,14";
     let answer = ask(
         leader,
@@ -68,7 +68,7 @@ fn a_case_shows_the_requests_that_follow() {
 }
 
 #[test]
-fn a_case_can_have_own_names_and_commands() {
+fn accepts_custom_server_names_and_log_commands() {
     let request = "RequestVote term=3 lastLogIndex=2 lastLogTerm=2 from=";
     for (server, sender, expected) in [
         ("S0 follower currentTerm=2 log=(1, x=3) (2, add)", "S2", "S2"),

@@ -29,7 +29,7 @@ fn medians(name: &str, trials: u32) -> Vec<(String, f64)> {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn every_included_experiment_runs_and_the_threads_change_nothing() {
+fn included_experiments_give_the_same_results_for_any_thread_count() {
     for name in shipped() {
         let experiment = named(name).unwrap_or_else(|error| panic!("{error}"));
         let results = run(&experiment, 2, 1);
@@ -39,21 +39,22 @@ fn every_included_experiment_runs_and_the_threads_change_nothing() {
 
 /// A trial that is written to a file and read again has the same result.
 #[test]
-fn a_trial_is_a_save() {
+fn trial_gives_the_same_result_after_saving_and_loading() {
     let experiment = named("election-timeout").expect("it is included");
     let case = &experiment.cases[5];
     let trial = experiment.trial(case, 17).expect("a trial");
     let text = save::render(&trial);
     let again = save::parse(&text, "trial").expect("it can be read");
     assert!(again.then.len() >= 3, "the commands are scheduled");
-    let (once, twice) = (experiment.measure(trial), experiment.measure(again));
+    let once = experiment.measure(trial);
+    let twice = experiment.measure(again);
     assert_eq!(once.expect("a result"), twice.expect("a result"));
 }
 
 /// The commands of a value count from the beginning, as if the start had these settings. A timer that
 /// the start states is kept.
 #[test]
-fn commands_at_the_beginning_count_from_the_beginning() {
+fn initial_commands_act_like_settings_of_the_start() {
     let text = r#"(
         title: "t",
         start: (nodes: 5),
@@ -96,7 +97,8 @@ fn election_timeouts_need_randomness() {
 #[ignore = "slow; ./check runs it"]
 fn loss_costs_availability_and_pre_vote_keeps_the_leader() {
     let availability = medians("availability", 4);
-    let (first, last) = (availability[0].1, availability[availability.len() - 1].1);
+    let first = availability[0].1;
+    let last = availability[availability.len() - 1].1;
     assert!(first > 99.0 && last < 50.0, "{availability:?}");
     let terms = medians("pre-vote", 4);
     let (without, with) = terms.split_at(terms.len() / 2);
@@ -145,7 +147,7 @@ fn errors_say_where_and_what() {
 }
 
 #[test]
-fn a_share_of_nothing_is_no_result() {
+fn measure_without_samples_fails_with_advice() {
     for (rest, advice) in [
         ("measure: Answered(within: 1)", "workload"),
         (
@@ -195,7 +197,7 @@ fn the_start_of_a_value_keeps_the_settings_that_it_does_not_name() {
 
 /// A command that is not possible ends the experiment, and the error names the trial.
 #[test]
-fn a_failed_trial_is_named() {
+fn impossible_command_fails_with_the_name_of_its_trial() {
     let text = "(title: \"t\", start: (nodes: 3), commands: [(at: 0, do: Crash(leader))], measure: Terms())";
     let experiment = Experiment::parse(text, "t").expect("it is valid");
     let options = Options {

@@ -26,12 +26,11 @@ pub(super) fn zip(files: &[(impl AsRef<str>, impl AsRef<[u8]>)]) -> Vec<u8> {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn sixty_untidy_submissions_get_sixty_right_rows() {
-    let (mut files, mut expected) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut expected = Vec::new();
     for student in 0..60 {
-        let (text, folder) = (
-            [RIGHT, WRONG, RIGHT][student % 3],
-            format!("Jürgen {student:02}_17_assignsubmission_file_"),
-        );
+        let text = [RIGHT, WRONG, RIGHT][student % 3];
+        let folder = format!("Jürgen {student:02}_17_assignsubmission_file_");
         let (name, content) = match student % 10 {
             0 => ("s.ron.txt", text.into()),
             1 => ("solution", utf16(text)),
@@ -83,7 +82,7 @@ fn sixty_untidy_submissions_get_sixty_right_rows() {
 }
 
 #[test]
-fn archives_have_limits() {
+fn rejects_deeply_nested_oversized_and_damaged_archives() {
     let nested = |levels| (0..levels).fold(RIGHT.as_bytes().to_vec(), |inner, _| zip(&[("s", inner)]));
     let padded = |bytes: usize| zip(&[("s", RIGHT.to_owned() + &" ".repeat(bytes - RIGHT.len()))]);
     for (archive, error) in [
@@ -135,7 +134,7 @@ fn unclear_answer_is_neither_passed_nor_zero() {
 }
 
 #[test]
-fn table_grows_with_the_class_and_keeps_texts() {
+fn excel_table_grows_linearly_and_escapes_answers() {
     let solution = r#"(answers: ["4/9", "=grün"], until: 0.1, commands: [(at: 0, do: Crash(1))])"#;
     let files: Vec<_> = (0..200)
         .map(|student| (format!("class/{student:03}.ron"), solution))
@@ -195,7 +194,7 @@ fn handout_has_no_answers_and_its_solutions_count_for_the_named_student() {
 }
 
 #[test]
-fn another_name_of_an_edited_task_fails_no_solution() {
+fn solution_for_a_renamed_and_edited_task_is_undecided_not_failed() {
     let task = r#"(title: "T", start: (nodes: 3), goals: [(reach: "a leader")])"#;
     let given = TaskText::of(task.to_owned(), "handout.ron").task(None).unwrap();
     let script = Script {
@@ -223,7 +222,7 @@ fn another_name_of_an_edited_task_fails_no_solution() {
 }
 
 #[test]
-fn a_grade_in_canvas_that_may_be_provisional_needs_a_person() {
+fn differing_canvas_grade_is_left_to_the_teacher_without_replace() {
     let sheet = |grade| format!("Student,ID,Section,Raft (8)\n    Points Possible,,,5\nAl,1,Main,{grade}\n");
     for (grade, options, code) in [("3", "", 3), ("3", "--replace", 0), ("4.00", "", 0), ("", "", 0)] {
         let files = [("class/al_1_9_s.ron", RIGHT), ("book.csv", &sheet(grade))];
@@ -249,7 +248,8 @@ fn solution_that_misses_a_corrected_goal_keeps_its_points() {
 
 /// Returns the files of a student, and the share of the points that a program can give.
 fn handed_in(student: usize) -> (Vec<(&'static str, Vec<u8>)>, Option<f64>) {
-    let (right, notes) = (("s.ron", RIGHT.into()), ("notes.pdf", b"%PDF\0".to_vec()));
+    let right = ("s.ron", RIGHT.into());
+    let notes = ("notes.pdf", b"%PDF\0".to_vec());
     match student % 6 {
         0 => (vec![right], Some(0.8)),
         1 => (vec![notes, right], Some(0.8)),
@@ -295,7 +295,7 @@ Participant 5,Bo Chan,Red,,5
 }
 
 #[test]
-fn a_gradebook_keeps_what_only_a_teacher_can_decide() {
+fn gradebook_leaves_doubtful_and_locked_grades_empty() {
     let with = |field: &str| RIGHT.replacen('(', &format!("({field}, "), 1);
     let students = [
         ("Anna", with("student: \"Anna\""), "Yes,"),
@@ -334,22 +334,23 @@ fn a_gradebook_keeps_what_only_a_teacher_can_decide() {
 #[test]
 #[ignore = "slow; ./check runs it"]
 fn sixty_students_get_their_points_in_the_gradebooks_of_moodle_and_canvas() {
-    let (mut moodle, mut canvas) = (Vec::new(), Vec::new());
+    let mut moodle = Vec::new();
+    let mut canvas = Vec::new();
     let mut sheet = "\u{feff}Identifier,\"Full name\",Grade,\"Maximum grade\",\"Last modified (grade)\",\"Feedback comments\"\n".to_owned();
     let mut book =
         "Student,ID,Section,Quiz (7),Raft (8),Current Score\n    Points Possible,,,3.00,20.00,(read only)\n"
             .to_owned();
-    // The last student hands in nothing.
     for student in 0..=60 {
         let id = 100 + student;
         sheet = format!("{sheet}\"Participant {id}\",\"Å, B\",,100.00,-,\n");
         book = format!("{book}\"Å, B\",{id},Main,1,,50\n");
-        for (place, (name, content)) in handed_in(student)
-            .0
-            .into_iter()
-            .enumerate()
-            .filter(|_| student < 60)
-        {
+
+        // The last student hands in nothing.
+        if student == 60 {
+            continue;
+        }
+        let (files, _) = handed_in(student);
+        for (place, (name, content)) in files.into_iter().enumerate() {
             moodle.push((format!("B Å_{id}_assignsubmission_file/{name}"), content.clone()));
             let late = if student % 7 == 0 { "LATE_" } else { "" };
             canvas.push((format!("åb_{late}{id}_{student}{place}_{name}"), content));
@@ -491,7 +492,8 @@ fn autograder_of_the_manual_always_has_a_result_that_keeps_the_answers_secret() 
             .retain(|test| test["visibility"] == "visible");
         (result["score"].take(), result)
     };
-    let (right, wrong) = (result(RIGHT), result(&RIGHT.replace("\"4\"", "\"5\"")));
+    let right = result(RIGHT);
+    let wrong = result(&RIGHT.replace("\"4\"", "\"5\""));
     assert_eq!(json!([right.0, wrong.0, result("no").0]), json!([4, 3, 0]));
     assert_eq!(right.1, wrong.1);
     let junit = run(

@@ -193,7 +193,7 @@ fn two_attempts_at_this_task_are_left_to_the_teacher() {
 }
 
 #[test]
-fn upload_without_this_task_says_so() {
+fn upload_with_only_other_tasks_is_reported_as_an_error() {
     let files = three_solutions("class/Anna_1_assignsubmission_file/", Some("Anna"));
     let ran = run(folder_with(&files), "grade high-term class");
     assert!(
@@ -207,12 +207,12 @@ fn upload_without_this_task_says_so() {
 fn classmates_solution_of_this_task_is_found_as_a_copy() {
     let book = "Identifier,Full name,Grade,Maximum grade\nParticipant 1,Anna,,10\nParticipant 2,Ben,,10\n";
     let copied = solve_included("split-twice", Some("Anna"));
-    let own = solve_included("two-down", Some("Ben"));
+    let other_task = solve_included("two-down", Some("Ben"));
     let folder = folder_with(&[
         ("book.csv", book),
         ("class/Anna_1_assignsubmission_file/s.ron", &copied),
         ("class/Ben_2_assignsubmission_file/s.ron", &copied),
-        ("class/Ben_2_assignsubmission_file/t.ron", &own),
+        ("class/Ben_2_assignsubmission_file/t.ron", &other_task),
     ]);
     let ran = run(folder, "grade split-twice class --gradebook book.csv");
     assert!(ran.error.contains("is of the same student"), "{}", ran.error);

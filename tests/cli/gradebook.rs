@@ -51,7 +51,7 @@ const RIGHT: [&str; 2] = ["2", ""];
 const WRONG: [&str; 2] = ["3", ""];
 
 #[test]
-fn each_member_gets_the_grade_of_the_own_group() {
+fn each_member_gets_the_grade_of_their_group() {
     let book = "\u{feff}Identifier,Full name,Group,Grade,Maximum grade\n\
         Participant 1,Al Ames,B_1,,5\nParticipant 2,Bo Berg,A/1,,5\nParticipant 3,Cy Cole,A/1,,5\nParticipant 4,Di Dunn,C,,5\n";
     let moodle_4 = [
@@ -79,7 +79,7 @@ fn each_member_gets_the_grade_of_the_own_group() {
 }
 
 #[test]
-fn a_grade_needs_the_number_and_both_names() {
+fn grade_requires_matching_id_file_name_and_student_name() {
     let book = "Student,ID,SIS Login ID,Section,Raft (8)\nPoints Possible,,,,5\n\
         Gus Lee 3rd,1,gl7@example.org,A,\nÄnne Lee,2,al1,A,\n";
     for (path, student, grade) in [
@@ -213,7 +213,7 @@ fn a_handout_contains_the_scene_that_the_task_names() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn check_finds_goals_that_need_no_thought() {
+fn check_reports_goals_met_by_waiting_or_random_commands() {
     for (goal, code, told) in [
         ("a leader", 1, "earns 1 of"),
         ("S2 is down", 0, "CutPower(2)"),
@@ -286,7 +286,7 @@ fn an_appeal_replaces_our_grade_and_comment_but_not_those_of_the_teacher() {
 }
 
 #[test]
-fn a_table_in_the_encoding_of_a_language_is_read_and_named() {
+fn answer_table_in_a_windows_encoding_is_decoded_and_reported() {
     let (folder, mark) = appeal(MOODLE);
     for (bytes, text, encoding) in [
         (
@@ -350,7 +350,7 @@ fn a_broken_solution_gets_a_row_whatever_its_name_and_folder() {
 
 #[test]
 #[cfg(unix)]
-fn the_name_of_a_file_brings_no_control_character_into_any_output() {
+fn control_characters_in_file_names_never_reach_the_output() {
     let good = solution("Al", RIGHT);
     let folder = folder_with(&[
         ("t.ron", TASK),
@@ -364,7 +364,7 @@ fn the_name_of_a_file_brings_no_control_character_into_any_output() {
 }
 
 #[test]
-fn a_handout_has_no_answer_of_a_note() {
+fn handout_omits_the_answers_of_notes() {
     let notes = r#"variants: {"n": ["2"]}, notes: [
         (text: "Who wins?", answer: "SECRET {n}"),
         (answer: Some(r"SECRET, (sure"), text: "And then?", lecture: (show: "Then?", say: ["SECRET"], then: "SECRET")),
@@ -388,7 +388,7 @@ fn a_handout_has_no_answer_of_a_note() {
 }
 
 #[test]
-fn a_part_of_a_number_names_no_column() {
+fn column_hw1_does_not_match_hw10() {
     let book = "Student,ID,Section,Homework1 (11),HW10 (12)\nPoints Possible,,,10,20\n\"Li, Anna\",7,A,,\n";
     let folder = class(book, &[("lianna_7_1_", "Anna", ["2", ""])]);
 

@@ -17,7 +17,7 @@ fn words_of(line: &str) -> Vec<&str> {
 }
 
 #[test]
-fn a_guess_is_refused_with_a_line_that_works() {
+fn wrong_command_line_gets_a_suggestion_that_works() {
     let folder = folder_with(&[("lecture1.ron", "(nodes: 3)")]);
     for (guess, line) in [
         ("--drop-rate 0.1", "--do 'loss 10%'"),
@@ -62,7 +62,7 @@ fn a_guess_is_refused_with_a_line_that_works() {
 }
 
 #[test]
-fn an_option_without_a_likely_meaning_gets_no_guess() {
+fn unrecognizable_option_gets_no_suggestion() {
     for option in ["--byzantine", "--scenario=split-brain"] {
         let ran = piped(tempfile::tempdir().unwrap(), &[option], "");
         assert_eq!(ran.code, 2);
@@ -75,7 +75,7 @@ fn an_option_without_a_likely_meaning_gets_no_guess() {
 }
 
 #[test]
-fn a_start_without_a_screen_names_the_prompt() {
+fn start_without_a_screen_suggests_repl() {
     for (option, code) in [("--paused", 2), ("--headless", 0)] {
         let ran = piped(tempfile::tempdir().unwrap(), &[option], "");
         assert_eq!((ran.code, ran.error.contains("--repl")), (code, true), "{option}");

@@ -94,7 +94,7 @@ fn the_homework_goes_from_its_slide_to_a_filled_gradebook() {
 }
 
 #[test]
-fn a_late_name_keeps_the_answers_and_restarts_the_cluster() {
+fn naming_the_student_late_keeps_the_answers_and_restarts_the_cluster() {
     let home = TempDir::new().unwrap();
     let input = "write x=1\nanswer 1 It was never committed\nstudent ada\nhand-in\n";
     let ran = succeed(&home, &["lost-value", "--repl"], input);

@@ -35,10 +35,8 @@ fn check_runs_exactly_when_its_facts_are_known() {
             .collect::<Vec<_>>()
             .concat()
     };
-    let (leader, entry) = (
-        r#""role": "leader", "currentTerm": 2"#,
-        r#""log": [{"term": 1, "command": "a"}]"#,
-    );
+    let leader = r#""role": "leader", "currentTerm": 2"#;
+    let entry = r#""log": [{"term": 1, "command": "a"}]"#;
     let committed = format!(r#""currentTerm": 1, {entry}, "commitIndex": 1"#);
     for (states, expected) in [
         (
@@ -98,7 +96,7 @@ fn untidy_log_gives_the_result_of_the_clean_one() {
 }
 
 #[test]
-fn servers_times_and_commands_can_be_anything() {
+fn replay_accepts_free_form_server_names_times_and_commands() {
     let log = r#"{"time": "2026-03-01T10:00:00Z", "server": "n10", "host": 1, "state": {"role": "leader", "currentTerm": 1, "log": [{"term": 1, "command": {"op": 7}}]}}
 {"server": "n2", "state": {"currentTerm": 1, "votedFor": "n10"}}
 {"time": 1772359202500, "server": "n2", "state": {"role": "leader"}}
@@ -171,7 +169,7 @@ fn logs_of_a_real_etcd_cluster_open() {
 }
 
 #[test]
-fn two_leaders_are_found_in_the_words_of_each_library() {
+fn detects_two_leaders_in_the_log_format_of_each_library() {
     let libraries = [
         "2026-03-01 10:00:0#.000000 I | raft: @ became candidate at term 4\n2026-03-01 10:00:0#.100000 I | raft: @ became leader at term 4\n",
         "Mar 01 10:00:0#.000 INFO became candidate at term 4, raft_id: @, term: 4\nMar 01 10:00:0#.100 became leader at term 4, term: 4\n",
@@ -252,7 +250,7 @@ fn story(lines: &[(u32, &str)]) -> (i32, String) {
 }
 
 #[test]
-fn restart_excuses_only_a_term_that_need_not_be_saved() {
+fn lower_term_after_restart_is_a_violation_for_a_leader_but_not_a_follower() {
     for (role, code) in [("leader", 1), ("follower", 0)] {
         let acted = format!("a1 became {role} at term 4");
         let (found, text) = story(&[
@@ -270,7 +268,7 @@ fn restart_excuses_only_a_term_that_need_not_be_saved() {
 }
 
 #[test]
-fn pasted_logs_are_one_run_and_groups_are_several() {
+fn concatenated_logs_form_one_run_unless_repeated_or_from_other_groups() {
     let first = [
         (1, "a1 became follower at term 3"),
         (2, "a1 lost leader b2 at term 3"),
@@ -291,7 +289,7 @@ fn pasted_logs_are_one_run_and_groups_are_several() {
 }
 
 #[test]
-fn story_tells_what_the_lines_say_and_no_more() {
+fn story_reports_logged_events_and_invents_no_vote_count() {
     let (code, text) = story(&[
         (1, "a1 became candidate at term 2"),
         (1, "a1 became leader at term 2"),
@@ -334,7 +332,7 @@ fn foreign_fields_and_wrappers_do_not_hide_a_log() {
 }
 
 #[test]
-fn the_story_names_who_asked_and_why_a_leader_stops() {
+fn story_names_the_peer_behind_a_vote_or_step_down() {
     let tikv = "[region 7] 12 [logterm: 5, index: 5, vote: 0] cast MsgRequestVote for 11 [logterm: 5, index: 5] at term 6";
     let node = "n-1 2021-05-13T19:39:24Z raft: entering candidate state: node=\"Node at a:1 [Candidate]\" term=3\n\
         n-2 2021-05-13T19:39:24Z raft: entering candidate state: node=\"Node at b:1 [Candidate]\" term=3\n\
@@ -423,9 +421,11 @@ fn pasted_log_keeps_its_own_nameless_lines_and_times() {
 }
 
 #[test]
-fn a_violation_needs_a_certain_order_and_cluster() {
-    let (high, low) = ("a1 became follower at term 5", "a1 became follower at term 4");
-    let (one, other) = ("a1 became leader at term 4", "b2 became leader at term 4");
+fn violation_is_reported_only_if_order_and_cluster_are_certain() {
+    let high = "a1 became follower at term 5";
+    let low = "a1 became follower at term 4";
+    let one = "a1 became leader at term 4";
+    let other = "b2 became leader at term 4";
     let link = (0, "b2 lost leader a1 at term 3");
     let anew = [(2, "a1 became follower at term 0"), (2, "newRaft a1 [peers")];
     for (lines, expected, told) in [
@@ -455,7 +455,7 @@ fn a_violation_needs_a_certain_order_and_cluster() {
 }
 
 #[test]
-fn the_story_invents_no_term_and_tells_failed_requests() {
+fn story_invents_no_term_and_reports_failed_requests() {
     let candidate = (1, "Node at a:1 [Candidate] entering Candidate state");
     let (_, text) = story(&[
         candidate,

@@ -48,7 +48,8 @@ fn distant_save_hides_no_included_lecture_or_task() {
         ("--repl --seed 1", "open 15-minutes"),
         ("--repl --seed 1", "open lost-value"),
     ] {
-        let (ran, expected) = (run_in(&home, command, input), run_in(&other_home, command, input));
+        let ran = run_in(&home, command, input);
+        let expected = run_in(&other_home, command, input);
         assert_eq!(
             (ran.code, expected.code),
             (0, 0),

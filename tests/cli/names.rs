@@ -18,7 +18,7 @@ fn script(lines: &[&str]) -> String {
 }
 
 #[test]
-fn the_output_and_the_diagram_have_the_names_and_keep_a_value() {
+fn output_and_diagram_use_custom_names_but_leave_values_unchanged() {
     let commands = script(&["elect Bob", "write owner=S1", "crash Carol"]);
     let folder = folder_with(&[("board.ron", BOARD), ("script.ron", &commands)]);
 
@@ -65,7 +65,7 @@ fn a_refused_command_names_its_server() {
 }
 
 #[test]
-fn the_run_of_an_answer_keeps_the_names_and_the_report_has_them() {
+fn run_saved_by_possible_keeps_custom_names() {
     let folder = folder_with(&[("board.ron", BOARD)]);
     assert_eq!(
         run(&folder, "possible board.ron Bob leads next --save proof.ron").code,

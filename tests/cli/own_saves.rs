@@ -46,7 +46,7 @@ fn asks(screen: &mut Screen) -> bool {
 }
 
 #[test]
-fn own_saves_come_first_newest_first() {
+fn list_starts_with_the_users_saves_newest_first() {
     let folder = tempfile::tempdir().unwrap();
     let mut screen = Screen::new(folder.path(), 3);
     screen.does("600; save a; crash 4,5; write x=1; save election; open figure-8; fire-timer 5; save z");
@@ -108,7 +108,7 @@ fn saving_again_replaces_only_the_same_save() {
 }
 
 #[test]
-fn a_save_with_more_than_the_screen_has_is_not_replaced_at_once() {
+fn hand_edited_save_is_not_replaced_without_asking() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("scene.ron"), "// My notes\n(nodes: 3)").unwrap();
     assert_eq!(offered(&mut Screen::load(folder.path(), "scene")), "");
@@ -168,7 +168,7 @@ fn a_save_begins_with_its_title_and_the_shown_branch() {
 }
 
 #[test]
-fn own_names_are_used_and_texts_stay_texts() {
+fn save_header_uses_custom_names_and_keeps_values_verbatim() {
     let top = top_after("logs Ada: 1 leader / Bob: 1 / Cy: 1; write owner=S2 */ \"), nodes: 1; crash Bob,Cy");
     assert!(
         top.contains("write owner=S2 */ \"), nodes: 1  # at server Ada"),
@@ -178,7 +178,7 @@ fn own_names_are_used_and_texts_stay_texts() {
 }
 
 #[test]
-fn a_long_past_is_told_by_its_end() {
+fn save_header_lists_only_the_last_commands_of_a_long_run() {
     let top = top_after(&format!("600{}; crash 2", "; heal".repeat(250)));
     assert!(top.contains("51 earlier") && top.contains("crash 2"), "{top}");
     assert_eq!(top.matches("heal").count(), 199);

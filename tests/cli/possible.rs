@@ -1,29 +1,15 @@
 //! `raft-play possible`, `quiz --sheet`, and the warning of `run` about an impossible start.
 
 use std::fs;
-use std::path::Path;
-use std::process::{Command, Stdio};
 
-use crate::common::program::{folder_with, program, run};
-
-/// Returns the exit code, the output and the errors.
-fn raft_play(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let mut command = Command::new(program());
-    let output = command
-        .args(arguments)
-        .current_dir(folder)
-        .stdin(Stdio::null())
-        .output()
-        .expect("the program can be started");
-    let text = |bytes| String::from_utf8(bytes).expect("the program prints text");
-    (output.status.code(), text(output.stdout), text(output.stderr))
-}
+use super::run::run_with_arguments;
+use crate::common::program::{folder_with, run};
 
 #[test]
 fn the_answer_is_json_and_its_run_can_be_played() {
     let folder = tempfile::tempdir().unwrap();
     let ask = |arguments: &[&str]| {
-        let (code, out, error) = raft_play(
+        let (code, out, error) = run_with_arguments(
             folder.path(),
             &[&["possible", "--format", "json"], arguments].concat(),
         );
@@ -45,12 +31,13 @@ fn the_answer_is_json_and_its_run_can_be_played() {
         ]),
         "\"yes\" 2"
     );
-    let (code, _, error) = raft_play(
+    let (code, _, error) = run_with_arguments(
         folder.path(),
         &["run", "run.ron", "--for", "3s", "--save", "end.ron"],
     );
     assert_eq!((code, error.as_str()), (Some(0), ""));
-    let (code, _, error) = raft_play(folder.path(), &["possible", "end.ron", "entry 1 of term 1 lost"]);
+    let (code, _, error) =
+        run_with_arguments(folder.path(), &["possible", "end.ron", "entry 1 of term 1 lost"]);
     assert!(
         code == Some(2) && error.contains("No voter has entry 1 of term 1. There is entry 1 of term 2."),
         "{error}"
@@ -58,7 +45,7 @@ fn the_answer_is_json_and_its_run_can_be_played() {
 }
 
 #[test]
-fn a_question_that_is_not_understood_gets_all_answers_but_is_no_success() {
+fn unrecognized_question_prints_all_answers_and_exits_with_code_2() {
     let folder = tempfile::tempdir().unwrap();
     let ask = |question, format| {
         let arguments = [
@@ -69,9 +56,10 @@ fn a_question_that_is_not_understood_gets_all_answers_but_is_no_success() {
             "--format",
             format,
         ];
-        raft_play(folder.path(), &arguments)
+        run_with_arguments(folder.path(), &arguments)
     };
-    let ((code, told, _), (_, all, _)) = (ask("which entries are safe?", "text"), ask("all", "text"));
+    let (code, told, _) = ask("which entries are safe?", "text");
+    let (_, all, _) = ask("all", "text");
 
     let (remarks, rest): (Vec<&str>, Vec<&str>) =
         told.lines().partition(|line| line.contains("not understood"));
@@ -91,9 +79,11 @@ fn an_impossible_start_runs_with_a_warning() {
     let folder = tempfile::tempdir().unwrap();
     let script = r#"(commands: [(at: 0.0, do: Crash(1)), (at: 0.001, do: FireTimer(2)), (at: 0.3, do: Propose(to: 2, command: "x=1"))])"#;
     fs::write(folder.path().join("script.ron"), script).unwrap();
-    let (code, _, error) = raft_play(folder.path(), &["run", "figure-7", "--commands", "script.ron"]);
+    let (code, _, error) =
+        run_with_arguments(folder.path(), &["run", "figure-7", "--commands", "script.ron"]);
     assert_eq!((code, error.as_str()), (Some(0), ""));
-    let (code, _, error) = raft_play(folder.path(), &["run", "figure-7@2", "--commands", "script.ron"]);
+    let (code, _, error) =
+        run_with_arguments(folder.path(), &["run", "figure-7@2", "--commands", "script.ron"]);
     assert_eq!(code, Some(1));
     assert!(
         error.contains("Set `term: 7` for S2 S3.") && error.contains("The cause is the impossible start"),
@@ -102,10 +92,10 @@ fn an_impossible_start_runs_with_a_warning() {
 }
 
 #[test]
-fn each_answer_of_a_sheet_is_that_of_its_command() {
+fn quiz_answer_key_agrees_with_the_possible_command() {
     let folder = tempfile::tempdir().unwrap();
     let arguments = ["quiz", "--seed", "7", "--sheet", "exam.html", "--page", "a\"<b"];
-    assert_eq!(raft_play(folder.path(), &arguments).0, Some(0));
+    assert_eq!(run_with_arguments(folder.path(), &arguments).0, Some(0));
     let [exam, key] =
         ["exam.html", "exam-key.html"].map(|name| fs::read_to_string(folder.path().join(name)).unwrap());
     assert_eq!(exam.matches("<table>").count(), 10);
@@ -119,24 +109,24 @@ fn each_answer_of_a_sheet_is_that_of_its_command() {
             .unwrap()
             .0;
         let (logs, question) = command.split_once("\" ").unwrap();
-        let (_, out, _) = raft_play(folder.path(), &["possible", "--logs", logs, question]);
+        let (_, out, _) = run_with_arguments(folder.path(), &["possible", "--logs", logs, question]);
         assert_eq!(out.contains("? Yes."), section.contains("<p>Yes."), "{command}");
     }
-    let (code, _, error) = raft_play(folder.path(), &arguments);
+    let (code, _, error) = run_with_arguments(folder.path(), &arguments);
     assert!(code != Some(0) && error.contains("exam.html"), "{error}");
 }
 
 #[test]
-fn a_story_is_printed_as_the_manual_has_it_and_saved_as_a_scene() {
+fn without_command_matches_the_manual_and_saves_a_playable_scene() {
     let folder = tempfile::tempdir().unwrap();
-    let run = |line: &str| raft_play(folder.path(), &line.split(' ').collect::<Vec<_>>());
+    let run = |line: &str| run_with_arguments(folder.path(), &line.split(' ').collect::<Vec<_>>());
     let manual = concat!(
         include_str!("../../docs/COURSE.md"),
         include_str!("../../docs/POSSIBLE.md")
     );
     assert!(manual.contains(&run("without up-to-date-check --format text").1));
     let logs = ["possible", "--logs", "1 2 4 / 1 2 / 1 2 / 1 / 1 3", "--all"];
-    assert!(manual.contains(&raft_play(folder.path(), &logs).1));
+    assert!(manual.contains(&run_with_arguments(folder.path(), &logs).1));
     let (_, out, _) = run("without commit-own-term-only --format json --save story.ron");
     let expected = serde_json::json!({"rule": "commit-own-term-only", "harm": "a confirmed write is lost", "actions": 7});
     assert_eq!(serde_json::from_str::<serde_json::Value>(&out).unwrap(), expected);
@@ -168,13 +158,8 @@ fn file_with_wrong_logs_is_refused_with_the_true_cause() {
 fn leader_without_a_name_does_not_collide_with_follower_1() {
     let ask = |logs: &str| {
         let folder = tempfile::tempdir().unwrap();
-        let mut command = Command::new(program());
-        let output = command
-            .args(["possible", "--logs", logs])
-            .current_dir(&folder)
-            .output()
-            .unwrap();
-        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+        let (_, out, error) = run_with_arguments(folder.path(), &["possible", "--logs", logs]);
+        out + &error
     };
 
     for (logs, expected) in [

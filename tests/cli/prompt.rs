@@ -15,7 +15,7 @@ fn given(arguments: &[&str], lines: &str) -> Ran {
 }
 
 #[test]
-fn paused_lines_give_the_run_of_a_script() {
+fn paused_prompt_produces_the_same_run_as_a_script() {
     for lines in [
         "write x=1; crash leader",
         "nodes 3; write x=1; write x=2; read x",
@@ -95,7 +95,7 @@ fn submit_spends_no_command_of_a_task() {
 }
 
 #[test]
-fn looking_changes_nothing() {
+fn inspection_commands_do_not_change_the_run() {
     let plain = given(&START, "write x=1; crash leader; write x=2; status json");
     let curious = given(
         &START,
@@ -106,7 +106,7 @@ fn looking_changes_nothing() {
 }
 
 #[test]
-fn a_bad_line_ends_a_pipe_and_loses_nothing() {
+fn invalid_piped_line_exits_and_keeps_earlier_work() {
     let long = vec![b'x'; 30_000];
     for bad in [
         &b"frobnicate"[..],
@@ -133,7 +133,7 @@ fn a_bad_line_ends_a_pipe_and_loses_nothing() {
 }
 
 #[test]
-fn lines_from_an_editor_on_windows_mean_the_same() {
+fn accepts_byte_order_mark_crlf_tabs_and_comments() {
     let clean = given(&START, "write x=1;crash 2;status json;");
     let ordinary = given(
         &START,
@@ -165,7 +165,7 @@ fn a_violation_is_explained_and_gives_exit_code_1() {
 }
 
 #[test]
-fn a_pipe_replaces_only_the_clusters_own_save() {
+fn piped_save_overwrites_only_a_save_of_the_same_cluster() {
     let folder = tempdir().unwrap();
     assert_eq!(piped(&folder, &START, "save a\nx=1\nsave a").code, 0);
     assert_eq!(piped(&folder, &START, "save a").code, 2);
@@ -176,7 +176,7 @@ fn a_pipe_replaces_only_the_clusters_own_save() {
 }
 
 #[test]
-fn a_data_folder_has_the_present_and_not_the_look_ahead() {
+fn data_folder_stores_the_current_state_not_the_look_ahead() {
     let folder = tempdir().unwrap();
     let arguments = ["--repl", "--paused", "--seed", "42", "--data-dir", "data"];
     let first = piped(&folder, &arguments, "x=1\nisolate 1\nstatus json").status();
@@ -231,7 +231,7 @@ fn status_in_a_script_prints_its_moment_and_changes_no_json() {
 }
 
 #[test]
-fn the_lines_of_do_are_the_first_ones_everywhere() {
+fn do_option_runs_before_script_and_prompt_lines() {
     let first = ["--seed", "42", "--do", "loss 10%", "--do", "write x=1"];
     let with = |arguments: &[&str], lines| given(&[arguments, &first].concat(), lines).status();
     let script = given(
@@ -250,7 +250,7 @@ fn the_lines_of_do_are_the_first_ones_everywhere() {
 }
 
 #[test]
-fn a_wrong_line_of_do_is_named() {
+fn invalid_do_option_is_quoted_in_the_error() {
     for (start, line) in [("run", "crash 9"), ("run", "nodes 3"), ("--repl", "crash 9")] {
         let ran = given(&[start, "--do", line], "");
         assert_eq!(ran.code, 2);

@@ -110,14 +110,14 @@ fn nothing_is_announced_twice_and_times_never_go_back() {
             ("crash 2", "You crash S2"),
             ("read x", "You read x"),
         ] {
-            let count = lines.iter().filter(|own| **own == line).count();
+            let count = lines.iter().filter(|typed| **typed == line).count();
             assert!(out.matches(announcement).count() <= count, "{lines:?}\n{out}");
         }
     }
 }
 
 #[test]
-fn a_later_result_has_its_own_time() {
+fn delayed_result_is_printed_when_it_happens() {
     let out = given("--nodes 3", "pause; write x=1; wait 20ms; wait 20ms").out;
     assert_eq!(out.matches("You write").count(), 1, "{out}");
     assert_says(&out, &["0.420  Now:", "x=1 is committed", "0.440  Now:"]);
@@ -187,7 +187,7 @@ fn the_state_is_current_after_a_series_of_writes() {
 }
 
 #[test]
-fn a_request_without_a_leader_offers_a_line_that_goes_on() {
+fn request_without_a_leader_suggests_addressing_a_server() {
     for (request, offer) in [("write x=1", "write S1 x=1"), ("read x", "read S1 x")] {
         let ran = given("", &format!("crash 3,4,5; {request}; status"));
         assert_eq!(ran.code, 2);
@@ -218,7 +218,7 @@ fn the_help_lists_exactly_the_commands_that_work_here() {
 }
 
 #[test]
-fn a_search_finds_its_subject_and_names_doubtful_words() {
+fn help_search_finds_topics_and_reports_unknown_words() {
     for (words, found) in [
         ("naive-swap", "open naive-swap"),
         ("2 nodes", "a majority needs both"),
@@ -233,7 +233,7 @@ fn a_search_finds_its_subject_and_names_doubtful_words() {
 }
 
 #[test]
-fn the_command_line_leads_with_what_matters() {
+fn help_fuzz_and_possible_print_the_essentials_first() {
     let folder = tempdir().unwrap();
     assert_says(
         &run(&folder, "--help").out,

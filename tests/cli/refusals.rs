@@ -1,21 +1,18 @@
 //! A task's refusal names what the user has asked for, and leaves no line half done.
 
 use std::fs;
-use std::process::Command;
 
 use raft_play_screen::state::action::{Action, Question, Verb};
 use raft_play_screen::state::view::Overlay;
 use tempfile::TempDir;
 
-use crate::common::program::program;
+use crate::common::program::{folder_with, run};
 use crate::common::screen::Screen;
 
 /// Returns a folder with a task that has these fields.
 fn with_task(fields: &str) -> TempDir {
-    let folder = tempfile::tempdir().unwrap();
     let task = format!("(title: \"T\", start: (nodes: 5), {fields}, goals: [(end: \"S2 is up\")])");
-    fs::write(folder.path().join("task.ron"), task).unwrap();
-    folder
+    folder_with(&[("task.ron", task)])
 }
 
 /// Returns what `grade` prints for a solution with these lines.
@@ -27,12 +24,7 @@ fn graded(folder: &TempDir, lines: &[&str]) -> String {
     let solution = format!("(until: 2, commands: [{}])", commands.join(", "));
     fs::write(folder.path().join("solution.ron"), solution).unwrap();
 
-    let mut grade = Command::new(program());
-    let output = grade
-        .args(["grade", "task.ron", "solution.ron"])
-        .current_dir(folder)
-        .output();
-    let words = String::from_utf8(output.unwrap().stdout).unwrap();
+    let words = run(folder, "grade task.ron solution.ron").out;
     words.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 

@@ -1,29 +1,25 @@
 //! Logs of other implementations: `raft-play replay`.
 
 use std::path::Path;
-use std::process::Command as Process;
 use std::sync::Arc;
 
 use raft_play::playground::{Command, HostKind, ProgramSource, ReportedState, Settings, World, WorldOptions};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_labs::replay::{Mapping, parse};
 
+use super::run::run_with_arguments;
 use crate::common::lab::{Lab, act, id, propose, run};
 use crate::common::tools::{lacks_python, python};
 
 /// Replays a file in `tests/replay`. Returns the exit code and the output.
 fn replay(arguments: &[&str]) -> (Option<i32>, String, String) {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/replay");
-    let mut process = Process::new(crate::common::program::program());
-    process.arg("replay").args(arguments).current_dir(folder);
-    let output = process.output().expect("the program can be started");
-    let text = |bytes| String::from_utf8(bytes).expect("text");
-    (output.status.code(), text(output.stdout), text(output.stderr))
+    run_with_arguments(&folder, &[&["replay"], arguments].concat())
 }
 
 /// S2 votes twice. So there are two leaders, and the tutor knows why.
 #[test]
-fn a_log_shows_the_mistake_and_the_violation() {
+fn replay_reports_a_double_vote_and_the_resulting_violation() {
     let (code, out, error) = replay(&["election.ndjson", "--format", "text"]);
     assert_eq!((code, &*error), (Some(1), ""), "{out}");
     assert!(
@@ -39,7 +35,7 @@ fn a_log_shows_the_mistake_and_the_violation() {
 
 /// The log does not contain entries and commit indices. Two leaders in a term are still found.
 #[test]
-fn a_mapping_reads_any_log() {
+fn mapping_lets_replay_check_a_plain_text_log() {
     let (code, out, error) = replay(&["dprintf.log", "--mapping", "dprintf.ron", "--format", "text"]);
     assert_eq!((code, &*error), (Some(1), ""), "{out}");
     assert!(out.contains("Violated: Election Safety"), "{out}");
@@ -179,7 +175,7 @@ fn a_log_of_a_program_with_snapshots_leads_to_the_same_state() {
 
 /// Logs of other implementations do not contain the state in a snapshot, and can begin after one.
 #[test]
-fn a_log_can_discard_entries() {
+fn parses_logs_with_compacted_entries() {
     let lines = |rest: &[&str]| {
         let start = r#"{"server": 1, "state": {"role": "leader", "currentTerm": 2, "log": [{"term": 1, "command": "x=1"}, {"term": 2, "command": "x=2"}], "commitIndex": 2}}"#;
         let lines = [&[start], rest].concat().join("\n");
@@ -228,7 +224,7 @@ fn a_log_can_discard_entries() {
 
 /// S4 is no voter. So two of three servers are enough, although the log has four.
 #[test]
-fn a_majority_of_the_voters_commits() {
+fn commit_needs_a_majority_of_voters_not_of_all_servers() {
     let start = (1..=4).map(|server| {
         format!(
             r#"{{"time": 0, "server": {server}, "event": "start", "servers": [1, 2, 3], "state": {{"role": "follower", "currentTerm": 0, "votedFor": null, "log": [], "commitIndex": 0}}}}"#
@@ -264,7 +260,7 @@ fn a_majority_of_the_voters_commits() {
 }
 
 #[test]
-fn a_wrong_line_is_named() {
+fn invalid_log_lines_and_mappings_are_rejected_with_a_reason() {
     let table = [
         (r#"{"server": 1, "event": "vote"}"#, "there is no event `vote`"),
         (

@@ -4,11 +4,11 @@ use std::fs;
 #[cfg(unix)]
 use std::io::Write as _;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 use raft_play_files::homework;
 
-use crate::common::program::program;
+use crate::common::program::{folder_with, program};
 
 /// The result of a run.
 #[derive(Debug, PartialEq)]
@@ -23,23 +23,22 @@ fn raft_play(arguments: &str) -> Ended {
 }
 
 fn raft_play_in(folder: &Path, arguments: &str) -> Ended {
+    let arguments: Vec<&str> = arguments.split_whitespace().collect();
+    let (code, out, error) = run_with_arguments(folder, &arguments);
+    Ended { code, out, error }
+}
+
+/// Runs the program with arguments that may contain spaces. Returns the exit code, standard output
+/// and standard error.
+pub(super) fn run_with_arguments(folder: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
     let output = Command::new(program())
-        .args(arguments.split_whitespace())
+        .args(arguments)
         .current_dir(folder)
         .stdin(Stdio::null())
         .output()
         .expect("the program can be started");
-    let Output {
-        status,
-        stdout,
-        stderr,
-    } = output;
     let text = |bytes| String::from_utf8(bytes).expect("the program prints text");
-    Ended {
-        code: status.code(),
-        out: text(stdout),
-        error: text(stderr),
-    }
+    (output.status.code(), text(output.stdout), text(output.stderr))
 }
 
 /// Requires this exit code, one sentence on standard error that contains these words, and nothing
@@ -72,16 +71,10 @@ const HOMEWORK: &str = r#"(
     ],
 )"#;
 
-fn folder_with(name: &str, text: &str) -> tempfile::TempDir {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    fs::write(folder.path().join(name), text).expect("a file in it");
-    folder
-}
-
 #[test]
-fn a_failed_task_says_what_was_counted() {
+fn grade_summary_counts_goals_and_answers() {
     let task = "(title: \"t\", start: (nodes: 3), goals: [\"a leader\"], questions: [(text: \"How many?\", right: \"3\")])";
-    let folder = folder_with("t.ron", task);
+    let folder = folder_with(&[("t.ron", task)]);
     let graded = |answer: &str| {
         let script = format!("(until: 1, answers: [\"{answer}\"], commands: [])");
         fs::write(folder.path().join("s.ron"), script).expect("a file");
@@ -101,7 +94,7 @@ fn a_failed_task_says_what_was_counted() {
 
 #[test]
 fn the_same_seed_prints_the_same_text_on_both_hosts() {
-    let folder = folder_with("homework.ron", HOMEWORK);
+    let folder = folder_with(&[("homework.ron", HOMEWORK)]);
     for seed in 1..=6 {
         let line = format!("run --seed {seed} --for 8s --commands homework.ron --all");
         let first = raft_play_in(folder.path(), &line);
@@ -124,7 +117,7 @@ fn the_same_seed_prints_the_same_text_on_both_hosts() {
 }
 
 #[test]
-fn text_tells_an_election_and_heartbeats_are_folded_away() {
+fn text_output_shows_elections_and_hides_heartbeats_by_default() {
     let told = raft_play("run --seed 1 --for 1s").out;
     assert!(told.contains("timed out after"), "{told}");
     assert!(told.contains("leads term"), "{told}");
@@ -136,15 +129,15 @@ fn text_tells_an_election_and_heartbeats_are_folded_away() {
 
 /// The reason is at the end of a line, so truncated lines would be useless.
 #[test]
-fn a_pipe_gets_whole_lines() {
-    let folder = folder_with(
+fn piped_output_is_not_truncated() {
+    let folder = folder_with(&[(
         "long.ron",
         r#"(commands: [
             (at: 1.0, do: Propose(command: "x=all of this value, and its very last word")),
             (at: 1.5, do: Read(query: "x", way: Index)),
             (at: 1.6, do: Reconfigure(voters: [1, 2, 3])),
         ])"#,
-    );
+    )]);
     let told = raft_play_in(folder.path(), "run --seed 1 --for 2s --commands long.ron").out;
     for end in [
         "it still leads, to answer a read (round ",
@@ -156,11 +149,11 @@ fn a_pipe_gets_whole_lines() {
 }
 
 #[test]
-fn json_is_one_object_with_the_promised_fields() {
-    let folder = folder_with(
+fn json_output_is_one_object_with_the_documented_fields() {
+    let folder = folder_with(&[(
         "x.ron",
         r#"(commands: [(at: 1, do: Propose(command: "set x 7"))])"#,
-    );
+    )]);
     let ended = raft_play_in(
         folder.path(),
         "run --nodes 3 --seed 4 --for 2500ms --commands x.ron --format json",
@@ -238,7 +231,7 @@ fn every_client_of_a_removed_server_gets_an_answer() {
         )
     };
     for removed in [1, 3] {
-        let folder = folder_with("removed.ron", &save(removed));
+        let folder = folder_with(&[("removed.ron", &save(removed))]);
         let ended = raft_play_in(folder.path(), "run removed.ron --for 4s --format json");
         let report: serde_json::Value = serde_json::from_str(&ended.out).expect("JSON");
         let count = |name: &str| report["clients"][name].as_u64().expect("a number");
@@ -248,12 +241,12 @@ fn every_client_of_a_removed_server_gets_an_answer() {
 }
 
 #[test]
-fn a_cut_majority_commits_nothing_and_time_is_the_clusters_own() {
+fn isolated_servers_commit_nothing_in_a_simulated_minute() {
     let alone = r#"(commands: [
         (at: 0.0, do: Partition([[1], [2], [3]])),
         (at: 0.5, do: Propose(to: 1, command: "x=1")),
     ])"#;
-    let folder = folder_with("alone.ron", alone);
+    let folder = folder_with(&[("alone.ron", alone)]);
     let line = "run --nodes 3 --for 1m --commands alone.ron --format json";
     let report: serde_json::Value =
         serde_json::from_str(&raft_play_in(folder.path(), line).out).expect("JSON");
@@ -262,13 +255,13 @@ fn a_cut_majority_commits_nothing_and_time_is_the_clusters_own() {
 }
 
 #[test]
-fn a_broken_promise_is_exit_code_1_unless_it_is_expected() {
+fn violation_exits_with_code_1_unless_expected() {
     // Two candidates start at the same time, and voters vote for both.
     let broken = r"(commands: [
         (at: 0.0, do: Break(OneVotePerTerm)),
         (at: 0.0, do: TieTimers([])),
     ])";
-    let folder = folder_with("broken.ron", broken);
+    let folder = folder_with(&[("broken.ron", broken)]);
     let line = "run --for 2s --commands broken.ron";
     let ended = raft_play_in(folder.path(), line);
     assert_eq!(ended.code, Some(1), "{ended:?}");
@@ -290,7 +283,7 @@ fn a_broken_promise_is_exit_code_1_unless_it_is_expected() {
 }
 
 #[test]
-fn wrong_arguments_are_exit_code_2_and_one_sentence() {
+fn invalid_arguments_exit_with_code_2_and_a_reason() {
     let here = Path::new(".");
     for line in ["run --nodes 0", "run --nodes 1000", "--nodes 0", "--nodes 1000"] {
         assert_refused(here, line, 2, &["a cluster has 1 to 25 servers"]);
@@ -302,8 +295,8 @@ fn wrong_arguments_are_exit_code_2_and_one_sentence() {
 }
 
 #[test]
-fn wrong_files_are_exit_code_2_and_say_where() {
-    let folder = folder_with("bad.ron", "(commands: [\n  (at: 1.0, do: Explode(3)),\n])");
+fn invalid_script_files_are_rejected_with_the_error_location() {
+    let folder = folder_with(&[("bad.ron", "(commands: [\n  (at: 1.0, do: Explode(3)),\n])")]);
     let path = folder.path();
     assert_refused(path, "run --commands none.ron", 2, &["none.ron: "]);
     assert_refused(
@@ -331,8 +324,8 @@ fn wrong_files_are_exit_code_2_and_say_where() {
 }
 
 #[test]
-fn a_data_directory_is_gone_on_from_and_protected() {
-    let folder = folder_with("x.ron", r#"(commands: [(at: 1, do: Propose(command: "x=1"))])"#);
+fn resumes_from_a_data_directory_and_rejects_an_unsuitable_one() {
+    let folder = folder_with(&[("x.ron", r#"(commands: [(at: 1, do: Propose(command: "x=1"))])"#)]);
     let path = folder.path();
     let line = "run --nodes 3 --for 2s --data-dir data --format json";
     let first = raft_play_in(path, &format!("{line} --commands x.ron"));
@@ -357,12 +350,12 @@ fn a_data_directory_is_gone_on_from_and_protected() {
 }
 
 #[test]
-fn without_a_terminal_the_screen_says_what_works() {
+fn screen_without_a_terminal_suggests_run() {
     assert_refused(Path::new("."), "--nodes 5", 2, &["raft-play run"]);
 }
 
 #[test]
-fn whoever_stops_reading_hears_no_complaint() {
+fn closed_output_pipe_exits_silently() {
     let mut child = Command::new(program())
         .args(["run", "--for", "20m", "--all"])
         .stdout(Stdio::piped())
@@ -376,8 +369,8 @@ fn whoever_stops_reading_hears_no_complaint() {
 }
 
 #[test]
-fn a_run_that_was_saved_goes_on_as_if_it_had_not_been() {
-    let folder = folder_with("homework.ron", HOMEWORK);
+fn resumed_save_matches_an_uninterrupted_run() {
+    let folder = folder_with(&[("homework.ron", HOMEWORK)]);
     let path = folder.path();
     let whole = raft_play_in(path, "run --seed 3 --for 8s --commands homework.ron --all").out;
     let first = raft_play_in(
@@ -414,7 +407,7 @@ fn a_run_that_was_saved_goes_on_as_if_it_had_not_been() {
 
 #[test]
 fn a_save_that_can_not_be_loaded_is_refused() {
-    let folder = folder_with("broken.ron", "(\n  nodes: [\n");
+    let folder = folder_with(&[("broken.ron", "(\n  nodes: [\n")]);
     let path = folder.path();
     for task in ["run ", "--load "] {
         assert_refused(
@@ -434,7 +427,7 @@ fn a_save_that_can_not_be_loaded_is_refused() {
 }
 
 #[test]
-fn homework_is_graded_by_exit_code_in_words_or_as_one_object() {
+fn grade_reports_by_exit_code_text_and_json() {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let grade = |line: &str| raft_play_in(here, &format!("grade {line}"));
     let passed = grade("lost-value tests/homework/lost-value.model.ron");
@@ -452,7 +445,7 @@ fn homework_is_graded_by_exit_code_in_words_or_as_one_object() {
     assert_eq!(report["goals"][2]["at_s"], 3.026_987_584);
     assert_eq!(report["questions"][1]["right"], true);
 
-    let folder = folder_with("bad.ron", "(commands: [\n  (at: 1.0, do: Explode(3)),\n])");
+    let folder = folder_with(&[("bad.ron", "(commands: [\n  (at: 1.0, do: Explode(3)),\n])")]);
     let path = folder.path();
     assert_refused(
         path,
@@ -505,14 +498,14 @@ fn raft_play_reading(folder: &Path, arguments: &str, text: &[u8]) -> Ended {
 /// All commands that read files accept byte order marks, Windows line endings, `-` and pipes.
 #[cfg(target_os = "linux")]
 #[test]
-fn every_reader_takes_marks_line_ends_and_pipes() {
+fn file_inputs_accept_byte_order_marks_crlf_and_pipes() {
     const SAVE: &str = "(\n  title: \"Three\",\n  nodes: 3,\n)\n";
     const TASK: &str = "(\n  title: \"t\",\n  start: (nodes: 3),\n  goals: [\"a leader\"],\n)\n";
     const HISTORY: &str = "(history: 1, operations: [\n(client: 1, at: 1, do: Get(\"x\")),\n])\n";
     const JSON: &str =
         "{\"history\": 1, \"operations\": [\n{\"client\": 1, \"at\": 1, \"do\": {\"Get\": \"x\"}}\n]}\n";
     const JEPSEN: &str = "0 :invoke :read nil\n0 :ok :read nil\n";
-    let folder = folder_with("script.ron", "(commands: [])");
+    let folder = folder_with(&[("script.ron", "(commands: [])")]);
     let path = folder.path();
     for (arguments, text) in [
         ("run FILE --for 1s --format json", SAVE),
@@ -555,7 +548,7 @@ fn every_reader_takes_marks_line_ends_and_pipes() {
 }
 
 #[test]
-fn shells_and_man_are_told_of_every_command() {
+fn completions_and_man_pages_cover_the_subcommands() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let ended = raft_play(&format!("completions {shell}"));
         assert_eq!((ended.code, ended.error.as_str()), (Some(0), ""), "{shell}");
@@ -587,8 +580,8 @@ fn shells_and_man_are_told_of_every_command() {
 
 #[test]
 #[cfg(feature = "tui")]
-fn the_configuration_is_printed_as_it_is_in_force() {
-    let folder = folder_with("my.ron", "(theme: \"light\",\n keys: {\"heal\": [\"F3\"]})");
+fn config_prints_the_effective_configuration() {
+    let folder = folder_with(&[("my.ron", "(theme: \"light\",\n keys: {\"heal\": [\"F3\"]})")]);
     let path = folder.path();
     let printed = raft_play_in(path, "config --config my.ron --print");
     assert_eq!((printed.code, printed.error.as_str()), (Some(0), ""));
@@ -624,8 +617,8 @@ fn the_configuration_is_printed_as_it_is_in_force() {
 }
 
 #[test]
-fn a_run_is_drawn_where_that_is_asked_for() {
-    let folder = folder_with("x.ron", "(commands: [(at: 0.3, do: Propose(command: \"x=1\"))])");
+fn lamport_option_draws_the_requested_time_range() {
+    let folder = folder_with(&[("x.ron", "(commands: [(at: 0.3, do: Propose(command: \"x=1\"))])")]);
     let path = folder.path();
     let line = "run --seed 7 --for 500ms --commands x.ron --lamport out.svg --stretch 0.1..0.4";
     let ended = raft_play_in(path, line);
@@ -684,7 +677,7 @@ fn bash_completes_options_of_commands_and_names() {
 }
 
 #[test]
-fn other_shells_know_scenes_tasks_and_rules() {
+fn other_shells_complete_scenes_tasks_and_rules() {
     for shell in ["zsh", "fish", "elvish", "powershell"] {
         let script = raft_play(&format!("completions {shell}")).out;
         for name in ["split-vote", "lost-value", "up-to-date-check"] {
@@ -700,14 +693,14 @@ fn a_script_can_name_the_leader() {
         (at: 2.0, do: Partition([[leader]])),
         (at: 2.1, do: Propose(to: leader, command: "x=1")),
     ])"#;
-    let folder = folder_with("leader.ron", script);
+    let folder = folder_with(&[("leader.ron", script)]);
     let ended = raft_play_in(
         folder.path(),
         "run --nodes 5 --seed 42 --for 3s --commands leader.ron",
     );
     assert_eq!(ended.code, Some(0), "{}", ended.error);
     assert!(ended.out.contains("you crash S5"), "{}", ended.out);
-    let early = folder_with("early.ron", "(commands: [(at: 0.0, do: Crash(leader))])");
+    let early = folder_with(&[("early.ron", "(commands: [(at: 0.0, do: Crash(leader))])")]);
     assert_refused(
         early.path(),
         "run --commands early.ron",
@@ -718,9 +711,9 @@ fn a_script_can_name_the_leader() {
 
 /// A run that fails says why, also if nothing happens in it.
 #[test]
-fn an_exit_code_of_1_has_a_reason() {
+fn failed_run_prints_its_reason() {
     let leaders = "(nodes: [(term: 3, role: Leader), (term: 3, role: Leader), ()])";
-    let folder = folder_with("two.ron", leaders);
+    let folder = folder_with(&[("two.ron", leaders)]);
     let ended = raft_play_in(folder.path(), "run two.ron --for 1s");
     assert_eq!(ended.code, Some(1), "{ended:?}");
     let told = "0.000  Violated: Election Safety. S2 and S1 were both elected leader of term 3";
@@ -736,10 +729,11 @@ fn an_exit_code_of_1_has_a_reason() {
 
 /// The author of a scene learns that the screen will not show all of a text.
 #[test]
-fn a_note_that_is_too_long_is_mentioned() {
-    let (fits, long) = ("letters ".repeat(36), "letters ".repeat(38));
+fn warns_about_a_note_too_long_for_the_screen() {
+    let fits = "letters ".repeat(36);
+    let long = "letters ".repeat(38);
     let text = format!("(notes: [\"{fits}\", (text: \"?\", answer: \"{long}\")], nodes: 3)");
-    let folder = folder_with("long.ron", &text);
+    let folder = folder_with(&[("long.ron", &text)]);
     let ended = raft_play_in(folder.path(), "run long.ron --for 1s");
     assert_eq!(ended.code, Some(0), "{ended:?}");
     assert!(
@@ -752,7 +746,7 @@ fn a_note_that_is_too_long_is_mentioned() {
 }
 
 #[test]
-fn a_class_is_graded_at_once() {
+fn grades_several_files_or_a_folder_into_one_table() {
     let folder = tempfile::tempdir().unwrap();
     let solutions = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/homework");
     for (student, solution) in [
@@ -766,14 +760,8 @@ fn a_class_is_graded_at_once() {
         .unwrap();
     }
     let grade = |files: &[&str]| {
-        let output = Command::new(program())
-            .args(["grade", "lost-value", "--format", "csv"])
-            .args(files)
-            .current_dir(folder.path())
-            .output()
-            .unwrap();
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        (output.status.code(), text(output.stdout), text(output.stderr))
+        let arguments = [&["grade", "lost-value", "--format", "csv"], files].concat();
+        run_with_arguments(folder.path(), &arguments)
     };
     let (code, table, error) = grade(&["anna.ron", "ben, jr.ron"]);
     assert_eq!((code, &*error), (Some(1), ""));
@@ -828,7 +816,7 @@ fn included_tasks_win_over_files() {
         .fold(model, |text, (placeholder, value)| {
             text.replace(placeholder, value)
         });
-    let folder = folder_with("two-down.ron", &model);
+    let folder = folder_with(&[("two-down.ron", &model)]);
     let graded = raft_play_in(folder.path(), "grade two-down two-down.ron");
     assert_eq!(graded.code, Some(0), "{graded:?}");
     let mistaken = "this is a solution, not a task";
@@ -838,9 +826,9 @@ fn included_tasks_win_over_files() {
 
 /// Copies are reported in every format, and unreadable files have a line in every format.
 #[test]
-fn a_class_is_compared() {
+fn grade_reports_copied_and_missing_solutions() {
     let task = "(title: \"t\", start: (nodes: 3), goals: [\"a leader\"], questions: [\"Why?\", (text: \"How many?\", right: \"3\")])";
-    let folder = folder_with("t.ron", task);
+    let folder = folder_with(&[("t.ron", task)]);
     let start =
         homework::TaskText::named(&folder.path().join("t.ron").display().to_string()).expect("a task");
     let hand_in = |file: &str, student: Option<&str>, second: u32| {
@@ -896,7 +884,7 @@ fn a_class_is_compared() {
 }
 
 #[test]
-fn session_after_a_quiet_time_has_its_whole_timeout() {
+fn session_opened_after_an_idle_period_gets_its_full_timeout() {
     let ended = raft_play("run tests/cases/session-after-a-quiet-time.ron --for 11s");
     assert!(
         ended.out.contains("x=1") && !ended.out.contains("not open"),
@@ -912,7 +900,7 @@ fn joint_configuration_outlasts_a_failed_transfer() {
 }
 
 #[test]
-fn a_file_of_a_later_format_is_refused_with_its_version_and_stays() {
+fn newer_file_format_is_rejected_and_left_unchanged() {
     let files = [
         ("f.ron", "(version: 99, more: 1, nodes: 3)", "run f.ron"),
         (
@@ -961,7 +949,7 @@ fn a_file_of_a_later_format_is_refused_with_its_version_and_stays() {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn a_failure_without_a_part_of_a_rule_is_repeated_by_its_printed_commands() {
+fn printed_commands_reproduce_a_fuzz_failure_with_a_partly_broken_rule() {
     let folder = tempfile::tempdir().unwrap();
     let line = "fuzz --break last-term-first --seeds 1..200 --threads 1 --twice-every 1 --for 5s --shrink 2s";
     let found = raft_play_in(folder.path(), line).out;

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -10,7 +9,7 @@ use raft_play_files::save::{BYTES_MAX, SavedRun};
 use raft_play_screen::cluster::clock::Clock;
 use raft_play_screen::state::action::Action;
 
-use crate::common::program::program;
+use crate::common::program::run;
 use crate::common::random::Random;
 use crate::common::screen::Screen;
 
@@ -99,23 +98,12 @@ fn edit(path: &Path, old: &str, new: &str) -> String {
     text.replace(old, new)
 }
 
-fn raft_play(folder: &Path, arguments: &str) -> (i32, String) {
-    let output = Command::new(program())
-        .args(arguments.split(' '))
-        .current_dir(folder)
-        .output()
-        .unwrap();
-    (
-        output.status.code().unwrap(),
-        String::from_utf8([output.stdout, output.stderr].concat()).unwrap(),
-    )
-}
-
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn random_sessions_come_back_whole() {
+fn random_sessions_survive_saving_and_sharing() {
     for seed in 0..40 {
-        let (folder, mut random) = (tempfile::tempdir().unwrap(), Random(seed));
+        let folder = tempfile::tempdir().unwrap();
+        let mut random = Random(seed);
         let mut original = Screen::new(folder.path(), seed);
         let start = random.one_of(&["500", "500", "open figure-8", "open task lost-value"]);
         // Without any command, undo would return to the cluster before.
@@ -148,7 +136,7 @@ fn random_sessions_come_back_whole() {
 /// All timeouts and delays follow from the seed. So with another one, the past is repeated by a simulator
 /// that behaves differently.
 #[test]
-fn another_simulator_shows_the_stored_state_and_says_so() {
+fn diverging_replay_falls_back_to_the_stored_state_with_a_warning() {
     let folder = tempfile::tempdir().unwrap();
     let mut original = Screen::new(folder.path(), 42);
     original.does("600; propose x=1; 100; crash leader; partition 1|2,3,4,5; 900; save mine");
@@ -191,11 +179,8 @@ fn edits_and_differences_in_other_branches_are_noticed() {
 fn long_run_shows_its_state_before_its_past() {
     static LOOKS: AtomicU64 = AtomicU64::new(0);
     let folder = tempfile::tempdir().unwrap();
-    assert_eq!(raft_play(folder.path(), "run --for 30s --save half.ron").0, 0);
-    assert_eq!(
-        raft_play(folder.path(), "run half --for 30s --save long.ron").0,
-        0
-    );
+    assert_eq!(run(&folder, "run --for 30s --save half.ron").code, 0);
+    assert_eq!(run(&folder, "run half --for 30s --save long.ron").code, 0);
     let whole = Screen::load(folder.path(), "long");
     let mut screen = Screen::new(folder.path(), 0);
     screen.0.limit_work(
@@ -232,18 +217,16 @@ fn unrepeatable_solution_is_not_failed_but_an_edited_one_is() {
         "open task two-down; 900; crash 1; 200; save mine; script {}",
         path.display()
     ));
-    assert_eq!(
-        raft_play(folder.path(), "grade two-down solution.ron mine.ron").0,
-        1
-    );
+    assert_eq!(run(&folder, "grade two-down solution.ron mine.ron").code, 1);
     edit(&path, "),\n    answers", "1),\n    answers");
-    let (code, text) = raft_play(folder.path(), "grade two-down solution.ron");
+    let ran = run(&folder, "grade two-down solution.ron");
+    let text = ran.out + &ran.error;
     assert!(
-        code == 3 && text.contains("can't be repeated") && text.contains("\nunknown:"),
+        ran.code == 3 && text.contains("can't be repeated") && text.contains("\nunknown:"),
         "{text}"
     );
     edit(&path, "Crash(1)", "Crash(2)");
-    assert_eq!(raft_play(folder.path(), "grade two-down solution.ron").0, 1);
+    assert_eq!(run(&folder, "grade two-down solution.ron").code, 1);
 }
 
 #[test]
@@ -271,10 +254,10 @@ fn work_is_saved_without_quitting_and_other_windows_keep_it() {
 }
 
 #[test]
-fn no_file_gets_the_name_of_another_format() {
+fn rejects_output_files_with_the_extension_of_another_format() {
     let folder = tempfile::tempdir().unwrap();
     let mut screen = Screen::new(folder.path(), 1);
-    assert_eq!(raft_play(folder.path(), "run --history h.ron").0, 0);
+    assert_eq!(run(&folder, "run --history h.ron").code, 0);
     for (command, file, format) in [
         (":export", "a.png", ".svg"),
         (":lamport", "a.PDF", ".svg"),
@@ -295,7 +278,7 @@ fn no_file_gets_the_name_of_another_format() {
             let line = format!("500; {command} {}", path.display());
             screen.does(&line).error().to_owned()
         } else {
-            let ran = crate::common::program::run(&folder, &format!("{command} {file}"));
+            let ran = run(&folder, &format!("{command} {file}"));
             assert_eq!(ran.code, 2, "{command}");
             ran.error
         };
@@ -303,12 +286,12 @@ fn no_file_gets_the_name_of_another_format() {
     }
 
     for name in ["week-1.2", "A.SVG", "plain"] {
-        assert_eq!(raft_play(folder.path(), &format!("run --lamport {name}")).0, 0);
+        assert_eq!(run(&folder, &format!("run --lamport {name}")).code, 0);
     }
 }
 
 #[test]
-fn a_name_under_which_a_file_still_opens_gets_only_a_warning() {
+fn wrong_but_usable_extension_gets_only_a_warning() {
     let folder = tempfile::tempdir().unwrap();
     for (command, file, format) in [
         ("run --for 1s --lamport", "a.html", ".svg"),
@@ -316,7 +299,7 @@ fn a_name_under_which_a_file_still_opens_gets_only_a_warning() {
         ("experiment split-votes --trials 1 --csv", "a.xls", ".csv"),
         ("quiz --sheet", "exam.doc", ".html"),
     ] {
-        let ran = crate::common::program::run(&folder, &format!("{command} {file}"));
+        let ran = run(&folder, &format!("{command} {file}"));
         assert_eq!(ran.code, 0, "{}", ran.error);
         assert!(
             ran.error.contains("warning") && ran.error.contains(format),
@@ -358,7 +341,8 @@ fn a_save_keeps_its_past_if_its_release_has_missed_a_violation() {
 
 #[test]
 fn unreadable_files_and_inputs_are_never_replaced() {
-    let (folder, newer) = (tempfile::tempdir().unwrap(), "(version: 99, nodes: 3)");
+    let folder = tempfile::tempdir().unwrap();
+    let newer = "(version: 99, nodes: 3)";
     fs::create_dir(folder.path().join("raft-play")).unwrap();
     let paths = ["last", "previous", "unfinished-two-down-student-1"]
         .map(|name| folder.path().join(format!("raft-play/{name}.ron")));
@@ -376,10 +360,7 @@ fn unreadable_files_and_inputs_are_never_replaced() {
         Screen::load(folder.path(), farewell.rsplit(' ').next().unwrap()).hash(),
         screen.hash()
     );
-    assert_eq!(
-        raft_play(folder.path(), "run --for 0s --save raft-play/last.ron").0,
-        1
-    );
+    assert_eq!(run(&folder, "run --for 0s --save raft-play/last.ron").code, 1);
 
     // `previous` has moved on in the history, as any earlier work does.
     for name in ["last", "previous-2", "unfinished-two-down-student-1"] {
@@ -389,10 +370,7 @@ fn unreadable_files_and_inputs_are_never_replaced() {
 
     fs::write(folder.path().join("own.ron"), "(nodes: 3)").unwrap();
     for option in ["save", "history", "lamport"] {
-        assert_eq!(
-            raft_play(folder.path(), &format!("run own --{option} ./own.ron")).0,
-            2
-        );
+        assert_eq!(run(&folder, &format!("run own --{option} ./own.ron")).code, 2);
     }
 }
 
@@ -404,12 +382,12 @@ fn replaced_file_keeps_its_mode() {
     let path = folder.path().join("own.ron");
     fs::write(&path, "(nodes: 3)").unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
-    assert_eq!(raft_play(folder.path(), "run --for 0s --save own.ron").0, 0);
+    assert_eq!(run(&folder, "run --for 0s --save own.ron").code, 0);
     assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o640);
 }
 
 #[test]
-fn own_saves_do_not_change_included_lectures() {
+fn user_saves_do_not_change_included_lectures() {
     let folder = tempfile::tempdir().unwrap();
     let expected = Screen::new(folder.path(), 1).does("lecture 15-minutes").hash();
     assert_eq!(
@@ -422,7 +400,8 @@ fn own_saves_do_not_change_included_lectures() {
 
 #[test]
 fn damaged_past_never_panics() {
-    let (folder, mut random) = (tempfile::tempdir().unwrap(), Random(1));
+    let folder = tempfile::tempdir().unwrap();
+    let mut random = Random(1);
     Screen::new(folder.path(), 1)
         .does("nodes 2; 300; crash 2; bookmark a; 100; undo; crash 1; 50; undo; save mine");
     let text = fs::read_to_string(folder.path().join("mine.ron")).unwrap();

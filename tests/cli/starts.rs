@@ -1,14 +1,13 @@
 //! Plain scripts, lessons and other files as the start of a run, and the starts that are refused.
 
-use std::process::Command;
-
-use crate::common::program::{ROOT, folder_with, program, run};
+use super::run::run_with_arguments;
+use crate::common::program::{ROOT, folder_with, run};
 use crate::common::tools::{lacks_python, python};
 
 const LINES: &str = "nodes 3\nseed 7\n# A comment\nwrite x=1\nisolate leader\nuntil 2 leaders\nheal\n";
 
 #[test]
-fn a_plain_script_means_what_the_block_of_a_lesson_means() {
+fn plain_script_runs_like_the_same_block_in_a_lesson() {
     let lesson = format!("Watch.\n```raft\n{LINES}```\nDone.\n");
     let folder = folder_with(&[("lines.txt", LINES), ("lines.ron", LINES), ("lesson.md", &lesson)]);
 
@@ -71,7 +70,7 @@ fn a_lesson_plays_each_of_its_clusters_once() {
 }
 
 #[test]
-fn a_file_without_a_screen_goes_to_its_command() {
+fn file_argument_runs_or_suggests_the_matching_subcommand() {
     let folder = folder_with(&[
         ("seen", "(history: 1, operations: [])"),
         ("mine", "(theme: \"light\")"),
@@ -157,13 +156,9 @@ fn a_plain_script_finds_the_leader_among_programs() {
         return;
     }
     let folder = folder_with(&[("lines.txt", "nodes 3\nelect S3\nwrite x=1\nisolate leader\n")]);
-    let own = format!("3={} '{ROOT}/tests/lab/raft.py'", python());
-    let mut command = Command::new(program());
-    command
-        .args(["run", "lines.txt", "--program", &own])
-        .current_dir(&folder);
+    let program = format!("3={} '{ROOT}/tests/lab/raft.py'", python());
 
-    let out = String::from_utf8(command.output().unwrap().stdout).unwrap();
+    let (_, out, _) = run_with_arguments(folder.path(), &["run", "lines.txt", "--program", &program]);
     assert!(
         out.contains("you cut S3 off") && out.contains("leads term 2"),
         "{out}"
@@ -171,7 +166,7 @@ fn a_plain_script_finds_the_leader_among_programs() {
 }
 
 #[test]
-fn other_words_for_an_option_work_and_get_ours() {
+fn option_synonyms_work_and_print_the_canonical_form() {
     let folder = folder_with(&[("lines.txt", LINES)]);
     for (typed, ours) in [
         ("--headless lines.txt", "run lines.txt"),
@@ -185,7 +180,8 @@ fn other_words_for_an_option_work_and_get_ours() {
         ),
         ("run --resume --time 1s", "run --load last --for 1s"),
     ] {
-        let (ran, expected) = (run(&folder, typed), run(&folder, ours));
+        let ran = run(&folder, typed);
+        let expected = run(&folder, ours);
         assert_eq!((ran.code, ran.out), (expected.code, expected.out), "{typed}");
         let hint = if typed.starts_with("run") {
             ""
@@ -285,7 +281,7 @@ fn a_comment_does_not_change_the_kind_of_a_script() {
 }
 
 #[test]
-fn a_file_with_numbered_rows_is_told_the_form_that_works() {
+fn table_with_numbered_rows_is_rejected_with_a_valid_example() {
     let table = "| server | 1 | 2 |\n|---|---|---|\n| @1 | 1 | 1 |\n| @2 | 1 | |\n| @3 | 1 | |\n";
     let ran = |prefix| {
         run(

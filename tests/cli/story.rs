@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
-use std::process::Command;
 
 use raft_simulator::fuzz::Random;
 use ratatui::Terminal;
@@ -12,20 +11,19 @@ use ratatui::backend::TestBackend;
 use serde_json::Value;
 
 use crate::common::actions::action;
-use crate::common::program::program;
+use crate::common::program::run;
 use crate::common::screen::Screen;
 
-fn run(folder: &Path, arguments: &str) -> String {
-    let mut command = Command::new(program());
-    command.args(["run", "--story"]).args(arguments.split(' '));
-    let output = command.current_dir(folder).output().unwrap();
-    assert!(output.status.success(), "{output:?}");
-    String::from_utf8(output.stdout).unwrap()
+/// Returns the output of `run --story`, which must succeed.
+fn run_story(folder: &Path, arguments: &str) -> String {
+    let ran = run(folder, &format!("run --story {arguments}"));
+    assert_eq!(ran.code, 0, "{}{}", ran.out, ran.error);
+    ran.out
 }
 
 /// Returns the printed rows without their times and the summary.
 fn rows(arguments: &str) -> Vec<String> {
-    let text = run(
+    let text = run_story(
         Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/cases")),
         arguments,
     );
@@ -34,7 +32,7 @@ fn rows(arguments: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_write_is_committed_below_the_restarts_that_allow_it() {
+fn commit_is_listed_after_the_restarts_that_allow_it() {
     let mut rows = rows("--for 1s --commands minority-commits.ron");
     rows.retain(|row| !row.ends_with("catches up"));
     assert_eq!(
@@ -51,14 +49,12 @@ fn a_write_is_committed_below_the_restarts_that_allow_it() {
 }
 
 #[test]
-fn a_forced_timeout_is_not_told_as_silence() {
+fn forced_timeout_is_not_reported_as_silence() {
     let folder = tempfile::tempdir().unwrap();
     let told = |script: &str, time: &str| {
         fs::write(folder.path().join("script.txt"), script).unwrap();
-        let mut command = Command::new(program());
-        command.args("run --nodes 3 --seed 42 --commands script.txt --for".split(' '));
-        let output = command.arg(time).current_dir(folder.path()).output().unwrap();
-        let text = String::from_utf8(output.stdout).unwrap();
+        let command = format!("run --nodes 3 --seed 42 --commands script.txt --for {time}");
+        let text = run(&folder, &command).out;
         ["was made to time out", "of silence"].map(|words| text.matches(words).count())
     };
 
@@ -72,7 +68,7 @@ fn a_forced_timeout_is_not_told_as_silence() {
 }
 
 #[test]
-fn only_the_users_own_commands_are_told_as_you() {
+fn only_user_commands_are_attributed_to_you() {
     let folder = tempfile::tempdir().unwrap();
     let scene = r#"(nodes: 3, then: [(at: 0.1, do: Crash(1)), (at: 0.8, do: Propose(command: "x=1"))])"#;
     fs::write(folder.path().join("own.ron"), scene).unwrap();
@@ -81,7 +77,7 @@ fn only_the_users_own_commands_are_told_as_you() {
         "(commands: [(at: 1, do: Restart(1))])",
     )
     .unwrap();
-    let printed = run(
+    let printed = run_story(
         folder.path(),
         "own.ron --for 1s --commands script.ron --lamport a.svg",
     );
@@ -157,7 +153,7 @@ fn assert_views_agree(seeds: Range<u64>) {
             path("screen.svg")
         ));
 
-        let printed = run(
+        let printed = run_story(
             folder.path(),
             &format!("--seed {seed} --for {end}s --commands own.ron --lamport run.svg"),
         );
@@ -192,7 +188,7 @@ fn assert_views_agree(seeds: Range<u64>) {
 
 #[test]
 #[ignore = "slow; ./check runs it"]
-fn all_views_give_each_write_the_same_fate() {
+fn all_views_give_each_write_the_same_outcome() {
     assert_views_agree(0..8);
 }
 

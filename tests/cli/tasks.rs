@@ -110,7 +110,7 @@ fn an_unknown_name_in_a_goal_has_its_line() {
 }
 
 #[test]
-fn names_that_hide_the_usual_ones_are_not_used() {
+fn custom_names_that_shadow_default_names_are_ignored() {
     let start = "S0: 1 / S1: 1 / S2: 1";
     let task =
         format!(r#"(title: "T", start: {start:?}, time: 0.1, goals: [(end: "S1 is down and S2 is up")])"#);
@@ -137,7 +137,7 @@ fn names_that_hide_the_usual_ones_are_not_used() {
 }
 
 #[test]
-fn an_experiment_has_the_same_results_with_own_names() {
+fn custom_names_do_not_change_experiment_results() {
     let rest = r#"commands: [(at: 0.0, do: "elect Bob"), (at: 1.0, do: "write Bob x=2")],
         measure: Time(until: "entry x=2 at Cy")"#;
     let named = experiment("Ann: 1 1 / Bob: 1 1 / Cy: 1", rest);
@@ -210,7 +210,7 @@ fn a_refusal_recommends_only_what_the_task_allows() {
 }
 
 #[test]
-fn only_the_value_that_a_goal_names_decides_what_its_number_means() {
+fn number_in_a_goal_is_an_index_unless_that_value_was_written() {
     let is_met = |goal: &str, lines: &[&str]| {
         let task = format!("(title: \"T\", start: \"1 leader / 1 / 1\", time: 9, goals: [(end: {goal:?})])");
         let timed = lines
@@ -265,7 +265,7 @@ fn check_recommends_the_clear_form_of_a_condition() {
 
 #[test]
 fn a_value_that_inherits_a_setting_gets_a_remark() {
-    for (common, own, is_inherited) in [
+    for (common, value_start, is_inherited) in [
         ("(300, 600)", "(nodes: 5)", true),
         ("(300, 600)", "\"1 / 1\"", true),
         (
@@ -277,7 +277,7 @@ fn a_value_that_inherits_a_setting_gets_a_remark() {
     ] {
         let text = format!(
             "(title: \"E\", start: (nodes: 3, settings: (election_timeout_ms: {common})), trials: 1,
-            vary: [(name: \"size\", values: [(name: \"own\", start: {own})])], measure: Time(until: \"a leader\"))"
+            vary: [(name: \"size\", values: [(name: \"own\", start: {value_start})])], measure: Time(until: \"a leader\"))"
         );
         let folder = folder_with(&[("a.ron", text)]);
         let ran = run(&folder, "experiment a.ron --format json");
@@ -287,7 +287,7 @@ fn a_value_that_inherits_a_setting_gets_a_remark() {
             assert_eq!(
                 remarks.contains("`election_timeout_ms`"),
                 is_inherited,
-                "{common} {own}"
+                "{common} {value_start}"
             );
         }
     }

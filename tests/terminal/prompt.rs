@@ -77,7 +77,7 @@ fn a_signal_saves_the_work_and_restores_the_terminal() {
 }
 
 #[test]
-fn work_is_saved_while_the_user_thinks() {
+fn work_is_saved_while_the_prompt_is_idle() {
     let mut person = Person::starts(&START);
     person.sees("raft>").types("write x=7\r").sees("copies");
 
@@ -101,7 +101,7 @@ fn a_closed_window_saves_the_work() {
 }
 
 #[test]
-fn the_screen_begins_after_the_lines_of_do() {
+fn do_option_runs_before_the_screen_starts() {
     let mut person = Person::starts(&["--seed", "42", "--do", "write x=7", "--do", "crash 2"]);
     person.sees("You crash S2").sees("x=7").sees("RUNNING");
     person.types("q").leaves(0);
@@ -112,7 +112,7 @@ fn the_screen_begins_after_the_lines_of_do() {
 }
 
 #[test]
-fn a_program_of_a_student_is_explained_and_goes_on() {
+fn student_program_keeps_running_after_an_explanation() {
     if lacks_python() {
         return;
     }
@@ -153,7 +153,7 @@ fn undo_returns_from_a_scene_or_a_slide_after_a_command() {
 }
 
 #[test]
-fn a_question_has_no_comment() {
+fn hash_sign_in_a_help_question_starts_no_comment() {
     let mut person = Person::starts_with(&DUMB, &START);
     let shown = person.converses(["help What is the # of servers in a quorum?"]);
     person.types("\x04").leaves(0);
@@ -162,7 +162,7 @@ fn a_question_has_no_comment() {
 }
 
 #[test]
-fn a_question_without_help_is_told_of_it() {
+fn bare_question_suggests_the_help_command() {
     let mut person = Person::starts_with(&DUMB, &START);
     for question in [
         "what is a term",
