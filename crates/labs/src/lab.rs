@@ -1,4 +1,5 @@
-//! The tests of a student's program: directed situations in stages, and random runs.
+//! Tests for a student's Raft program. Each stage has scripted test cases, called situations. The
+//! last stages also have runs with random faults.
 
 pub mod random;
 pub mod situation;
@@ -6,5 +7,5 @@ pub mod stages;
 #[cfg(test)]
 mod tests;
 
-/// Each situation is repeated with this number of seeds. They change the timing.
+/// Number of seeds that each situation runs with. The seed changes the timing.
 pub const SEEDS: u64 = 10;

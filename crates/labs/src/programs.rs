@@ -1,8 +1,8 @@
-//! Programs of the user as servers, in any language.
+//! Runs the user's programs, written in any language, as Raft servers.
 //!
-//! Each program is a process of its own. It speaks the protocol of `docs/PROTOCOL.md`: one line of
-//! JSON for each event, and one for each answer. Programs start only because the user named them on
-//! the command line, never because of a save or a share code.
+//! Each program is a separate process that speaks the protocol of `docs/PROTOCOL.md`: one line of
+//! JSON for each event, and one for each answer. A program starts only if the user named it on the
+//! command line, never because of a save or a share code.
 
 mod fields;
 mod history;
@@ -32,25 +32,29 @@ use self::process::ProgramLauncher;
 /// A program that the user named: `python3 raft.py` for all servers, or `3=./mine` for one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamedProgram {
-    /// The server that it runs. `None` stands for all servers without a program of their own.
+    /// The server that runs this program. `None` means all servers that have no other program.
     pub server: Option<NodeId>,
     /// The program and its arguments. There is at least one word.
     pub words: Vec<String>,
 }
 
 impl NamedProgram {
-    /// Reads the value of `--program`. Quotes work as in a shell.
+    /// Parses the value of `--program`, e.g. `python3 'my raft.py'` or `3=./mine`. Quotes work as
+    /// in a shell.
     ///
     /// # Errors
     ///
-    /// Describes the mistake in the text.
+    /// Returns a message for the user if a quote is not closed, or if the command is empty.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let numbered = text.split_once('=');
-        let numbered = numbered.and_then(|(number, rest)| Some((number.trim().parse().ok()?, rest)));
-        let (server, command) = match numbered {
-            Some((number, rest)) => (Some(NodeId::new(number)), rest),
-            None => (None, text),
+        // An `=` can also be part of an argument, as in `./mine x=1`.
+        let (server, command) = if let Some((prefix, command)) = text.split_once('=')
+            && let Ok(number) = prefix.trim().parse()
+        {
+            (Some(NodeId::new(number)), command)
+        } else {
+            (None, text)
         };
+
         let words = SHELL
             .split(command)
             .ok_or_else(|| format!("`{command}` lacks a closing quote"))?;
@@ -60,8 +64,9 @@ impl NamedProgram {
         Ok(Self { server, words })
     }
 
-    /// Returns the text that [`parse`](Self::parse) reads.
-    fn text(&self) -> String {
+    /// Formats the program as a value of `--program`, e.g. `3=./mine`. This is the inverse of
+    /// [`parse`](Self::parse).
+    fn to_option_value(&self) -> String {
         let command = SHELL.join(&self.words);
         match self.server {
             Some(server) => format!("{}={command}", server.number()),
@@ -73,14 +78,14 @@ impl NamedProgram {
 /// Whether the user can go back in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimeTravel {
-    /// All answers of the programs are remembered.
+    /// The programs' answers are cached, so that a run can be rewound.
     Possible,
-    /// Time only moves forward, and nothing is remembered.
+    /// Time only moves forward, and no answers are cached.
     Impossible,
 }
 
-/// Sets the flag on SIGINT and SIGTERM. The default reaction to these signals would leave the
-/// programs behind, and one that hangs would run forever.
+/// Installs handlers that set `interrupted` on SIGINT and SIGTERM. The default handlers would leave
+/// the programs' processes behind, and a program that hangs would run forever.
 ///
 /// # Errors
 ///
@@ -99,23 +104,25 @@ pub struct Programs {
     time_travel: TimeTravel,
     interrupted: Arc<AtomicBool>,
     /// The first reason why a process could not start.
-    failed_start: Arc<OnceLock<String>>,
-    /// What the first program that failed had printed to standard error.
-    last_words: Arc<OnceLock<Vec<String>>>,
-    /// The optional parts of the protocol that the programs support.
+    spawn_error: Arc<OnceLock<String>>,
+    /// The lines that the first program to fail had printed to standard error.
+    failure_stderr: Arc<OnceLock<Vec<String>>>,
+    /// True once a program has declared that it has its own clock.
     has_clock: Arc<AtomicBool>,
+    /// True if such a program has also declared that it was written for the Go lab's network.
     is_for_labrpc: Arc<AtomicBool>,
 }
 
 impl Programs {
-    /// Creates the list. After `interrupted` is set, the programs answer no more events.
+    /// Creates the list of programs, without starting them. After `interrupted` is set, the
+    /// programs answer no more events.
     pub fn new(named: Vec<NamedProgram>, time_travel: TimeTravel, interrupted: Arc<AtomicBool>) -> Self {
         Self {
             named,
             time_travel,
             interrupted,
-            failed_start: Arc::default(),
-            last_words: Arc::default(),
+            spawn_error: Arc::default(),
+            failure_stderr: Arc::default(),
             has_clock: Arc::default(),
             is_for_labrpc: Arc::default(),
         }
@@ -128,49 +135,68 @@ impl Programs {
 
     /// Returns the source for new clusters, or `None` if the user named no program.
     pub fn into_source(self) -> Option<Arc<dyn ProgramSource>> {
-        (!self.is_empty()).then(|| Arc::new(self) as Arc<dyn ProgramSource>)
-    }
-}
-
-impl ProgramSource for Programs {
-    fn options(&self) -> String {
-        let options = self.named.iter().map(|program| {
-            let text = program.text();
-            format!(" --program {}", SHELL.quote(&text))
-        });
-        options.collect()
-    }
-
-    fn start(&self, nodes: u64) -> Result<BTreeMap<NodeId, Box<dyn Program>>, String> {
-        let mut chosen: BTreeMap<NodeId, &NamedProgram> = BTreeMap::new();
-        for program in self.named.iter().filter(|program| program.server.is_none()) {
-            chosen.extend((1..=nodes).map(|number| (NodeId::new(number), program)));
+        if self.is_empty() {
+            return None;
         }
+        Some(Arc::new(self))
+    }
+
+    /// Returns the program of each server in a cluster of `nodes` servers. Servers without a
+    /// program are left out.
+    ///
+    /// # Errors
+    ///
+    /// Returns a message for the user if a program is meant for a server that does not exist.
+    fn assign_to_servers(&self, nodes: u64) -> Result<BTreeMap<NodeId, &NamedProgram>, String> {
+        let mut assignments = BTreeMap::new();
+        for program in self.named.iter().filter(|program| program.server.is_none()) {
+            assignments.extend((1..=nodes).map(|number| (NodeId::new(number), program)));
+        }
+
+        // A program for one server overrides a program for all servers.
         for program in &self.named {
             let Some(server) = program.server else { continue };
             if !(1..=nodes).contains(&server.number()) {
                 return Err(format!(
                     "there is no server {} for `{}`. The servers are 1 to {nodes}",
                     server.number(),
-                    program.text()
+                    program.to_option_value()
                 ));
             }
-            chosen.insert(server, program);
+            assignments.insert(server, program);
         }
-        if nodes == 1 && !chosen.is_empty() {
-            // It could lead and commit before its disk has saved its vote, because it needs no
-            // messages.
+        Ok(assignments)
+    }
+}
+
+impl ProgramSource for Programs {
+    /// Returns the command-line options that name the programs, each after a space.
+    fn options(&self) -> String {
+        let options = self.named.iter().map(|program| {
+            let value = program.to_option_value();
+            format!(" --program {}", SHELL.quote(&value))
+        });
+        options.collect()
+    }
+
+    fn start(&self, nodes: u64) -> Result<BTreeMap<NodeId, Box<dyn Program>>, String> {
+        let assignments = self.assign_to_servers(nodes)?;
+        if nodes == 1 && !assignments.is_empty() {
+            // A single server needs no messages, so it could lead and commit before its vote is on
+            // disk.
             return Err("a program needs at least one other server. Use --nodes 2 or more".to_owned());
         }
-        let started = chosen.into_iter().map(|(id, program)| {
-            let launcher = ProgramLauncher::new(id, program.words.clone(), self);
+
+        let mut running_programs = BTreeMap::new();
+        for (server, named_program) in assignments {
+            let launcher = ProgramLauncher::new(server, named_program.words.clone(), self);
             let program: Box<dyn Program> = match self.time_travel {
                 TimeTravel::Possible => Box::new(RewindableProgram::start(launcher)?),
                 TimeTravel::Impossible => Box::new(ForwardOnlyProgram::start(launcher)?),
             };
-            Ok((id, program))
-        });
-        started.collect()
+            running_programs.insert(server, program);
+        }
+        Ok(running_programs)
     }
 }
 
@@ -179,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn programs_are_named_as_in_a_shell() {
+    fn parses_program_option_with_shell_quoting() {
         let parsed = |text| NamedProgram::parse(text).map(|program| (program.server, program.words));
         let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
         assert_eq!(
@@ -192,12 +218,12 @@ mod tests {
         assert!(parsed("python3 'raft.py").is_err());
         for text in ["python3 'my raft.py'", "3=./mine"] {
             let program = NamedProgram::parse(text).unwrap();
-            assert_eq!(NamedProgram::parse(&program.text()), Ok(program));
+            assert_eq!(NamedProgram::parse(&program.to_option_value()), Ok(program));
         }
     }
 
     #[test]
-    fn a_program_needs_its_server() {
+    fn start_rejects_missing_server_and_single_server_cluster() {
         let named = vec![NamedProgram::parse("3=./mine").unwrap()];
         let programs = Programs::new(named, TimeTravel::Impossible, Arc::default());
         let error = programs.start(2).err();
@@ -205,8 +231,9 @@ mod tests {
             error.as_deref(),
             Some("there is no server 3 for `3=./mine`. The servers are 1 to 2")
         );
-        let alone = vec![NamedProgram::parse("./mine").unwrap()];
-        let programs = Programs::new(alone, TimeTravel::Impossible, Arc::default());
+
+        let named = vec![NamedProgram::parse("./mine").unwrap()];
+        let programs = Programs::new(named, TimeTravel::Impossible, Arc::default());
         let error = programs.start(1).err().unwrap();
         assert!(error.contains("at least one other server"), "{error}");
     }

@@ -1,4 +1,4 @@
-//! Runs with random faults, for stages that need all of Raft.
+//! Tests a student's program with random faults, in the stages that need all of Raft.
 
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
@@ -10,99 +10,123 @@ use std::time::{Duration, Instant};
 use raft_play_files::save::script::Script;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
-use raft_simulator::fuzz::{Broken, Campaign, Options, Run, shrink};
+use raft_simulator::fuzz::{Broken, Campaign, Failure, Moment, Options, Plan, Run, shrink};
+use raft_simulator::playground::WrongStep;
 
-use super::situation::{FailedRun, rule_of};
+use super::situation::{FailedRun, describe_property_rule};
 use crate::programs::Programs;
 use crate::programs::open_files::clusters_at_once;
 
-/// The rule behind a failure that is not a violated guarantee.
+/// The rule to show for a failure that violates no guarantee, such as a lack of progress.
 pub const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \
     leader, commit commands, and get the same log.";
 
-/// Numbers of servers. Some mistakes need three, and others need five: if one vote counts twice, it makes
-/// no difference with three servers.
-pub(crate) const NODES: [u64; 2] = [3, 5];
+/// Numbers of servers to test with. Some mistakes show only with three, and others only with five.
+/// For example, counting a vote twice makes no difference with three servers.
+pub(crate) const CLUSTER_SIZES: [u64; 2] = [3, 5];
 /// Virtual time of a run.
-const LENGTH: Duration = Duration::from_secs(10);
-/// Real time for shortening a failed run.
-const PATIENCE: Duration = Duration::from_secs(10);
+const RUN_LENGTH: Duration = Duration::from_secs(10);
+/// Real time allowed for shrinking a failed run.
+const SHRINK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Runs the program with random faults. Returns its first mistake, in a run that is as short as
-/// possible.
-pub fn mistake(programs: &Programs, seed: u64, runs: u64, interrupted: &AtomicBool) -> Option<FailedRun> {
-    let runs = runs / NODES.len() as u64;
-    let mut clusters = NODES.into_iter();
-    clusters.find_map(|nodes| mistake_of(programs, nodes, seed..seed + runs, interrupted))
+/// Tests the programs in `run_count` runs with random faults, split evenly among the cluster sizes.
+/// Returns the first failed run, shrunk as far as possible.
+pub fn mistake(
+    programs: &Programs,
+    first_seed: u64,
+    run_count: u64,
+    interrupted: &AtomicBool,
+) -> Option<FailedRun> {
+    let runs_per_size = run_count / CLUSTER_SIZES.len() as u64;
+    let seeds = first_seed..first_seed + runs_per_size;
+    CLUSTER_SIZES
+        .into_iter()
+        .find_map(|nodes| find_and_shrink_failed_run(programs, nodes, seeds.clone(), interrupted))
 }
 
-/// Returns the options of a run with this number of servers.
+/// Returns the fuzzer's options for a cluster of `nodes` servers that run the programs.
 pub fn options(programs: &Programs, nodes: u64) -> Options {
     Options {
         nodes: Some(nodes),
-        length: LENGTH,
+        length: RUN_LENGTH,
         programs: Some(Arc::new(programs.clone())),
         ..Options::default()
     }
 }
 
-fn mistake_of(
+/// Fuzzes a cluster of `nodes` servers with each seed, and shrinks the first run that fails.
+fn find_and_shrink_failed_run(
     programs: &Programs,
     nodes: u64,
     seeds: Range<u64>,
     interrupted: &AtomicBool,
 ) -> Option<FailedRun> {
+    let cpu_count = thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
     let campaign = Campaign {
         first: seeds.start,
         end: Some(seeds.end),
         options: options(programs, nodes),
-        threads: clusters_at_once(
-            thread::available_parallelism().unwrap_or(NonZeroUsize::MIN),
-            nodes,
-        ),
-        // The check for determinism continues runs from saves, and these can't contain programs.
+        threads: clusters_at_once(cpu_count, nodes),
+        // No determinism check: it continues runs from saves, and a save can't contain programs.
         watch_every: 0,
     };
-    let mut failed: Option<Run> = None;
+    let run = run_until_failure(&campaign, interrupted)?;
+
+    let shrink_start = Instant::now();
+    let should_continue = || shrink_start.elapsed() < SHRINK_TIMEOUT && !interrupted.load(Ordering::Relaxed);
+    let Some(shrunk) = shrink::<KeyValue>(&run, &campaign.options, &should_continue) else {
+        // The run can't be shrunk, so report all of it.
+        return Some(build_failed_run(
+            run.plan,
+            run.end,
+            &run.failure?,
+            run.wrong_steps,
+        ));
+    };
+
+    // `commands` includes the recovery phase, which the shrunk plan lacks.
+    let plan = Plan {
+        commands: shrunk.commands(),
+        ..shrunk.plan
+    };
+    Some(build_failed_run(
+        plan,
+        shrunk.end,
+        &shrunk.failure,
+        shrunk.wrong_steps,
+    ))
+}
+
+/// Runs the campaign until a run fails or the user interrupts. Returns the failed run with the
+/// lowest seed.
+fn run_until_failure(campaign: &Campaign, interrupted: &AtomicBool) -> Option<Run> {
+    let mut failed_run: Option<Run> = None;
     campaign.run::<KeyValue>(|run| {
-        let is_first = failed
+        // Runs finish in any order, and those in progress still arrive after a `Break`.
+        let has_lowest_seed = failed_run
             .as_ref()
-            .is_none_or(|failed| run.plan.seed < failed.plan.seed);
-        if run.failure.is_some() && is_first {
-            failed = Some(run);
+            .is_none_or(|failed_run| run.plan.seed < failed_run.plan.seed);
+        if run.failure.is_some() && has_lowest_seed {
+            failed_run = Some(run);
         }
-        if failed.is_some() || interrupted.load(Ordering::Relaxed) {
+
+        if failed_run.is_some() || interrupted.load(Ordering::Relaxed) {
             ControlFlow::Break(())
         } else {
             ControlFlow::Continue(())
         }
     });
-    let run = failed?;
-    let begun = Instant::now();
-    let go_on = || begun.elapsed() < PATIENCE && !interrupted.load(Ordering::Relaxed);
-    let small = shrink::<KeyValue>(&run, &campaign.options, &go_on);
-    let (commands, plan, end, failure, wrong_steps) = match small {
-        Some(small) => (
-            small.commands(),
-            small.plan,
-            small.end,
-            small.failure,
-            small.wrong_steps,
-        ),
-        None => (
-            run.plan.commands.clone(),
-            run.plan,
-            run.end,
-            run.failure?,
-            run.wrong_steps,
-        ),
-    };
+    failed_run
+}
+
+/// Converts a failure that the fuzzer found to a report, with a script that stops at `end`.
+fn build_failed_run(plan: Plan, end: Moment, failure: &Failure, wrong_steps: Vec<WrongStep>) -> FailedRun {
     let rule = match failure.broken {
-        Broken::Property(property) => Some(rule_of(property)),
+        Broken::Property(property) => Some(describe_property_rule(property)),
         Broken::WrongStep(rule) => Some(format!("{}: {}.", rule.section(), rule.sentence())),
         _ => None,
     };
-    Some(FailedRun {
+    FailedRun {
         is_protocol: failure.broken == Broken::Property(Property::ProgramAnswers),
         sentence: format!("{} (at {} s, seed {})", failure.detail, failure.at, plan.seed),
         wrong_steps,
@@ -112,8 +136,8 @@ fn mistake_of(
         script: Script {
             until: Some(end.at),
             after: Some(end.after),
-            commands,
+            commands: plan.commands,
             ..Script::default()
         },
-    })
+    }
 }

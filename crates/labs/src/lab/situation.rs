@@ -14,6 +14,8 @@ use super::stages::{LabTestSituation, stage_of};
 use crate::programs::Programs;
 use crate::programs::observed::has_clock;
 
+const NANOS_PER_MILLI: u64 = 1_000_000;
+
 /// Why a cluster of the user's programs can't start.
 #[derive(Debug, thiserror::Error)]
 pub enum LabStartError {
@@ -25,114 +27,155 @@ pub enum LabStartError {
 
 /// A run in which the program made a mistake.
 pub struct FailedRun {
-    /// What is wrong, in a sentence.
+    /// Description of the mistake. It ends with the time and seed, e.g. `(at 0.100 s, seed 1)`.
     pub sentence: String,
     /// The steps that broke a rule of Figure 2. They led to the mistake.
     pub wrong_steps: Vec<WrongStep>,
     /// The rule that the program broke, if a check found the mistake.
     pub rule: Option<String>,
-    /// True if the program crashed, hung, or gave an answer that the protocol does not have.
+    /// True if the program crashed, hung, or gave an answer that violates the protocol.
     pub is_protocol: bool,
     pub nodes: u64,
     pub seed: u64,
-    /// The commands, up to the mistake.
+    /// The commands that reproduce the run, up to the mistake.
     pub script: Script,
 }
 
 impl LabTestSituation {
-    /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds the steps
-    /// that break a rule of a later stage to `wrong_steps`.
+    /// Runs the situation, and returns a report if the program makes a mistake.
+    ///
+    /// Appends all steps that break a rule of Figure 2 to `wrong_steps`. If the program passes,
+    /// these steps only break rules of later stages.
     pub fn mistake(
         &self,
         programs: &Programs,
         (stage, seed): (usize, u64),
         wrong_steps: &mut Vec<WrongStep>,
     ) -> Result<Option<FailedRun>, LabStartError> {
-        let mut commands = self.script();
-        let mut attempt = self.attempt(programs, seed, &commands)?;
-        wrong_steps.extend_from_slice(attempt.world.wrong_steps());
-        // A program that does not answer would use up its time limit in each attempt.
-        let shortened = attempt
-            .violated()
-            .filter(|property| *property != Property::ProgramAnswers);
-        if let Some(property) = shortened {
-            // Some commands are only necessary for other programs.
-            commands.truncate(attempt.executed);
-            let mut place = commands.len();
-            while place > 0 {
-                place -= 1;
-                let mut fewer = commands.clone();
-                fewer.remove(place);
-                let other = self.attempt(programs, seed, &fewer)?;
-                if other.violated() == Some(property) {
-                    fewer.truncate(other.executed);
-                    place = place.min(fewer.len());
-                    (attempt, commands) = (other, fewer);
-                }
+        let mut run = self.run_on_new_cluster(programs, seed, self.parse_commands())?;
+        wrong_steps.extend_from_slice(run.world.wrong_steps());
+
+        // Don't shrink after a protocol error: a program that hangs would use up its time limit in
+        // every attempt.
+        if let Some(property) = run.violated_property()
+            && property != Property::ProgramAnswers
+        {
+            run = self.shrink_run(programs, seed, run, property)?;
+        }
+
+        Ok(self.report_failure(run, stage, seed))
+    }
+
+    /// Removes the commands that `run` does not need to violate `property`. A situation can have
+    /// commands that only serve to expose other mistakes.
+    fn shrink_run(
+        &self,
+        programs: &Programs,
+        seed: u64,
+        mut run: LabSituationRun,
+        property: Property,
+    ) -> Result<LabSituationRun, LabStartError> {
+        // Try to leave out each command, from the last to the first.
+        let mut index = run.executed_commands.len();
+        while index > 0 {
+            index -= 1;
+            let mut fewer_commands = run.executed_commands.clone();
+            fewer_commands.remove(index);
+
+            let shorter_run = self.run_on_new_cluster(programs, seed, fewer_commands)?;
+            if shorter_run.violated_property() == Some(property) {
+                run = shorter_run;
+                // The violation may come earlier, which drops the commands after it.
+                index = index.min(run.executed_commands.len());
             }
         }
-        let LabSituationRun {
-            world,
-            executed,
-            wrong,
-        } = attempt;
-        commands.truncate(executed);
-        // A wrong step comes before its harm, and names the rule that the student has missed.
-        let cause = wrong_step(&world, stage);
-        let violated = world.violation().map(|violation| violation.property);
-        let is_protocol = violated == Some(Property::ProgramAnswers);
-        let rule = cause.filter(|_| !is_protocol);
-        let rule = rule.map(|step| format!("{}: {}.", step.rule.section(), step.rule.sentence()));
-        let step = cause.filter(|_| wrong.is_none());
-        let at = step.map_or(world.now(), |step| step.at);
-        Ok(wrong.or(step.map(ToString::to_string)).map(|sentence| FailedRun {
-            is_protocol,
-            sentence: format!("{sentence} (at {at} s, seed {seed})"),
+        Ok(run)
+    }
+
+    /// Returns the report for `run`, or `None` if the run passes `stage`.
+    fn report_failure(&self, run: LabSituationRun, stage: usize, seed: u64) -> Option<FailedRun> {
+        let violated_property = run.violated_property();
+        let is_protocol_error = violated_property == Some(Property::ProgramAnswers);
+        let world = &run.world;
+        let wrong_step = find_wrong_step(world, stage);
+
+        // A wrong step fails the test even if it has caused no harm.
+        let (description, time) = match (run.failure, wrong_step) {
+            (Some(failure), _) => (failure, world.now()),
+            (None, Some(step)) => (step.to_string(), step.at),
+            (None, None) => return None,
+        };
+
+        // Prefer the rule of the wrong step. It comes before the violation, and is the rule that
+        // the student has missed.
+        let rule = match wrong_step {
+            Some(step) if !is_protocol_error => {
+                Some(format!("{}: {}.", step.rule.section(), step.rule.sentence()))
+            }
+            _ => violated_property.map(describe_property_rule),
+        };
+
+        Some(FailedRun {
+            is_protocol: is_protocol_error,
+            sentence: format!("{description} (at {time} s, seed {seed})"),
             wrong_steps: world.wrong_steps().to_vec(),
-            rule: rule.or(violated.map(rule_of)),
+            rule,
             nodes: self.nodes,
             seed,
             script: Script {
                 until: Some(world.now()),
                 after: Some(world.carried_out()),
-                commands,
+                commands: run.executed_commands,
                 ..Script::default()
             },
-        }))
+        })
     }
 
-    /// Like [`mistake`](Self::mistake), but only says what is wrong, and so needs a single run.
+    /// Runs the situation once, without shrinking, and describes the program's mistake, if any.
     #[cfg(test)]
-    pub(crate) fn finds(&self, programs: &Programs, (stage, seed): (usize, u64)) -> Option<String> {
-        let attempt = self
-            .attempt(programs, seed, &self.script())
+    pub(crate) fn find_mistake_without_shrinking(
+        &self,
+        programs: &Programs,
+        stage: usize,
+        seed: u64,
+    ) -> Option<String> {
+        let run = self
+            .run_on_new_cluster(programs, seed, self.parse_commands())
             .expect("the program starts");
-        let step = wrong_step(&attempt.world, stage).map(ToString::to_string);
-        attempt.wrong.or(step)
+        let wrong_step = find_wrong_step(&run.world, stage).map(ToString::to_string);
+        run.failure.or(wrong_step)
     }
 
-    /// False if the facts depend on timers that the programs don't use, because they have a clock.
+    /// Returns true if the situation's facts can be checked with these programs.
+    ///
+    /// They can't if the situation configures timers and a program has its own clock, because such
+    /// a program does not use the simulator's timers.
     pub fn is_staged(&self, programs: &Programs) -> bool {
-        let sets_timers = |timed: &TimedCommand| {
+        if !has_clock(programs) {
+            return true;
+        }
+
+        let configures_timers = self.parse_commands().iter().any(|timed_command| {
             matches!(
-                timed.command,
+                timed_command.command,
                 Command::ElectionTimeout { .. } | Command::Heartbeat { .. }
             )
-        };
-        !has_clock(programs) || !self.script().iter().any(sets_timers)
+        });
+        !configures_timers
     }
 
-    fn script(&self) -> Vec<TimedCommand> {
+    /// Parses `self.commands`, e.g. `(at: 0, do: Crash(2)), (at: 0.02, do: FireTimer(1))`.
+    fn parse_commands(&self) -> Vec<TimedCommand> {
         let script = Script::parse(&format!("(commands: [{}])", self.commands));
         script.expect("the situations are valid scripts").commands
     }
 
-    /// Starts a cluster with the programs, and executes the commands up to the first mistake.
-    fn attempt(
+    /// Starts a cluster with the programs, and executes `commands` up to the first failure.
+    fn run_on_new_cluster(
         &self,
         programs: &Programs,
         seed: u64,
-        commands: &[TimedCommand],
+        mut commands: Vec<TimedCommand>,
     ) -> Result<LabSituationRun, LabStartError> {
         let options = WorldOptions {
             nodes: self.nodes,
@@ -141,48 +184,60 @@ impl LabTestSituation {
             host: HostKind::Inline,
             data_dir: None,
         };
-        let started = programs.start(self.nodes).map_err(LabStartError::Programs)?;
-        let mut world = World::with_programs(options, started)?;
-        let mut executed = 0;
-        let wrong = self.play(&mut world, commands, &mut executed, self.is_staged(programs));
+        let running_programs = programs.start(self.nodes).map_err(LabStartError::Programs)?;
+        let mut world = World::with_programs(options, running_programs)?;
+
+        let can_check_facts = self.is_staged(programs);
+        let mut executed_count = 0;
+        let failure = self.play_until_failure(&mut world, &commands, &mut executed_count, can_check_facts);
+        commands.truncate(executed_count);
+
         Ok(LabSituationRun {
             world,
-            executed,
-            wrong,
+            executed_commands: commands,
+            failure,
         })
     }
 
-    /// Executes the commands up to the first mistake, and counts them in `executed`. Checks the
-    /// facts. Returns what is wrong.
-    fn play(
+    /// Executes `commands`, and checks each fact at its time. Stops at the first failure, and
+    /// describes it, e.g. `This should be true now, but is not: S1 leads term 1`.
+    ///
+    /// Counts the executed commands in `executed_count`. If `can_check_facts` is false, only a
+    /// violated guarantee is a failure, and refused commands are skipped.
+    fn play_until_failure(
         &self,
         world: &mut World<KeyValue>,
         commands: &[TimedCommand],
-        executed: &mut usize,
-        is_staged: bool,
+        executed_count: &mut usize,
+        can_check_facts: bool,
     ) -> Option<String> {
         for &(millis, fact) in self.facts {
-            let at = VirtualTime::from_nanos(millis * 1_000_000);
-            let due = commands[*executed..].iter().take_while(|timed| timed.at < at);
-            let mut player = CommandPlayer::through(at)
-                .after(due.cloned())
+            let fact_time = VirtualTime::from_nanos(millis * NANOS_PER_MILLI);
+            let due_commands = commands[*executed_count..]
+                .iter()
+                .take_while(|command| command.at < fact_time);
+            let mut player = CommandPlayer::through(fact_time)
+                .after(due_commands.cloned())
                 .stopping_at_violations(true);
 
-            let planned = *executed + player.commands_left();
+            // Run up to the time of the fact. The cluster can refuse a command, e.g. a proposal
+            // while there is no leader.
+            let planned_count = *executed_count + player.commands_left();
             while let PlayerStopReason::Refused(_, error) = player.play(world) {
-                if is_staged {
-                    *executed = planned - player.commands_left() - 1;
-                    // For example, there is no leader.
+                if can_check_facts {
+                    // The refused command does not count as executed.
+                    *executed_count = planned_count - player.commands_left() - 1;
                     return Some(format!("A step of this test is impossible: {error}"));
                 }
             }
-            *executed = planned - player.commands_left();
+            *executed_count = planned_count - player.commands_left();
 
             if let Some(violation) = world.violation() {
                 return Some(violation.detail.clone());
             }
+
             let condition: Condition = fact.parse().expect("the situations have valid conditions");
-            if is_staged && !Watch::new(condition).is_met(&world.snapshot(), &[]) {
+            if can_check_facts && !Watch::new(condition).is_met(&world.snapshot(), &[]) {
                 return Some(format!("This should be true now, but is not: {fact}"));
             }
         }
@@ -190,32 +245,33 @@ impl LabTestSituation {
     }
 }
 
-/// Returns the first step against a rule of this stage or an earlier one. It can be harmless in this
-/// run, and harmful with another seed.
-fn wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> {
+/// Returns the first step that breaks a rule of `stage` or of an earlier stage. Such a step can be
+/// harmless in this run, but harmful with another seed.
+fn find_wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> {
     world
         .wrong_steps()
         .iter()
         .find(|step| stage_of(step.rule) <= stage)
 }
 
-/// A cluster after the commands of a situation.
+/// The result of running the commands of a situation.
 struct LabSituationRun {
     world: World<KeyValue>,
-    /// Number of commands up to the first mistake.
-    executed: usize,
-    /// The first mistake, in a sentence.
-    wrong: Option<String>,
+    /// The commands up to the first failure.
+    executed_commands: Vec<TimedCommand>,
+    /// Description of the first failure: a refused command, a violated guarantee, or a false fact.
+    failure: Option<String>,
 }
 
 impl LabSituationRun {
-    fn violated(&self) -> Option<Property> {
+    fn violated_property(&self) -> Option<Property> {
         self.world.violation().map(|violation| violation.property)
     }
 }
 
-/// Returns the rule behind a property, in a sentence.
-pub(crate) fn rule_of(property: Property) -> String {
+/// Returns the rule that a student must follow to satisfy `property`, e.g.
+/// `docs/PROTOCOL.md describes what a program must answer.`
+pub(crate) fn describe_property_rule(property: Property) -> String {
     match property {
         Property::SyncedSurvives => {
             "Figure 2: currentTerm, votedFor and log are saved, and restored after a restart.".to_owned()

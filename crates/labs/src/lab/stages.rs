@@ -6,55 +6,57 @@ mod safety;
 
 use raft_simulator::playground::StepRule;
 
-/// The latest revision. A new situation needs a new one, so that a class can keep its scale.
+/// The latest revision of the lab. Adding a situation requires a new revision, so that a course can
+/// keep its scoring fixed.
 pub const REVISION: u8 = 4;
 
-/// A part of Raft, which can be tested without the later ones.
+/// A part of Raft that can be tested before the later parts are implemented.
 pub struct LabStage {
     pub title: &'static str,
-    /// Abilities that the program needs.
+    /// What the student must implement in this stage.
     pub task: &'static str,
     pub situations: &'static [LabTestSituation],
     /// Number of additional runs with random faults.
     pub random_runs: u64,
 }
 
-/// Commands, and what must be true afterwards.
+/// A scripted test case: commands for a cluster, and the facts that must hold as a result.
 pub struct LabTestSituation {
     /// Behaviour of a correct program.
     pub expected: &'static str,
     /// The first revision of the lab that has this situation.
     pub since: u8,
-    /// The rule of the paper that decides here.
+    /// The rule of the paper that this situation tests.
     pub rule: &'static str,
     /// Number of servers.
     pub nodes: u64,
-    /// The server that runs the program, among ours. `None` means that all servers run it.
+    /// The only server that runs the student's program. The others run the built-in Raft.
+    /// `None` means that all servers run the program.
     pub server: Option<u64>,
     /// The commands of a [`Script`](raft_play_files::save::script::Script).
     pub commands: &'static str,
-    /// Facts that must be true at a time in milliseconds, in order of time. The last one ends the
-    /// run.
+    /// Pairs of a time in milliseconds and a condition that must hold at that time, sorted by time.
+    /// The run ends after the last one.
     pub(crate) facts: &'static [(u64, &'static str)],
 }
 
-/// The stages.
+/// All stages, in order. Stage numbers start at 1.
 ///
-/// The situations leave all freedom that the paper leaves. For example, a server may ignore candidates
-/// while it has a leader (§6). So before `FireTimer`, the voters that have heard from a leader restart:
-/// they forget it.
+/// The situations allow every behaviour that the paper allows. For example, a server may ignore
+/// candidates while it has a leader (§6). So before a `FireTimer`, the situations restart the
+/// voters that have heard from a leader, which makes them forget that leader.
 pub const STAGES: &[LabStage] = &[
-    elections::VOTE,
-    elections::ELECT,
-    elections::KEEP,
-    logs::REPLICATE,
-    logs::REPAIR,
-    logs::SURVIVE,
-    safety::COMMIT,
-    safety::SNAPSHOTS,
+    elections::VOTE_STAGE,
+    elections::ELECT_STAGE,
+    elections::KEEP_LEADER_STAGE,
+    logs::REPLICATE_STAGE,
+    logs::REPAIR_STAGE,
+    logs::PERSISTENCE_STAGE,
+    safety::COMMIT_STAGE,
+    safety::SNAPSHOT_STAGE,
 ];
 
-/// Returns the first stage that fails if a step breaks a rule.
+/// Returns the number of the first stage that a program fails if it breaks `rule`.
 pub fn stage_of(rule: StepRule) -> usize {
     use StepRule as Rule;
     match rule {

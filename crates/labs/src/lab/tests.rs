@@ -14,77 +14,106 @@ use super::{SEEDS, random};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::tools::{lacks_python, python};
 
-/// A correct program, and a change that is still correct.
-type Style = (&'static str, &'static str, &'static str);
+/// A correct program in `tests/lab/styles`, with a text replacement that keeps it correct.
+struct Style {
+    file: &'static str,
+    old_code: &'static str,
+    new_code: &'static str,
+}
 
 const STYLES: &[Style] = &[
-    ("eager.py", "", ""),
-    ("plain.py", "", ""),
+    Style {
+        file: "eager.py",
+        old_code: "",
+        new_code: "",
+    },
+    Style {
+        file: "plain.py",
+        old_code: "",
+        new_code: "",
+    },
     // A leader sends one entry with each heartbeat, and nothing in between.
-    (
-        "plain.py",
-        "if me[\"nextIndex\"][other] <= len(me[\"log\"]):",
-        "if False:",
-    ),
+    Style {
+        file: "plain.py",
+        old_code: "if me[\"nextIndex\"][other] <= len(me[\"log\"]):",
+        new_code: "if False:",
+    },
     // A leader first sends heartbeats until a follower accepts one.
-    (
-        "plain.py",
-        "me[\"log\"][previous : previous + 1]",
-        "me[\"log\"][previous : previous + 1] if me[\"matchIndex\"][other] == previous else []",
-    ),
+    Style {
+        file: "plain.py",
+        old_code: "me[\"log\"][previous : previous + 1]",
+        new_code: "me[\"log\"][previous : previous + 1] if me[\"matchIndex\"][other] == previous else []",
+    },
     // While it has a leader, a server refuses its vote, and keeps its term (§6).
-    (
-        "eager.py",
-        "and has_leader:\n                return",
-        "and has_leader:\n                result = {\"type\": \"RequestVoteResponse\", \"term\": self.term, \"voteGranted\": False}\n                self.out.append({\"to\": other, \"reply_to\": event[\"request_id\"], \"message\": result})\n                return",
-    ),
+    Style {
+        file: "eager.py",
+        old_code: "and has_leader:\n                return",
+        new_code: "and has_leader:\n                result = {\"type\": \"RequestVoteResponse\", \"term\": self.term, \"voteGranted\": False}\n                self.out.append({\"to\": other, \"reply_to\": event[\"request_id\"], \"message\": result})\n                return",
+    },
 ];
 
-/// Returns what one run of a stage finds in a program. After the stage's situations come its random
-/// runs, with one test for each number of servers.
-fn finds(program: &str, stage: usize, (test, seed): (usize, u64)) -> Option<String> {
+/// Runs one test of a stage on a Python program, and describes the mistake that it finds.
+///
+/// Tests are numbered from 0. The stage's situations come first, followed by its random
+/// runs, with one test for each cluster size.
+fn find_mistake(source_code: &str, stage: usize, (test, seed): (usize, u64)) -> Option<String> {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("raft.py");
-    fs::write(&path, program).expect("the folder can be written");
+    fs::write(&path, source_code).expect("the folder can be written");
+
     let situations = STAGES[stage - 1].situations;
     let situation = situations.get(test);
-    let named = NamedProgram {
+    let program = NamedProgram {
         server: situation.and_then(|situation| situation.server).map(NodeId::new),
-        // Without its module `site`, Python starts twice as fast.
+        // `-S` skips the module `site`, so that Python starts twice as fast.
         words: [python(), "-S", &path.display().to_string()]
             .map(str::to_owned)
             .to_vec(),
     };
-    let programs = Programs::new(vec![named], TimeTravel::Impossible, Arc::default());
+    let programs = Programs::new(vec![program], TimeTravel::Impossible, Arc::default());
+
     if let Some(situation) = situation {
-        return situation.finds(&programs, (stage, seed));
+        return situation.find_mistake_without_shrinking(&programs, stage, seed);
     }
-    let options = random::options(&programs, random::NODES[test - situations.len()]);
+
+    let cluster_size = random::CLUSTER_SIZES[test - situations.len()];
+    let options = random::options(&programs, cluster_size);
     let failure = raft_simulator::fuzz::run::<raft_server::machine::KeyValue>(seed, &options).failure;
     failure.map(|failure| failure.detail)
 }
 
-/// Returns the runs of a stage with its default seed, the lowest seeds first.
-fn runs(stage: usize) -> impl Iterator<Item = (usize, u64)> {
-    let (situations, kinds) = (STAGES[stage - 1].situations.len(), random::NODES.len());
-    let all = |tests: std::ops::Range<usize>, seeds| {
-        (1..=seeds).flat_map(move |seed| tests.clone().map(move |test| (test, seed)))
+/// Returns the `(test, seed)` pairs that a stage runs by default. The situations come before the
+/// random runs, and both are sorted by seed.
+fn list_runs_of_stage(stage: usize) -> impl Iterator<Item = (usize, u64)> {
+    let situation_count = STAGES[stage - 1].situations.len();
+    let size_count = random::CLUSTER_SIZES.len();
+    let seeds_per_size = STAGES[stage - 1].random_runs / size_count as u64;
+
+    let pair_with_seeds = |tests: std::ops::Range<usize>, seed_count| {
+        (1..=seed_count).flat_map(move |seed| tests.clone().map(move |test| (test, seed)))
     };
-    let random_seeds = STAGES[stage - 1].random_runs / kinds as u64;
-    all(0..situations, SEEDS).chain(all(situations..situations + kinds, random_seeds))
+    let situation_runs = pair_with_seeds(0..situation_count, SEEDS);
+    let random_runs = pair_with_seeds(situation_count..situation_count + size_count, seeds_per_size);
+    situation_runs.chain(random_runs)
 }
 
-/// One run of its stage finds a mistake. Tries every `step`th one.
+/// Asserts that every `step`th mistake in `MISTAKES` is found by the run that is listed with it.
 fn assert_mistakes_are_found(step: usize) {
     if lacks_python() {
         return;
     }
+
     let mut missed = Vec::new();
     for mistake in MISTAKES.iter().step_by(step) {
-        let (program, stage) = (changed(mistake.changes), mistake.stage.parse().expect("a number"));
-        let is_found = |run: &(usize, u64)| finds(&program, stage, *run).is_some();
-        if !(runs(stage).any(|run| run == mistake.run) && is_found(&mistake.run)) {
-            missed.push(format!("{}: try {:?}", mistake.name, runs(stage).find(is_found)));
+        let source_code = changed(mistake.changes);
+        let stage = mistake.stage.parse().expect("a number");
+        let finds_mistake = |run: &(usize, u64)| find_mistake(&source_code, stage, *run).is_some();
+
+        let is_run_of_stage = list_runs_of_stage(stage).any(|run| run == mistake.run);
+        let is_found = is_run_of_stage && finds_mistake(&mistake.run);
+        if !is_found {
+            let suggested_run = list_runs_of_stage(stage).find(finds_mistake);
+            missed.push(format!("{}: try {:?}", mistake.name, suggested_run));
         }
     }
     assert!(missed.is_empty(), "{missed:#?}");
@@ -101,14 +130,21 @@ fn one_run_of_its_stage_finds_each_mistake() {
     assert_mistakes_are_found(1);
 }
 
-/// Tries every `step`th run of each stage.
+/// Asserts that the reference solution passes every `step`th test of each stage, with seed 1.
 fn assert_solution_passes(step: usize) {
     if lacks_python() {
         return;
     }
+
+    let solution = changed(&[]);
     for stage in 1..=STAGES.len() {
-        for run in runs(stage).filter(|(_, seed)| *seed == 1).step_by(step) {
-            assert_eq!(finds(&changed(&[]), stage, run), None, "stage {stage}, {run:?}");
+        let first_seed_runs = list_runs_of_stage(stage).filter(|(_, seed)| *seed == 1);
+        for run in first_seed_runs.step_by(step) {
+            assert_eq!(
+                find_mistake(&solution, stage, run),
+                None,
+                "stage {stage}, {run:?}"
+            );
         }
     }
 }
@@ -125,20 +161,38 @@ fn the_solution_passes_each_situation() {
     assert_solution_passes(1);
 }
 
-/// The situations do not forbid what the paper allows. Each style gets every `step`th one. The last
-/// stage needs snapshots, which these programs don't have.
+/// Asserts that each correct style passes every `step`th situation. The situations must not forbid
+/// what the paper allows.
 fn assert_styles_pass(step: usize) {
     if lacks_python() {
         return;
     }
-    for (place, &(name, old, new)) in STYLES.iter().enumerate() {
-        let source = format!("{}/../../tests/lab/styles/{name}", env!("CARGO_MANIFEST_DIR"));
-        let text = fs::read_to_string(source).expect("the program");
-        assert!(text.contains(old), "{name}: {old}");
-        let tests = |stage: usize| (0..STAGES[stage - 1].situations.len()).map(move |test| (stage, test));
-        for (stage, test) in (1..STAGES.len()).flat_map(tests).skip(place % step).step_by(step) {
-            let found = finds(&text.replacen(old, new, 1), stage, (test, 1));
-            assert_eq!(found, None, "{name} {new}: stage {stage}, test {test}");
+
+    // Leave out the last stage. It needs snapshots, which these programs don't have.
+    let mut tests = Vec::new();
+    for stage in 1..STAGES.len() {
+        let situation_count = STAGES[stage - 1].situations.len();
+        tests.extend((0..situation_count).map(|test| (stage, test)));
+    }
+
+    for (
+        style_index,
+        &Style {
+            file,
+            old_code,
+            new_code,
+        },
+    ) in STYLES.iter().enumerate()
+    {
+        let path = format!("{}/../../tests/lab/styles/{file}", env!("CARGO_MANIFEST_DIR"));
+        let original = fs::read_to_string(path).expect("the program");
+        assert!(original.contains(old_code), "{file}: {old_code}");
+        let source_code = original.replacen(old_code, new_code, 1);
+
+        // The offset gives each style different situations.
+        for &(stage, test) in tests.iter().skip(style_index % step).step_by(step) {
+            let mistake = find_mistake(&source_code, stage, (test, 1));
+            assert_eq!(mistake, None, "{file} {new_code}: stage {stage}, test {test}");
         }
     }
 }
@@ -158,8 +212,12 @@ fn every_correct_style_passes_all_situations() {
 #[test]
 fn each_revision_keeps_its_number_of_situations() {
     let situations = || STAGES.iter().flat_map(|stage| stage.situations);
-    let count = |revision| situations().filter(|it| it.since <= revision).count();
-    let counts: Vec<_> = (1..=super::stages::REVISION).map(count).collect();
+    let count_in_revision = |revision| {
+        situations()
+            .filter(|situation| situation.since <= revision)
+            .count()
+    };
+    let counts: Vec<_> = (1..=super::stages::REVISION).map(count_in_revision).collect();
     assert_eq!(counts, [25, 43, 54, 55]);
     assert_eq!(counts.last(), Some(&situations().count()));
 }

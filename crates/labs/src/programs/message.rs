@@ -1,4 +1,4 @@
-//! Messages and log entries as JSON, in the words of Figure 2.
+//! Converts messages and log entries to and from JSON, with the field names of Figure 2.
 
 use std::fmt::Write as _;
 
@@ -10,9 +10,10 @@ use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 
 use super::fields::TypoCheckedObject;
-use super::json::{JsonLineError, Number, null_or, quoted, read};
+use super::json::{JsonLineError, Number, deserialize_nullable, parse_json, to_json_string};
 
-pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
+/// Formats a message as JSON, e.g. `{"type": "InstallSnapshotResponse", "term": 3}`.
+pub(super) fn format_rpc(rpc: &Rpc) -> String {
     let name = rpc.name();
     match rpc {
         Rpc::RequestVote {
@@ -35,17 +36,9 @@ pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
             entries,
             commit,
         } => {
-            let mut list = String::new();
-            for entry in entries.as_slice() {
-                let command = match &entry.payload {
-                    Payload::Command(command) => quoted(&String::from_utf8_lossy(command)),
-                    _ => "null".to_owned(),
-                };
-                let comma = if list.is_empty() { "" } else { ", " };
-                let _ = write!(list, r#"{comma}{{"term": {}, "command": {command}}}"#, entry.term);
-            }
+            let entry_list = format_entries(entries.as_slice());
             format!(
-                r#"{{"type": "{name}", "term": {term}, "leaderId": {}, "prevLogIndex": {}, "prevLogTerm": {}, "entries": [{list}], "leaderCommit": {commit}}}"#,
+                r#"{{"type": "{name}", "term": {term}, "leaderId": {}, "prevLogIndex": {}, "prevLogTerm": {}, "entries": [{entry_list}], "leaderCommit": {commit}}}"#,
                 leader.number(),
                 previous.index,
                 previous.term
@@ -56,10 +49,11 @@ pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
             success,
             conflict,
         } => {
-            let conflict =
-                conflict.map(|index| format!(r#", "conflictIndex": {index}, "conflictTerm": null"#));
-            let conflict = conflict.unwrap_or_default();
-            format!(r#"{{"type": "{name}", "term": {term}, "success": {success}{conflict}}}"#)
+            let conflict_fields = match conflict {
+                Some(index) => format!(r#", "conflictIndex": {index}, "conflictTerm": null"#),
+                None => String::new(),
+            };
+            format!(r#"{{"type": "{name}", "term": {term}, "success": {success}{conflict_fields}}}"#)
         }
         Rpc::InstallSnapshot {
             term,
@@ -71,41 +65,65 @@ pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
             leader.number(),
             last.index,
             last.term,
-            quoted(data)
+            to_json_string(data)
         ),
         Rpc::InstallSnapshotResponse { term } => format!(r#"{{"type": "{name}", "term": {term}}}"#),
     }
 }
 
-/// Reads a message.
-///
-/// # Errors
-///
-/// Says what is wrong with it.
-pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
-    message_of(text).map_err(JsonLineError::into_text)
+/// Formats entries as the contents of a JSON array, e.g.
+/// `{"term": 1, "command": null}, {"term": 1, "command": "x=1"}`.
+fn format_entries(entries: &[Entry]) -> String {
+    let mut list = String::new();
+    for entry in entries {
+        let command = match &entry.payload {
+            Payload::Command(command) => to_json_string(&String::from_utf8_lossy(command)),
+            _ => "null".to_owned(),
+        };
+        let separator = if list.is_empty() { "" } else { ", " };
+        let _ = write!(
+            list,
+            r#"{separator}{{"term": {}, "command": {command}}}"#,
+            entry.term
+        );
+    }
+    list
 }
 
-/// Reads the entries of a log.
+/// Parses a message, e.g. `{"type": "RequestVoteResponse", "term": 3, "voteGranted": true}`.
 ///
 /// # Errors
 ///
-/// Says what is wrong with them.
+/// Returns a description of what is wrong with the message.
+pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
+    deserialize_rpc(text).map_err(JsonLineError::into_description)
+}
+
+/// Parses the entries of a log, e.g. `[{"term": 1, "command": "x=1"}]`.
+///
+/// # Errors
+///
+/// Returns a description of what is wrong with the entries.
 pub(crate) fn read_log(text: &str) -> Result<Vec<Entry>, String> {
     let entries: Vec<TypoCheckedObject<LogEntry>> =
-        read(text, " in `log`").map_err(JsonLineError::into_text)?;
+        parse_json(text, " in `log`").map_err(JsonLineError::into_description)?;
     Ok(entries.into_iter().map(Entry::from).collect())
 }
 
-/// Reads a message. Programs can add fields for each other.
-pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
-    fn fields<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, JsonLineError> {
-        read(text, " in `message`").map(|message: TypoCheckedObject<T>| message.value)
-    }
-    let MessageType { r#type } = fields(text)?;
-    Ok(match r#type {
+/// Parses the fields of a message that `T` has. Other fields are allowed, because programs can add
+/// fields for each other.
+fn parse_fields<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, JsonLineError> {
+    let message: TypoCheckedObject<T> = parse_json(text, " in `message`")?;
+    Ok(message.value)
+}
+
+/// Parses a message, e.g. `{"type": "RequestVoteResponse", "term": 3, "voteGranted": true}`.
+pub(super) fn deserialize_rpc(text: &str) -> Result<Rpc, JsonLineError> {
+    // Parse the text twice: first for the type, and then for the fields of that type.
+    let MessageType { r#type: message_name } = parse_fields(text)?;
+    Ok(match message_name {
         MessageName::RequestVote => {
-            let request: RequestVote = fields(text)?;
+            let request: RequestVote = parse_fields(text)?;
             Rpc::RequestVote {
                 term: request.term.into(),
                 candidate: request.candidate_id.into(),
@@ -113,12 +131,12 @@ pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
             }
         }
         MessageName::RequestVoteResponse => {
-            let RequestVoteResponse { term, vote_granted } = fields(text)?;
+            let RequestVoteResponse { term, vote_granted } = parse_fields(text)?;
             let term = term.into();
             Rpc::RequestVoteResponse { term, vote_granted }
         }
         MessageName::AppendEntries => {
-            let request: AppendEntries = fields(text)?;
+            let request: AppendEntries = parse_fields(text)?;
             let previous = LogPosition::new(request.prev_log_index.into(), request.prev_log_term.into());
             let entries: Vec<Entry> = request.entries.into_iter().map(Entry::from).collect();
             Rpc::AppendEntries {
@@ -130,7 +148,7 @@ pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
             }
         }
         MessageName::AppendEntriesResponse => {
-            let response: AppendEntriesResponse = fields(text)?;
+            let response: AppendEntriesResponse = parse_fields(text)?;
             Rpc::AppendEntriesResponse {
                 term: response.term.into(),
                 success: response.success,
@@ -138,7 +156,7 @@ pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
             }
         }
         MessageName::InstallSnapshot => {
-            let request: InstallSnapshot = fields(text)?;
+            let request: InstallSnapshot = parse_fields(text)?;
             let last = LogPosition::new(
                 request.last_included_index.into(),
                 request.last_included_term.into(),
@@ -151,7 +169,7 @@ pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
             }
         }
         MessageName::InstallSnapshotResponse => {
-            let InstallSnapshotResponse { term } = fields(text)?;
+            let InstallSnapshotResponse { term } = parse_fields(text)?;
             Rpc::InstallSnapshotResponse { term: term.into() }
         }
     })
@@ -195,7 +213,7 @@ struct AppendEntries {
     leader_id: Number,
     prev_log_index: Number,
     prev_log_term: Number,
-    #[serde(deserialize_with = "list_or_null")]
+    #[serde(deserialize_with = "deserialize_entries_or_null")]
     entries: Vec<TypoCheckedObject<LogEntry>>,
     leader_commit: Number,
 }
@@ -206,7 +224,7 @@ struct AppendEntriesResponse {
     term: Number,
     success: bool,
     conflict_index: Option<Number>,
-    /// Only programs use it.
+    /// Only other programs use the value. The field is listed for the typo check.
     #[serde(rename = "conflictTerm")]
     _conflict_term: Option<IgnoredAny>,
 }
@@ -218,7 +236,7 @@ struct InstallSnapshot {
     leader_id: Number,
     last_included_index: Number,
     last_included_term: Number,
-    /// Logs of other implementations do not contain it.
+    /// Optional, because the logs of other implementations do not contain the snapshot's data.
     data: Option<String>,
 }
 
@@ -230,7 +248,7 @@ struct InstallSnapshotResponse {
 #[derive(Deserialize)]
 pub(super) struct LogEntry {
     term: Number,
-    #[serde(deserialize_with = "null_or")]
+    #[serde(deserialize_with = "deserialize_nullable")]
     command: Option<String>,
 }
 
@@ -247,9 +265,9 @@ impl From<TypoCheckedObject<LogEntry>> for Entry {
     }
 }
 
-/// Reads a list. Some languages, such as Go, write an empty one as `null`.
-pub(super) fn list_or_null<'de, D: Deserializer<'de>>(
-    value: D,
+/// Deserializes a list of entries. Some languages, such as Go, write an empty list as `null`.
+pub(super) fn deserialize_entries_or_null<'de, D: Deserializer<'de>>(
+    deserializer: D,
 ) -> Result<Vec<TypoCheckedObject<LogEntry>>, D::Error> {
-    Ok(Option::deserialize(value)?.unwrap_or_default())
+    Ok(Option::deserialize(deserializer)?.unwrap_or_default())
 }

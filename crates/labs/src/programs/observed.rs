@@ -4,31 +4,34 @@ use std::sync::atomic::Ordering;
 
 use super::Programs;
 
-/// A process could not start. The text says why.
+/// A program's process could not start. Contains the message for the user.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct ProgramSpawnError(String);
 
-/// Returns what the first program that failed had printed, for example a traceback.
+/// Returns the lines that the first program to fail had printed to standard error, e.g. a
+/// traceback. The result is empty if no program has failed.
 pub fn last_words(programs: &Programs) -> &[String] {
-    programs.last_words.get().map_or(&[], Vec::as_slice)
+    programs.failure_stderr.get().map_or(&[], Vec::as_slice)
 }
 
-/// True if a program has a clock of its own, so that the settings for timers don't apply to it.
+/// True if a program has its own clock, so that the timer settings don't apply to it.
 pub(crate) fn has_clock(programs: &Programs) -> bool {
     programs.has_clock.load(Ordering::Relaxed)
 }
 
-/// True if a program has said that it was written for the network of the Go lab.
+/// True if a program has declared that it was written for `labrpc`, the network of the Go lab.
 pub fn is_for_labrpc(programs: &Programs) -> bool {
     programs.is_for_labrpc.load(Ordering::Relaxed)
 }
 
-/// Returns the reason if a process could not start. The simulator reports that as a failed
-/// server, but it says nothing about the program. So callers must check this before a verdict.
+/// Returns an error if any process could not start.
+///
+/// The simulator reports that as a failed server, although it says nothing about the program's
+/// correctness. So callers must check this before they give a verdict.
 pub fn check_starts(programs: &Programs) -> Result<(), ProgramSpawnError> {
-    programs
-        .failed_start
-        .get()
-        .map_or(Ok(()), |reason| Err(ProgramSpawnError(reason.clone())))
+    match programs.spawn_error.get() {
+        Some(reason) => Err(ProgramSpawnError(reason.clone())),
+        None => Ok(()),
+    }
 }

@@ -1,20 +1,29 @@
-//! The limit that open files set for the number of programs.
+//! Limits the number of running programs, so that they don't run out of file descriptors.
 
 use std::num::NonZeroUsize;
 
 use raft_play_system::process::allow_open_files;
 
-/// Returns how many clusters of programs can run at once within the limit of open files, up to
-/// `wanted`.
+/// Open files that are reserved for raft-play itself.
+const RESERVED_FILES: u64 = 16;
+/// Open files for each server. Its process needs three, and the two pipes of the process that it
+/// replaces can still be open.
+const FILES_PER_SERVER: u64 = 5;
+/// Additional open files that a process needs while it starts.
+const FILES_DURING_SPAWN: u64 = 5;
+
+/// Returns how many clusters of `nodes` programs can run in parallel, from 1 up to `wanted`. Tries
+/// to raise the limit of open files as far as that needs.
 pub fn clusters_at_once(wanted: NonZeroUsize, nodes: u64) -> NonZeroUsize {
-    const OWN_FILES: u64 = 16;
-    // A process needs three files, and five more while it starts. The two pipes of the process that
-    // it replaces can still be open.
-    let per_cluster = 5 * nodes + 5;
-    let needed = per_cluster
+    let files_per_cluster = FILES_PER_SERVER * nodes + FILES_DURING_SPAWN;
+    let needed_files = files_per_cluster
         .saturating_mul(wanted.get() as u64)
-        .saturating_add(OWN_FILES);
-    let possible = allow_open_files(needed).saturating_sub(OWN_FILES) / per_cluster;
-    let possible = NonZeroUsize::new(usize::try_from(possible).unwrap_or(usize::MAX));
-    possible.unwrap_or(NonZeroUsize::MIN).min(wanted)
+        .saturating_add(RESERVED_FILES);
+    let allowed_files = allow_open_files(needed_files);
+
+    let possible_clusters = allowed_files.saturating_sub(RESERVED_FILES) / files_per_cluster;
+    let possible_clusters = usize::try_from(possible_clusters).unwrap_or(usize::MAX);
+    NonZeroUsize::new(possible_clusters)
+        .unwrap_or(NonZeroUsize::MIN)
+        .min(wanted)
 }

@@ -2,7 +2,7 @@
 
 use super::{LabStage, LabTestSituation};
 
-pub(super) const VOTE: LabStage = LabStage {
+pub(super) const VOTE_STAGE: LabStage = LabStage {
     title: "Vote (§5.2)",
     task: "Answer RequestVote. Your program is S3, and S1 and S2 are servers of raft-play.",
     random_runs: 0,
@@ -54,7 +54,7 @@ pub(super) const VOTE: LabStage = LabStage {
     ],
 };
 
-pub(super) const ELECT: LabStage = LabStage {
+pub(super) const ELECT_STAGE: LabStage = LabStage {
     title: "Elect a leader (§5.2)",
     task: "Begin elections and count votes. From now on, all servers run your program.",
     random_runs: 0,
@@ -144,7 +144,7 @@ pub(super) const ELECT: LabStage = LabStage {
     ],
 };
 
-pub(super) const KEEP: LabStage = LabStage {
+pub(super) const KEEP_LEADER_STAGE: LabStage = LabStage {
     title: "Keep a leader, and replace it (§5.1, §5.2)",
     task: "Send heartbeats, and step down if there is a newer term.",
     random_runs: 0,
@@ -205,11 +205,13 @@ pub(super) const KEEP: LabStage = LabStage {
                 election timer.",
             nodes: 5,
             server: None,
-            // S4 and S5 lack an entry. S1 and S3 crash, so only S2 can win. Its timer runs out 1 s
-            // after the last heartbeat. Before, S4 and S5 ask for its vote in the same term. The
-            // first request brings a newer term, so it may restart the timer, the second must not.
-            // From 1.305 s on, a new timer takes too long. If S2 ignores both requests because it has
-            // a leader (§6), its first election is in their term. So its second one must begin soon.
+            // S4 and S5 lack an entry, and S1 and S3 crash, so only S2 can win. S2's timer expires
+            // 1 s after the last heartbeat. Before that, S4 and S5 request its vote in the same
+            // term. The first request has a newer term, so it may restart the timer. The second
+            // must not: a timer that is restarted after 1.3 s expires too late for the test.
+            //
+            // S2 may also ignore both requests because it has a leader (§6). Its first election is
+            // then in the term of S4 and S5, so the last command makes a second one begin soon.
             commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Crash(4)), (at: 0.3, do: Crash(5)), \
                 (at: 0.31, do: Propose(command: \"x=1\")), \
                 (at: 0.5, do: Partition([[1, 2, 3], [4], [5]])), \
@@ -230,7 +232,8 @@ pub(super) const KEEP: LabStage = LabStage {
                 the leader nor granted a vote for an election timeout.",
             nodes: 3,
             server: None,
-            // S3's first timer would expire at 1 s. S1 never gets the vote, so it sends no heartbeat.
+            // S3's first timer would expire at 1 s.
+            // S1 never gets the vote, so it sends no heartbeat.
             commands: "(at: 0, do: ElectionTimeout(min_ms: 1000, max_ms: 1000)), (at: 0, do: Crash(2)), \
                 (at: 0, do: CutOneWay(from: 3, to: 1)), (at: 0.8, do: FireTimer(1))",
             facts: &[(1_500, "term 1 at S3 and not term 2")],
@@ -275,14 +278,15 @@ pub(super) const KEEP: LabStage = LabStage {
     ],
 };
 
+/// The persistence stage reuses this situation.
 pub(super) const OLD_CANDIDATE: LabTestSituation = LabTestSituation {
     expected: "A server refuses a candidate of an earlier term",
     since: 2,
     rule: "Figure 2, RequestVote 1: reply false if term < currentTerm.",
     nodes: 4,
     server: None,
-    // S3 learns of term 2 from a response of S4. Then S1's request for term 1 arrives, and at
-    // last that of S2, which needs this vote.
+    // S3 learns of term 2 from S4's response. Then S1's request for term 1 arrives. S2's request
+    // for term 2 arrives last, and S2 needs S3's vote to win.
     commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), \
         (at: 0, do: CutOnly([(1, 2), (2, 1), (1, 4), (4, 1), (3, 1)])), \
         (at: 0, do: Link(from: 1, to: 3, settings: (latency: (300000, 300000)))), \

@@ -1,9 +1,9 @@
-//! Stages 4 to 6: replication, repair, and the disk.
+//! Stages 4 to 6: log replication, log repair, and persistence.
 
 use super::elections::OLD_CANDIDATE;
 use super::{LabStage, LabTestSituation};
 
-pub(super) const REPLICATE: LabStage = LabStage {
+pub(super) const REPLICATE_STAGE: LabStage = LabStage {
     title: "Replicate the log (§5.3)",
     task: "Append commands, send them to the others, and commit what a majority has.",
     random_runs: 0,
@@ -82,7 +82,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
             rule: "Figure 2, leaders: commit N if a majority has matchIndex ≥ N. The leader's own log counts.",
             nodes: 5,
             server: None,
-            // S2 gets only x=1, and S3 gets y=2 with it.
+            // S2 gets only x=1, and S3 gets both x=1 and y=2.
             commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
                 (at: 0.4, do: Crash(3)), (at: 0.4, do: Crash(4)), (at: 0.4, do: Crash(5)), \
                 (at: 0.41, do: Propose(to: 1, command: \"x=1\")), (at: 0.7, do: Crash(2)), \
@@ -98,7 +98,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
             rule: "Figure 2, followers: each AppendEntries of the current leader restarts the election timer.",
             nodes: 3,
             server: None,
-            // S1 never gets the answers of S2, so it keeps sending the entry.
+            // S1 never gets S2's responses, so it keeps sending the entry.
             commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: CutOneWay(from: 2, to: 1)), \
                 (at: 0.31, do: Propose(to: 1, command: \"x=1\"))",
             facts: &[
@@ -109,7 +109,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
     ],
 };
 
-pub(super) const REPAIR: LabStage = LabStage {
+pub(super) const REPAIR_STAGE: LabStage = LabStage {
     title: "Repair logs (§5.3, Figure 7)",
     task: "Find the last entry that a follower shares with the leader, and replace what comes after it.",
     random_runs: 0,
@@ -171,8 +171,8 @@ pub(super) const REPAIR: LabStage = LabStage {
                 election.",
             nodes: 5,
             server: None,
-            // S2 acknowledges six entries that S3 then replaces at S1. In term 3, only S1 and S4 get
-            // c=1.
+            // S2 acknowledges six entries that S3 then replaces at S1. In term 3, only S1 and S4
+            // get c=1.
             commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
                 (at: 0.3, do: Partition([[1, 2], [3, 4, 5]])), \
                 (at: 0.31, do: Propose(to: 1, command: \"a=1\")), \
@@ -201,7 +201,7 @@ pub(super) const REPAIR: LabStage = LabStage {
             rule: "§5.1: a response says something only about the term of its request.",
             nodes: 5,
             server: None,
-            // The same, but the acknowledgements of S2 arrive in term 3.
+            // Like the previous situation, but S2's acknowledgements are delayed until term 3.
             commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
                 (at: 0.3, do: Partition([[1, 2], [3, 4, 5]])), \
                 (at: 0.3, do: Link(from: 2, to: 1, settings: (latency: (2100000, 2100000)))), \
@@ -233,7 +233,7 @@ pub(super) const REPAIR: LabStage = LabStage {
                 matches prevLogTerm.",
             nodes: 3,
             server: None,
-            // S3 wins term 3, and names an entry of term 2. S1 has one of term 1 there.
+            // S3 wins term 3, and sends a prevLogTerm of 2. S1's entry at that index has term 1.
             commands: "(at: 0, do: ElectionTimeout(min_ms: 9000, max_ms: 9000)), (at: 0.02, do: FireTimer(1)), \
                 (at: 0.3, do: Partition([[1], [2, 3]])), (at: 0.31, do: Propose(to: 1, command: \"a=1\")), \
                 (at: 0.31, do: Propose(to: 1, command: \"a=2\")), (at: 0.35, do: Crash(3)), \
@@ -249,6 +249,7 @@ pub(super) const REPAIR: LabStage = LabStage {
     ],
 };
 
+/// Both the repair stage and the persistence stage use this situation.
 const REFUSED_ENTRIES: LabTestSituation = LabTestSituation {
     expected: "A follower that refuses the leader's entries restarts its election timer all the same",
     since: 3,
@@ -266,7 +267,7 @@ const REFUSED_ENTRIES: LabTestSituation = LabTestSituation {
     ],
 };
 
-pub(super) const SURVIVE: LabStage = LabStage {
+pub(super) const PERSISTENCE_STAGE: LabStage = LabStage {
     title: "Survive power failures (Figure 2)",
     task: "Save the term, the vote and the log before you answer.",
     random_runs: 0,

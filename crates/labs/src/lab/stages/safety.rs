@@ -2,7 +2,7 @@
 
 use super::{LabStage, LabTestSituation};
 
-pub(super) const COMMIT: LabStage = LabStage {
+pub(super) const COMMIT_STAGE: LabStage = LabStage {
     title: "Commit safely (§5.4, Figure 8)",
     task: "Elect only leaders with all committed entries, and commit entries of earlier terms only \
         together with one of the current term.",
@@ -27,7 +27,7 @@ pub(super) const COMMIT: LabStage = LabStage {
             nodes: 3,
             server: Some(3),
             // S3 has three entries that S1 never got. S1's first message is a heartbeat, with a
-            // commit index that is higher than the last entry that they share.
+            // commit index beyond the last entry that the two logs share.
             commands: "(at: 0.02, do: FireTimer(3)), (at: 0.2, do: ElectionTimeout(min_ms: 3000, max_ms: 4000)), \
                 (at: 0.3, do: Partition([[3], [1, 2]])), (at: 0.31, do: Propose(to: Some(3), command: \"a=1\")), \
                 (at: 0.32, do: Propose(to: Some(3), command: \"a=2\")), \
@@ -48,8 +48,9 @@ pub(super) const COMMIT: LabStage = LabStage {
                 how the others can still be overwritten.",
             nodes: 3,
             server: None,
-            // Messages take 50 ms, so that S3 can be cut off between its victory and its first
-            // message. S1 then copies `a=1` of term 1 to S2, and S3 can still overwrite it.
+            // Messages take 50 ms, so that S3 can be cut off after it wins, but before its first
+            // message arrives. S1 then replicates `a=1` from term 1 to S2. The entry is on a
+            // majority, but S3 can still overwrite it.
             commands: "(at: 0.02, do: FireTimer(1)), (at: 0.2, do: ElectionTimeout(min_ms: 3000, max_ms: 4000)), \
                 (at: 0.25, do: Link(settings: (latency: (50000, 50000)))), \
                 (at: 0.4, do: Partition([[1], [2, 3]])), (at: 0.41, do: Propose(to: Some(1), command: \"a=1\")), \
@@ -95,7 +96,7 @@ pub(super) const COMMIT: LabStage = LabStage {
     ],
 };
 
-pub(super) const SNAPSHOTS: LabStage = LabStage {
+pub(super) const SNAPSHOT_STAGE: LabStage = LabStage {
     title: "Take snapshots (§7, Figure 13)",
     task: "Replace the beginning of the log by a snapshot, and send it to servers that need it.",
     random_runs: 100,
